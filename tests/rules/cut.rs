@@ -1,4 +1,4 @@
-//! R47: after a cut, nothing that a player does changes anybody's cards.
+//! Tests R47: once the deck is cut, no player's action changes the cards that any seat receives.
 
 use razz_dealer::engine::{
     Action, Card, Command, Cut, Deck, DeckBond, DeckOrigin, Event, PerSeat, Preset, Seat, Settings, Stakes, Table,
@@ -8,17 +8,17 @@ use razz_dealer::fairness::{pledge_of, positions_of};
 use razz_dealer::lab::players::Dice;
 use support::world::{NOW, chips, player};
 
-/// A hand that is dealt from a sorted deck.
+/// A hand dealt from a sorted deck.
 #[derive(Clone)]
 pub struct CutHand {
     table: Table,
     deck: Deck,
-    /// The cards so far, in the order of dealing.
+    /// The cards dealt so far, in order.
     pub dealt: Vec<(Seat, Card)>,
 }
 
 impl CutHand {
-    /// These seats are dealt in, and have pledged if `pledges` says so. The ante is 1.
+    /// Opens a hand for `seats`, with an ante of 1. If `pledges` is set, every player pledges a cut first.
     pub fn open(seats: &[Seat], stack: u64, pledges: bool) -> CutHand {
         let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
         let settings = Settings::new(stakes, Preset::Pokerstars.rules()).into();
@@ -28,7 +28,7 @@ impl CutHand {
         for &seat in seats {
             hand.change(&TableCommand::TakeSeat { seat: Some(seat), player: player(seat), chips: chips(stack) });
             if pledges {
-                // The engine does not compare a cut with its pledge.
+                // Any pledge works, because the engine does not check a cut against its pledge.
                 hand.change(&TableCommand::PledgeCut { player: player(seat), pledge: pledge_of(&Cut([0; 32])) });
             }
         }
@@ -55,7 +55,7 @@ impl CutHand {
         self.apply(&self.table.play(&self.deck, 1, command).expect("accepted"));
     }
 
-    /// Returns the order that the cuts so far give.
+    /// Submits the cut of `seat`, and returns the dealing order derived from all cuts so far.
     pub fn cut(&mut self, seat: Seat, cut: Cut) -> [u8; Card::COUNT] {
         let positions = positions_of(&[7; 32], self.table.hand().cuts().chain([(seat, cut)]));
         let order = *positions.order();
@@ -64,7 +64,8 @@ impl CutHand {
     }
 }
 
-/// The cards of each seat. The players cut in any order, and leave or fold at this percentage of their chances.
+/// Plays a hand and returns each seat's cards. The players cut in random order, and take each opportunity to leave or
+/// fold with a probability of `percent`.
 fn cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: &mut Dice) -> PerSeat<Vec<Card>> {
     let (mut hand, mut order) = (CutHand::open(seats, 100, cut.is_some()), seats.to_vec());
     dice.shuffle(&mut order);
@@ -97,6 +98,6 @@ fn r47_nobody_changes_a_card_by_folding_or_leaving() {
         (1..=8).any(|run| cards(&seats, cut, 4 * run, dice).iter().any(|(seat, got)| !whole[seat].starts_with(got)))
     };
     assert_eq!((0..240).find(|&number| shifts(number, true)), None);
-    // The same play does shift the cards of a deck that is not cut, unless only two play.
+    // Control: without a cut, the same play does change the cards, unless there are only two players.
     assert!((0..240).filter(|&number| shifts(number, false)).count() > 180);
 }

@@ -1,16 +1,18 @@
-//! R28 and R33: the value of a low, checked against a simple oracle that sorts and compares lists.
+//! Checks the engine's evaluation of low hands (R28, R33) against a simple oracle that sorts and compares lists.
 
 use std::collections::BTreeMap;
 
 use razz_dealer::engine::{Card, CardSet, Low, LowClass, low_in_words};
 use razz_dealer::lab::players::Dice;
 
-/// A hand's value from the oracle. The first list says how often each rank occurs, the highest number first. The second
-/// list has the ranks in the order in which they are compared, with the ace as 1. The smaller value is the better hand.
-/// So the first lists have the order of R28, from `[1, 1, 1, 1, 1]` for an unpaired hand to `[4, 1]` for quads.
+/// A hand's value according to the oracle. The smaller value is the better hand.
+///
+/// The first list holds the number of cards of each rank, largest first, so it sorts as R28 requires: from
+/// `[1, 1, 1, 1, 1]` for an unpaired hand to `[4, 1]` for quads. The second list holds the ranks in comparison order,
+/// with the ace as 1.
 pub type Key = (Vec<u8>, Vec<u8>);
 
-/// The value of at most five cards.
+/// Returns the value of a hand of at most five cards.
 pub fn value(cards: &[Card]) -> Key {
     let mut ranks: Vec<u8> = cards.iter().map(|card| card.rank().index() + 1).collect();
     ranks.sort_unstable();
@@ -22,7 +24,7 @@ pub fn value(cards: &[Card]) -> Key {
     groups.into_iter().unzip()
 }
 
-/// The best value of any five of these cards, or of all cards if there are fewer than five.
+/// Returns the best value of any five of `cards`, or the value of all of them if there are fewer than five.
 pub fn best(cards: &[Card]) -> Key {
     if cards.len() <= 5 {
         return value(cards);
@@ -34,8 +36,8 @@ pub fn best(cards: &[Card]) -> Key {
     (0..cards.len()).map(without).min().expect("some card can be left out")
 }
 
-/// The same for seven cards, but faster, because a test calls it a million times. It tries the 21 sets of five in one
-/// pass.
+/// A faster `best` for exactly seven cards, which one test calls a million times. It tries the 21 five-card subsets in
+/// one pass.
 fn best_of_seven(cards: [Card; 7]) -> Key {
     let pairs = (0..7).flat_map(|first| (first + 1..7).map(move |second| (first, second)));
     let fives = pairs.map(|(first, second)| {
@@ -50,7 +52,8 @@ fn best_of_seven(cards: [Card; 7]) -> Key {
     (digits(5), digits(0))
 }
 
-/// The [`value`] of five cards as one number: five hexadecimal digits for the first list, then five for the second.
+/// Packs the [`value`] of five cards into one number: five hexadecimal digits for the first list, then five for the
+/// second.
 fn packed(five: [Card; 5]) -> u64 {
     let mut ranks = five.map(|card| card.rank().index() + 1);
     ranks.sort_unstable_by(|a, b| b.cmp(a));
@@ -80,7 +83,7 @@ const fn class_of(repeats: &[u8]) -> LowClass {
     }
 }
 
-/// Checks that the engine's class and ranks are the same as the oracle's.
+/// Asserts that the engine's class and ranks match the oracle's.
 fn assert_agrees(low: Low, key: &Key, cards: &[Card]) {
     assert_eq!(low.class(), class_of(&key.0), "class of {cards:?}");
     let ranks: Vec<u8> = low.ranks().map(|rank| rank.index() + 1).collect();
@@ -107,7 +110,7 @@ fn every_set(size: usize, each: &mut impl FnMut(&[Card])) {
     grow(0, size, &all, &mut Vec::new(), each);
 }
 
-/// Checks that the engine and the oracle give every set of `size` cards the same value, in the same order.
+/// Checks that the engine and the oracle agree on the value and the ordering of every set of `size` cards.
 fn same_order_over_every_set(size: usize, sets: usize, different_values: usize) {
     let mut seen: BTreeMap<Low, Key> = BTreeMap::new();
     let mut count = 0;
@@ -123,22 +126,22 @@ fn same_order_over_every_set(size: usize, sets: usize, different_values: usize) 
     });
     assert_eq!(count, sets);
     assert_eq!(seen.len(), different_values);
-    // In the engine's order the oracle's values must rise. Then both orders are the same.
+    // The two orderings agree if the oracle's values ascend when sorted by the engine's values.
     let keys: Vec<&Key> = seen.values().collect();
     for neighbours in keys.windows(2) {
         assert!(neighbours[0] < neighbours[1], "{neighbours:?}");
     }
 }
 
-/// R28 over all C(52,5) hands of five cards.
+/// Covers all C(52,5) five-card hands.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn r28_every_five_card_hand_is_valued_and_ordered_as_the_oracle_has_it() {
-    // C(13,5) unpaired, 13 C(12,3) pairs, C(13,2) 11 two pair, 13 C(12,2) trips, 13 12 full houses, 13 12 quads.
+    // Distinct values: C(13,5) unpaired, 13 * C(12,3) pairs, C(13,2) * 11 two pair, 13 * C(12,2) trips, 13 * 12 full
+    // houses and 13 * 12 quads.
     same_order_over_every_set(5, 2_598_960, 1287 + 2860 + 858 + 858 + 156 + 156);
 }
 
-/// R25 over all possible boards.
 #[test]
 fn r25_every_board_is_valued_and_ordered_as_the_oracle_has_it() {
     same_order_over_every_set(1, 52, 13);
@@ -163,8 +166,8 @@ fn r28_a_million_seven_card_hands_have_the_best_of_their_21_fives() {
     }
 }
 
-/// Checks the fast `best_of_seven` against the simple `best`. The cards are often drawn from a few ranks only, because
-/// hands with many pairs are rare in a full deck.
+/// Also checks the fast `best_of_seven` against the simple `best`. Most decks here have only a few ranks, because hands
+/// with many pairs are rare in a full deck.
 #[test]
 fn r28_six_and_seven_cards_of_few_ranks_have_the_best_of_their_fives() {
     let mut dice = Dice::new(28, 6);
@@ -179,7 +182,7 @@ fn r28_six_and_seven_cards_of_few_ranks_have_the_best_of_their_fives() {
     }
 }
 
-/// Draws `N` random cards: a shuffle that stops after the first `N` places.
+/// Draws `N` random cards with a partial Fisher-Yates shuffle.
 fn draw<const N: usize>(dice: &mut Dice, cards: &mut [Card]) -> [Card; N] {
     for place in 0..N {
         let left = cards.len() - place;
@@ -229,7 +232,7 @@ fn r33_each_class_has_its_words() {
         ("6c 6d 6h Qs 2c", "three sixes, queen-two"),
         ("3c 3d 3h 5s 5c", "full house, threes over fives"),
         ("7c 7d 7h 7s Ac", "four sevens, ace"),
-        // Boards.
+        // Boards of fewer than five cards.
         ("8c", "8"),
         ("8c 3d Ac", "8-3-A"),
         ("8c 8d", "pair of eights"),

@@ -1,4 +1,4 @@
-//! R28 and R33: the cards that the API lists as a player's low.
+//! Tests which cards the API lists as a player's low, and in what order (R28, R33).
 
 use razz_dealer::engine::{Card, View, Viewer};
 use razz_dealer::lab::players::Dice;
@@ -13,7 +13,7 @@ fn one_seat() -> View {
     view
 }
 
-/// The message for a seat that was dealt these cards. `None` is a hidden card.
+/// Builds the API message for a hand whose only seat was dealt `cards`. `None` is a hidden card.
 fn holding(mut view: View, cards: &[Option<Card>], common: Option<Card>) -> pb::Hand {
     let at = |places: &[usize]| places.iter().filter_map(|&place| *cards.get(place)?).collect::<Vec<_>>();
     let seat = &mut view.seats[0];

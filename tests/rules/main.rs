@@ -1,5 +1,5 @@
-//! The tests that need no service and no async code: the rules of the game, records, shuffles, proofs and hand
-//! histories. They are CPU-bound. `cargo test --test rules` runs the quick ones.
+//! Tests that need no service and no async code: the rules of the game, records, shuffles, proofs and hand histories.
+//! They are CPU-bound. `cargo test --test rules` runs the quick ones.
 
 mod cut;
 mod export;
@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use support::command::{Ended, Running, command_of};
 
-/// Runs `razz-dealer` to its end. That can take long, because these tests run at a low priority beside the others.
+/// Runs `razz-dealer` until it exits. The timeout is long because these tests run at low priority alongside the others.
 fn run(args: &[&str]) -> Ended {
     Running::spawn(command_of(env!("CARGO_BIN_EXE_razz-dealer"), args)).ended(Duration::from_mins(10))
 }

@@ -1,16 +1,16 @@
-//! R21 and R34 to R37: pots, unmatched bets, rake and splits, with expected numbers worked out by hand. A reference
-//! that counts chip by chip, and uses no code of the engine's pots, must give the same results.
+//! Tests pots, unmatched bets, rake and splits (R21, R34 to R37) against manually calculated results. A reference
+//! implementation, which counts chip by chip and shares no code with the engine's pots, must give the same results.
 
 use std::cmp::Ordering;
 
 use razz_dealer::engine::pots::{self, Pot, Winner};
 use razz_dealer::engine::{Card, CardSet, Chips, OddChip, PerSeat, Seat, SeatSet, Suit, SuitOrder};
 
-/// A pot of the reference: its chips, and the live seats that can win it.
+/// A pot in the reference implementation: its chips, and the live seats that can win it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Heap {
     pub chips: i64,
-    /// In seat order.
+    /// The seats that can win the pot, in seat order.
     pub seats: Vec<Seat>,
 }
 
@@ -19,12 +19,12 @@ pub struct Heap {
 pub struct PutIn {
     pub seat: Seat,
     pub chips: i64,
-    /// Not folded.
+    /// Whether the player is still in the hand.
     pub live: bool,
 }
 
-/// R34, chip by chip. Each round takes one chip from every seat that has chips left. They go into the pot of the live
-/// seats among them. If all of these seats have folded, the chips go into the pot below.
+/// Builds the pots chip by chip (R34). Each pass takes one chip from every seat that has any left, and adds them to the
+/// pot that the live seats among them can win. If all of those seats have folded, the chips go into the previous pot.
 pub fn heaps(mut put_in: Vec<PutIn>) -> Vec<Heap> {
     let mut heaps: Vec<Heap> = Vec::new();
     loop {
@@ -43,7 +43,8 @@ pub fn heaps(mut put_in: Vec<PutIn>) -> Vec<Heap> {
     }
 }
 
-/// R21, chip by chip: takes chips off the highest wager as long as no other wager is as high.
+/// Returns the seat with the highest wager and its unmatched chips, if there are any (R21). Counts down chip by chip
+/// until another wager is as high.
 pub fn excess(wagers: &[(Seat, i64)]) -> Option<(Seat, i64)> {
     let &(seat, highest) = wagers.iter().max_by_key(|wager| wager.1)?;
     let mut matched = highest;
@@ -53,7 +54,7 @@ pub fn excess(wagers: &[(Seat, i64)]) -> Option<(Seat, i64)> {
     (matched < highest).then_some((seat, highest - matched))
 }
 
-/// R37: counts the full steps in the called chips.
+/// Returns the rake (R37): `amount` for each full `step` of called chips, up to `cap`.
 pub fn rake(mut called: i64, amount: i64, step: i64, cap: Option<i64>) -> i64 {
     let mut rake = 0;
     while called >= step {
@@ -63,8 +64,8 @@ pub fn rake(mut called: i64, amount: i64, step: i64, cap: Option<i64>) -> i64 {
     cap.map_or(rake, |cap| rake.min(cap))
 }
 
-/// R37: shares the rake over the pots. Each pot pays its proportion, rounded down. Then one more unit comes from each
-/// pot, from the main pot upward, until the rake is complete.
+/// Divides the rake among the pots (R37). Each pot pays its proportion, rounded down. The remainder is taken one chip
+/// per pot, starting with the main pot.
 pub fn rake_parts(pots: &[i64], rake: i64) -> Vec<i64> {
     let called: i64 = pots.iter().sum();
     let mut parts: Vec<i64> = pots
@@ -85,17 +86,17 @@ pub fn rake_parts(pots: &[i64], rake: i64) -> Vec<i64> {
     parts
 }
 
-/// A winner, with everything that R36 needs.
+/// A winner of a pot, with the cards that R36 needs to assign odd chips.
 #[derive(Clone, Debug)]
 pub struct Share {
     pub seat: Seat,
-    /// Seven cards, or fewer if nobody had to show.
+    /// The winner's seven cards, or fewer if the hand ended without a showdown.
     pub cards: Vec<Card>,
-    /// The ranks of the five cards that win, each rank once, with the ace as 1.
+    /// The distinct ranks of the five winning cards, with the ace as 1.
     pub ranks: Vec<u8>,
 }
 
-/// R36: the winners in the order in which they get the odd units.
+/// Returns the winners in the order in which they receive odd chips (R36).
 pub fn odd_order(mut winners: Vec<Share>, rule: OddChip, suits: SuitOrder) -> Vec<Seat> {
     winners.sort_by_key(|winner| winner.seat);
     if rule == OddChip::HighCard {
@@ -104,8 +105,8 @@ pub fn odd_order(mut winners: Vec<Share>, rule: OddChip, suits: SuitOrder) -> Ve
     winners.into_iter().map(|winner| winner.seat).collect()
 }
 
-/// Compares the ranks from the highest down. The winner with the better suit in a rank comes first. If both have the
-/// same best card of a rank, it is the common card, and the next rank decides.
+/// Orders two winners by the suit of their highest winning rank, best suit first. If both have the same best card of
+/// that rank, it must be the common card, and the next rank decides.
 fn by_high_card(a: &Share, b: &Share, suits: SuitOrder) -> Ordering {
     let highest_first = match suits {
         SuitOrder::SpadesHigh => [Suit::Spades, Suit::Hearts, Suit::Diamonds, Suit::Clubs],
@@ -121,7 +122,7 @@ fn by_high_card(a: &Share, b: &Share, suits: SuitOrder) -> Ordering {
     places.map(|(a, b)| a.cmp(&b)).find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
 }
 
-/// R35, R36: gives out the chips one at a time, to the seats in turn. Returns the shares in seat order.
+/// Hands out `chips` one at a time, cycling through the seats in `order` (R35, R36). Returns the shares in seat order.
 pub fn deal_out(chips: i64, order: &[Seat]) -> Vec<(Seat, i64)> {
     let mut shares: Vec<(Seat, i64)> = order.iter().map(|&seat| (seat, 0)).collect();
     (0..chips).zip((0..order.len()).cycle()).for_each(|(_, turn)| shares[turn].1 += 1);
@@ -141,12 +142,12 @@ fn seats(numbers: &[u8]) -> SeatSet {
     numbers.iter().map(|&number| seat(number)).collect()
 }
 
-/// The chips that seats 1, 2, ... put in.
+/// Assigns `amounts` to seats 1, 2 and so on, as the chips that each has put in.
 fn put_in(amounts: &[i64]) -> PerSeat<Chips> {
     PerSeat::from_fn(|seat| amounts.get(usize::from(seat.number()) - 1).map_or(Chips::ZERO, |&units| chips(units)))
 }
 
-/// Checks the pots of the engine and of the reference.
+/// Asserts that both the engine and the reference build the expected pots.
 fn assert_layers(amounts: &[i64], live: &[u8], expected: &[(i64, &[u8])]) {
     let pots = pots::layers(&put_in(amounts), seats(live));
     let wanted: Vec<Pot> =
@@ -171,7 +172,7 @@ fn r34_equal_amounts_make_one_pot() {
 
 #[test]
 fn r34_three_levels_of_all_in_make_three_pots() {
-    // 4 x 5 from all seats, 3 x 7 from those with more, and 2 x 18 from the last two.
+    // The pots are 4 x 5 from all seats, 3 x 7 from seats 2 to 4, and 2 x 18 from seats 3 and 4.
     assert_layers(&[5, 12, 30, 30], &[1, 2, 3, 4], &[(20, &[1, 2, 3, 4]), (21, &[2, 3, 4]), (36, &[3, 4])]);
 }
 
@@ -179,15 +180,15 @@ fn r34_three_levels_of_all_in_make_three_pots() {
 fn r34_a_folded_players_chips_stay_in_the_pots_that_they_reached() {
     // Seat 4 put in 8 and folded: 5 of them are in the main pot, 3 in the side pot.
     assert_layers(&[5, 12, 12, 8], &[1, 2, 3], &[(20, &[1, 2, 3]), (17, &[2, 3])]);
-    // Seat 2 put in 3 and folded. That is less than every live amount, and makes no extra pot.
+    // Seat 2 put in 3 and folded. That is less than any live seat put in, and creates no extra pot.
     assert_layers(&[10, 3, 10], &[1, 3], &[(23, &[1, 3])]);
 }
 
 #[test]
 fn r34_a_contributor_to_a_side_layer_who_folds_later_takes_no_chip_away() {
-    // Seats 2 and 3 made the layer from 20 to 60. Then seat 3 folded, so one live seat is left in it.
+    // Seats 2 and 3 paid the layer from 20 to 60. Seat 3 then folded, so only seat 2 can win it.
     assert_layers(&[20, 60, 60], &[1, 2], &[(60, &[1, 2]), (80, &[2])]);
-    // Both seats have folded, so the layer merges into the pot below it.
+    // Seats 2 and 3 have both folded, so their layer merges into the main pot.
     assert_layers(&[20, 60, 60, 20], &[1, 4], &[(160, &[1, 4])]);
     // Seats 2 and 5 folded with amounts between the live levels 20 and 60. Their chips above 20 belong to the side pot.
     assert_layers(&[20, 40, 60, 60, 50], &[1, 3, 4], &[(100, &[1, 3, 4]), (130, &[3, 4])]);
@@ -235,11 +236,11 @@ fn assert_rake(amounts: &[i64], rake: i64, expected: &[i64]) {
 fn r37_the_rake_is_shared_in_proportion_and_the_rest_goes_from_the_main_pot_up() {
     // A rake of 5 from pots of 60 and 40 is exactly 3 and 2.
     assert_rake(&[60, 40], 5, &[3, 2]);
-    // A rake of 4 is 2.4 and 1.6. Rounded down that is 2 and 1, and the main pot pays the unit that is missing.
+    // A rake of 4 splits into 2.4 and 1.6, which round down to 2 and 1. The main pot pays the remaining chip.
     assert_rake(&[60, 40], 4, &[3, 1]);
-    // A rake of 2 from three equal pots rounds down to 0 for each. Then the first two pots pay one unit each.
+    // A rake of 2 from three equal pots rounds down to 0 for each, so the first two pots pay one chip each.
     assert_rake(&[33, 33, 33], 2, &[1, 1, 0]);
-    // A rake of 5 from 101 chips is 0.54, 4.45 and 0.
+    // A rake of 5 from 101 chips splits into 0.54, 4.45 and 0.
     assert_rake(&[11, 90, 0], 5, &[1, 4, 0]);
     assert_rake(&[60, 40], 0, &[0, 0]);
 }
@@ -257,7 +258,7 @@ fn r37_the_steps_are_counted_off_whole() {
     assert_eq!(rake(7, 1, 1, None), 7);
 }
 
-/// Checks the shares of a pot from the engine and from the reference.
+/// Asserts that both the engine and the reference split a pot into the expected shares.
 fn assert_split(amount: i64, winners: &[(u8, &str)], rules: (OddChip, SuitOrder), expected: &[(u8, i64)]) {
     let held = |cards: &str| -> Vec<Card> { cards.split(' ').map(|card| card.parse().expect("a card")).collect() };
     let engines: Vec<Winner> = winners
@@ -300,14 +301,14 @@ fn r36_odd_units_go_to_the_left_of_the_button_or_by_the_high_card() {
 
 #[test]
 fn r36_the_best_suit_held_of_the_rank_counts_among_all_seven() {
-    // One seat holds two sevens. Its better suit counts, the spade, although only one seven is among the five.
+    // One seat holds two sevens. The better suit, spades, counts even though only one seven is among the best five.
     assert_split(21, &[(1, "7c 7s 5c 4c 3c Ac Kc"), (3, "7h 5d 4d 3d Ad Kd Qd")], SPADES, &[(1, 11), (3, 10)]);
     assert_split(21, &[(1, "7h 5c 4c 3c Ac Kc Qc"), (3, "7d 7s 5d 4d 3d Ad Kd")], SPADES, &[(1, 10), (3, 11)]);
 }
 
 #[test]
 fn r36_the_same_common_card_is_skipped() {
-    // Both seats have only the common seven, so the six decides: spades before hearts.
+    // The only seven of either seat is the common card, so the sixes decide: spades beat hearts.
     assert_split(21, &[(1, "6h 4c 3c Ac Kc Qc 7s"), (3, "6s 4d 3d Ad Kd Qd 7s")], SPADES, &[(1, 10), (3, 11)]);
     // Seat 1 has only the common seven of clubs. Seat 3 also has the seven of diamonds, which is better, so the sevens
     // decide.

@@ -1,4 +1,4 @@
-//! What revision 2 of the rules changes, side by side with revision 1. Old hands must replay as they were played.
+//! Compares revision 2 of the rules with revision 1. Old hands must replay under the revision they were played with.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use razz_dealer::pb::record as pb;
 use razz_dealer::record::HandRecord;
 use support::world::{chips, player};
 
-/// One chip of each full 20.
+/// Returns settings with a rake of one chip for each full 20.
 fn settings() -> Settings {
     let rake = Some(Rake::new(chips(1), chips(20), [None; 7], false).expect("a rake"));
     let rules = HouseRules { rake, losing_hands: LosingHands::MayMuck, ..Preset::Pokerstars.rules() };
@@ -45,8 +45,8 @@ fn run(hand: &mut Hand, deck: &Deck, command: &Command) {
     }
 }
 
-/// Plays a hand to its end. Everybody checks or calls, except that seat 1 folds if it is to. Nobody answers at
-/// showdown. Returns the hand, and who was asked to show or muck.
+/// Plays a hand to its end, and returns it with the seats that were asked to show or muck. All players check or call,
+/// except that seat 1 folds when it can if `first_folds` is set. Every choice to show or muck times out.
 fn play(opening: Arc<Opening>, first_folds: bool) -> (Hand, Vec<Seat>) {
     let (mut hand, deck, mut asked) = (Hand::default(), deck(3, opening.number), Vec::new());
     run(&mut hand, &deck, &Command::Deal(opening));
@@ -60,7 +60,7 @@ fn play(opening: Arc<Opening>, first_folds: bool) -> (Hand, Vec<Seat>) {
     (hand, asked)
 }
 
-/// Each player pays 9 into each pot.
+/// Every player puts 9 chips into every pot.
 #[test]
 fn r37_equal_stakes_pay_equal_rake_in_the_long_run() {
     #[rustfmt::skip]
@@ -81,7 +81,7 @@ fn r37_equal_stakes_pay_equal_rake_in_the_long_run() {
     }
 }
 
-/// Seat 1 has the smallest stake in the pot whenever it can fold, and so the smallest remainder.
+/// Whenever seat 1 can fold, it contributes least to the pot, and so has the smallest remainder.
 #[test]
 fn r37_odd_chips_go_to_the_largest_remainders() {
     let stacks = [(1, 100), (2, 100), (3, 100)];
@@ -105,7 +105,7 @@ fn r38_an_unanswered_show_or_muck_is_no_missed_turn() {
     }
 }
 
-/// A dealer of format 1 does not look at the revision.
+/// The format must change with the revision, because a dealer that only knows format 1 ignores the revision.
 #[test]
 fn a_hand_of_revision_2_is_in_format_2() {
     use prost::Message;

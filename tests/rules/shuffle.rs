@@ -1,5 +1,6 @@
-//! Promises 3 and 4: the order is the one that the seed says and exactly uniform, a sealed deck opens to itself or not
-//! at all, and nothing secret can be printed.
+//! Tests the shuffle, deck encryption, key files and `World` (promises 3 and 4 in `docs/guarantees.md`). The seed
+//! determines the order, which is exactly uniform. A sealed deck opens unchanged or not at all, and no secret can be
+//! printed.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -29,8 +30,8 @@ fn in_words(deck: &Deck) -> String {
     deck.order().map(|card| card.to_string()).join(" ")
 }
 
-/// The vectors were computed once by a program in Python that shares nothing with this crate: HKDF and `ChaCha20`
-/// written out from RFC 5869 and RFC 8439, and compared there with the `cryptography` package.
+/// The vectors come from an independent Python program. It implements HKDF and `ChaCha20` from RFC 5869 and RFC 8439,
+/// and was checked against the `cryptography` package.
 #[test]
 fn the_order_of_a_seed_is_frozen() {
     let vectors = [
@@ -44,7 +45,7 @@ fn the_order_of_a_seed_is_frozen() {
             "Kc 5c 3s 5d 6s Kh 9h 9c Jh 8h Th Ad Jd 8d 7h 7d 3d Js 2s 2c Qs 4s 4d Qc Ac 6d Td Ah 3c Ts 2d Tc 7s 6h As \
              Qh 8s 9s Kd 2h 8c 3h 7c Qd 4h 5s Jc Ks 5h 9d 6c 4c",
         ),
-        // For this seed, eleven bytes of the stream are thrown away.
+        // With this seed, rejection sampling discards eleven bytes of the stream.
         (
             [112; 32],
             "Js Qc 5h Kc 9h 6c 2d 7c 9d Qh Tc 6s 2c Jc Ac 7s 4s Ts Ah Kh 9s 6h 3d Ad 8h 9c Qs 7h 3s Ks 4c As 6d 7d 3c \
@@ -56,7 +57,8 @@ fn the_order_of_a_seed_is_frozen() {
     }
 }
 
-/// Every byte for every number of choices: each choice is met equally often, and what is thrown away is drawn again.
+/// Tries every byte with every number of choices. Each choice must occur equally often, and a rejected byte must cause
+/// another draw.
 #[test]
 fn a_bounded_draw_is_exactly_uniform() {
     for choices in 1..=u8::MAX {
@@ -66,7 +68,7 @@ fn a_bounded_draw_is_exactly_uniform() {
             let mut drawn = 0;
             let choice = bounded(choices, || {
                 drawn += 1;
-                // Zero is never thrown away.
+                // The second byte is zero, which is never rejected.
                 if drawn == 1 { byte } else { 0 }
             });
             if drawn <= 1 {
@@ -81,7 +83,7 @@ fn a_bounded_draw_is_exactly_uniform() {
     }
 }
 
-/// How far the cards are from being spread evenly over each position: chi-square with 51 degrees of freedom.
+/// Measures, for each deck position, how unevenly the cards are distributed, as chi-square with 51 degrees of freedom.
 fn spread(shuffles: u32, mut deal: impl FnMut(u32) -> [u8; 52]) -> Vec<f64> {
     let mut counts = vec![[0u32; 52]; 52];
     for number in 0..shuffles {
@@ -94,7 +96,8 @@ fn spread(shuffles: u32, mut deal: impl FnMut(u32) -> [u8; 52]) -> Vec<f64> {
     counts.iter().map(|cards| cards.iter().map(square).sum()).collect()
 }
 
-/// Mean 51, deviation 10 by chance: 130 is beyond all chance, at 52 positions too.
+/// The chi-square limit. A fair shuffle has a mean of 51 and a standard deviation of 10, so it practically never
+/// reaches 130 at any of the 52 positions.
 const SPREAD_LIMIT: f64 = 130.0;
 const SHUFFLES: u32 = 100_000;
 
@@ -115,7 +118,7 @@ fn every_card_is_as_likely_at_every_position() {
 #[ignore = "needs an optimised build: tests/run"]
 fn a_biased_shuffle_is_found() {
     let mut rng = ChaCha20Rng::seed_from_u64(1);
-    // The well-known mistake: each place is swapped with any other, instead of one that is not final yet.
+    // The classic shuffle bug: swap each position with any position, instead of one that is not yet final.
     let spreads = spread(SHUFFLES, |_| {
         let mut cards = counting::<52>(0);
         for place in 0..52 {
@@ -161,8 +164,8 @@ fn a_sealed_deck_opens_to_itself() {
     assert_eq!(scripted_sealed.len(), sealed().len(), "length tells nothing");
 }
 
-/// Computed once in Python, as the orders above: `HChaCha20` written out from draft-irtf-cfrg-xchacha and checked by
-/// its vector, ChaCha20-Poly1305 likewise from RFC 8439.
+/// The expected bytes come from an independent Python implementation of `HChaCha20` (draft-irtf-cfrg-xchacha) and
+/// ChaCha20-Poly1305 (RFC 8439), each checked against its published test vector.
 #[test]
 fn the_sealed_bytes_are_frozen() {
     let hex = sealed().iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
@@ -207,7 +210,7 @@ fn a_sealed_deck_opens_for_its_own_hand_and_key_only() {
     let other_key = SealingKey::new([9; 32]);
     let why = why_not(&other_key, TABLE, HAND, &sealed());
     assert_eq!(why, SealError::WrongKey { id: key().id(), given: other_key.id() });
-    // Under a forged key id the other key still opens nothing.
+    // Forging the key ID does not let the other key open the deck.
     let mut forged = sealed();
     forged[1..17].copy_from_slice(&other_key.id().0);
     assert_eq!(why_not(&other_key, TABLE, HAND, &forged), SealError::Damaged);
@@ -344,6 +347,6 @@ fn a_made_id_is_a_uuid_of_version_7_and_sorts_by_time() {
     assert!(ids.is_sorted_by(|earlier, later| earlier < later));
     assert_eq!(ids[0][..6], 1_700_000_000_000u64.to_be_bytes()[2..]);
     assert!(ids.iter().all(|id| id[6] >> 4 == 7 && id[8] >> 6 == 0b10));
-    // At the same time, another id.
+    // Two IDs with the same timestamp still differ.
     assert_ne!(id(0), ids[0]);
 }

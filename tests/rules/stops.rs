@@ -1,4 +1,4 @@
-//! The clock of a tournament in pauses and outages (R43). All times are in seconds.
+//! Tests how pauses and outages affect a tournament's clock (R43). All times are in seconds.
 
 use razz_dealer::engine::{Level, Micros, Stakes, Tournament, TournamentClock};
 use support::world::chips;
@@ -13,10 +13,11 @@ enum Step {
     Resume(i64),
 }
 
-/// The steps; then the version, how long the clock has stood, and the level at second 250 with its end.
+/// A case's name and steps, then the expected results: the clock's version, its total paused time, and the number and
+/// end of the level at second 250.
 type Case = (&'static str, &'static [Step], u32, i64, u32, Option<i64>);
 
-/// Without a stop, level 1 begins at 100, a break at 160, level 3 at 220, and the last one at 280.
+/// If the clock never stops, level 1 begins at 100, a break at 160, level 3 at 220, and the last level at 280.
 const CASES: &[Case] = &[
     ("no stop", &[Resume(120), Beat(240)], 0, 0, 3, Some(280)),
     ("in a pause", &[Pause(159)], 1, 0, 1, None),

@@ -1,5 +1,5 @@
-//! A table remembers who left within its return window, but not more than a hundred of them. Scripts would be too long
-//! for this.
+//! Tests that a table remembers at most 100 of the players who left within its return window. A script for this would
+//! be too long.
 
 use razz_dealer::engine::{
     Chips, Micros, PlayerId, Preset, Rejection, Settings, Stakes, Table, TableCommand, TableSettings,
@@ -40,7 +40,7 @@ fn the_one_with_the_fewest_chips_is_forgotten_first() {
     sit_down(&mut table, 7, 1, Micros(101)).expect("a free seat");
     let refused = Rejection::BuyInOutOfRange { chips: chips(49), min: chips(50), max: None };
     assert_eq!(sit_down(&mut table, 0, 49, Micros(101)), Err(refused));
-    // Who is back is forgotten, and so is everybody who has been away for too long.
+    // The table forgets players who return, and players whose return window has expired.
     sit_down(&mut table, 0, 50, Micros(101)).expect("a free seat");
     assert_eq!(table.state().departures.len(), 99);
     change(&mut table, &TableCommand::LeaveSeat { player: player(7), after_hand: false }, Micros(MINUTE + 99))

@@ -1,18 +1,18 @@
-//! How a hand ends.
+//! Captures the result of a scripted hand, so that runs under different rules can be compared.
 
 use razz_dealer::engine::{Card, Chips, Hand, Seat, Showing, Viewer};
 
 use super::runner::Runner;
 
-/// The end of a hand, as far as its players can see it.
+/// The result of a hand, as far as its players can see it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Ending {
     /// The chips in front of each seat.
     stacks: Vec<(Seat, Chips)>,
-    /// The seats that showed, in the order in which they did.
+    /// The seats that showed their hands, in the order of showing.
     shown: Vec<Seat>,
     mucked: Vec<Seat>,
-    /// For each player, and each seat: the down cards of the seat that the player sees afterwards.
+    /// The down cards that each player can see after the hand, as (viewer, owner, cards).
     seen: Vec<(Seat, Seat, Vec<Card>)>,
 }
 
@@ -35,7 +35,7 @@ impl Runner {
     }
 }
 
-/// The seats that mucked, in seat order.
+/// Returns the seats that mucked, in seat order.
 pub fn mucked(hand: &Hand) -> Vec<Seat> {
     hand.players().filter(|(_, player)| player.showing() == Showing::Mucked).map(|(seat, _)| seat).collect()
 }

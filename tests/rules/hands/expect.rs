@@ -1,4 +1,4 @@
-//! Statements that check the state of the table and its hand.
+//! Evaluates the script statements that check the state of the table and its hand.
 
 use std::fmt::Debug;
 
@@ -11,7 +11,7 @@ use super::ending::mucked;
 use super::runner::{Fresh, Runner};
 use super::words::{Words, card, quoted};
 
-/// Compares one statement with the table.
+/// Checks one statement against the current state of the table.
 pub fn check(runner: &mut Runner, statement: &str) -> Result<(), String> {
     let mut words = Words::of(statement);
     let keyword = words.next().unwrap_or_default();
@@ -71,7 +71,7 @@ fn same<T: PartialEq + Debug>(said: &T, found: &T) -> Result<(), String> {
     if said == found { Ok(()) } else { Err(format!("the script says {said:?}; it is {found:?}")) }
 }
 
-/// The events of one kind that the latest order caused.
+/// Applies `pick` to the hand events that the latest request caused, and collects the matches.
 fn fresh<T>(runner: &Runner, pick: impl Fn(&Event) -> Option<T>) -> Vec<T> {
     runner.fresh.of_hand().iter().filter_map(pick).collect()
 }
@@ -80,7 +80,7 @@ fn street(street: Street) -> &'static str {
     street.words().trim_end_matches(" street")
 }
 
-/// `3: fold, call 2, complete 10`, or `none`.
+/// Checks the legal actions, written as `3: fold, call 2, complete 10` or `none`.
 fn legal(runner: &Runner, rest: &str) -> Result<(), String> {
     let found = runner.hand().legal();
     let offers: Vec<Offer> = found.offers().collect();
@@ -107,7 +107,7 @@ fn offer(text: &str) -> Result<Offer, String> {
     Ok(Offer { action, to, all_in })
 }
 
-/// `1: 7c 3c`, the door card first.
+/// Checks a seat's board, written as `1: 7c 3c` with the door card first.
 fn board(runner: &Runner, rest: &str) -> Result<(), String> {
     let (seat, cards) = rest.split_once(':').ok_or("a colon is missing after the seat")?;
     let player = runner.hand().player(Words::of(seat).seat()?).ok_or("the seat is not dealt in")?;
@@ -115,7 +115,7 @@ fn board(runner: &Runner, rest: &str) -> Result<(), String> {
     same(&said, &player.board().collect())
 }
 
-/// The seats to which the latest order dealt cards, one by one. `common` is the common card.
+/// Checks which seat received each card that the latest request dealt. `common` means the common card.
 fn dealt(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
     let mut said = Vec::new();
     while words.peek().is_some() {
@@ -131,7 +131,7 @@ fn dealt(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
     )
 }
 
-/// `1 7 2 8`: each seat with its pledge, or `none`.
+/// Checks which cuts the hand is waiting for, written as seats with their pledges (`1 7 2 8`) or `none`.
 fn awaits(runner: &Runner, rest: &str) -> Result<(), String> {
     let hand = runner.hand();
     let awaited = hand.pledges().filter(|(seat, _)| hand.missing_cuts().contains(*seat));
@@ -147,7 +147,7 @@ fn positions(runner: &Runner, rest: &str) -> Result<(), String> {
     same(&rest.to_owned(), &found.join(" "))
 }
 
-/// `48 [1 2 3] 14 [1 3]`, the main pot first, or `none`.
+/// Checks the pots, written as `48 [1 2 3] 14 [1 3]` with the main pot first, or `none`.
 fn pots(runner: &Runner, rest: &str) -> Result<(), String> {
     let mut said = Vec::new();
     for pot in rest.split_terminator(']').filter(|_| rest != "none") {
@@ -158,8 +158,8 @@ fn pots(runner: &Runner, rest: &str) -> Result<(), String> {
     same(&said, &found.iter().map(|pot| (pot.amount, pot.seats.iter().collect())).collect())
 }
 
-/// `main 48 rake 2: 2 gets 24, 3 gets 22`, or `side 1 14: 1 gets 14`: the next award. The first one made is checked
-/// first.
+/// Checks the next award, written as `main 48 rake 2: 2 gets 24, 3 gets 22` or `side 1 14: 1 gets 14`. Awards are
+/// checked in the order in which they were made.
 fn award(runner: &mut Runner, rest: &str) -> Result<(), String> {
     let (pot, gets) = rest.split_once(':').ok_or("a colon is missing after the pot")?;
     let mut words = Words::of(pot);
@@ -186,7 +186,7 @@ fn award(runner: &mut Runner, rest: &str) -> Result<(), String> {
     same(&(number, amount, rake, shares), &found)
 }
 
-/// `ante 1 bring-in 2 bets 10 20`: the settings of the next hand.
+/// Checks the stakes of the next hand, written as `ante 1 bring-in 2 bets 10 20`.
 fn plays_at(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
     let stakes = runner.table().settings().stakes;
     words.word("ante")?;
@@ -199,7 +199,8 @@ fn plays_at(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
     words.end()
 }
 
-/// `asked with 50`, `idle with 50`, `closed with 50` or `eliminated in hand 1 from 4`.
+/// Checks why the latest request freed a seat, written as `asked with 50`, `idle with 50`, `closed with 50` or
+/// `eliminated in hand 1 from 4`.
 fn left(runner: &Runner, rest: &str) -> Result<(), String> {
     let event = if let Fresh::Table(event) = &runner.fresh { event.as_deref() } else { None };
     let Some(TableEvent::SeatLeft { chips, cause, .. }) = event else { return Err("nobody has left".to_owned()) };
@@ -212,7 +213,7 @@ fn left(runner: &Runner, rest: &str) -> Result<(), String> {
     same(&rest, &found.as_str())
 }
 
-/// `playing`, `played-out`, `settled` or `voided "reason"`.
+/// Checks the hand's status, written as `playing`, `played-out`, `settled` or `voided "reason"`.
 fn outcome(runner: &Runner, rest: &str) -> Result<(), String> {
     let found = match runner.view(&Viewer::Public).status {
         Status::Settled => "settled".to_owned(),
@@ -223,8 +224,9 @@ fn outcome(runner: &Runner, rest: &str) -> Result<(), String> {
     same(&rest.to_owned(), &found)
 }
 
-/// `2 of 3: 4h 6h Qh`: the down cards of seat 3 that the player in seat 2 sees. The viewer may also be `public` or
-/// `stranger`. `nothing` means no cards, `sealed` that they come sealed to the viewer's key.
+/// Checks which down cards a viewer sees. `2 of 3: 4h 6h Qh` means that the player in seat 2 sees these cards of seat
+/// 3. The viewer may also be `public` or `stranger`. `nothing` means no cards, and `sealed` means that they are sealed
+/// to the viewer's key.
 fn sees(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
     let viewer = match words.peek() {
         Some("public") => Viewer::Public,

@@ -1,57 +1,58 @@
-//! The scripted hands of `tests/hands`. Each script can be read aloud, and its header names the rules that it proves.
-//! Only the engine plays them. Every number in them was worked out by hand from `docs/rules.md`.
+//! Runs the scripted hands in `tests/hands` against the engine alone. Scripts are written in a small, readable
+//! language, and each header lists the rules that the script tests. All expected numbers were calculated manually from
+//! `docs/rules.md`.
 //!
 //! Each line has one statement. A line that begins with `#` is a comment. The first line is the header,
-//! `# R19 R21: what the hand proves`. One line `# By hand: ...` has the arithmetic.
+//! `# R19 R21: what the hand proves`. A line `# By hand: ...` must show the arithmetic.
 //!
-//! Settings, which hold from the next hand on:
+//! Settings, which take effect with the next hand:
 //! - `rules PRESET`, `rule FIELD VALUE`, `stakes ante 1 bring-in 2 small-bet 10` (an omitted amount is the preset's
 //!   share), `rake 1 per 20 cap 3 for 2 none-on-third`, `settle-at-once`, `open-decks`, `clock 15` (seconds to act).
-//! - `seat-count 6`, `buy-in 50 to 200` (or `buy-in 50`: no maximum), `return-window 60` (seconds) hold at once.
-//!   So does `sit-out-limit 60`. `cut-time 1` (seconds, or 0) lets players pledge.
+//! - `seat-count 6`, `buy-in 50 to 200` (or `buy-in 50`: no maximum), `return-window 60` (seconds) and
+//!   `sit-out-limit 60` take effect immediately. `cut-time 1` (seconds, or 0) lets players pledge.
 //! - `currency cup`, `levels in 60: ante 1 bring-in 2 small-bet 10 for 600, break for 300, ante 2 ...`: a tournament
-//!   that starts 60 seconds after the script. `create SETTING`: the table is created anew, with this setting.
+//!   that starts 60 seconds after the script. `create SETTING`: recreates the table with this setting.
 //! - `flip FIELD VALUE VALUE...`: plays the whole script once under each value of this rule. `flip shares PRESET...`
-//!   does the same for the preset that gives omitted stakes.
-//! - `under VALUE: STATEMENT`: the statement counts only in the run with this value.
+//!   does the same for the preset that supplies omitted stakes.
+//! - `under VALUE: STATEMENT`: the statement applies only in the run with this value.
 //!
-//! Orders to the table and its hand:
+//! Requests to the table and its hand:
 //! - `seat 1 stack 100 player bob cards Ac 2c 7c`: a player sits down. Without `player`, the name is `p1`. The cards
-//!   are in the order in which the seat gets them. `??` is any card. A card that is not stated is the highest free one.
-//!   `cards 1 Ac 2c` and `common 4c` state other cards. `seat any stack 50 player bob`: the lowest free seat.
+//!   are listed in dealing order. `??` is any card. An unspecified card is the highest free one.
+//!   `cards 1 Ac 2c` and `common 4c` specify other cards. `seat any stack 50 player bob` takes the lowest free seat.
 //! - `add-chips 1 50`, `leave 1`, `leave-after 1` (the hand), `sit-out 1`, `sit-in 1`, `close`. `card-key 1 7`: a key
-//!   of 32 such bytes, or `none`.
-//!   `wait 60`: so many seconds go by. `move 1`: the player leaves, but plays the hand to its end. `disconnect 1`,
-//!   `close-after-hand`. The dealer's own orders are `free-seat 1` and `note-no-chips 1`.
-//! - `deal`, `deal hand 2`, `settle`, `settle hand 1`, `void "reason"`: without a number, the next or the latest hand
-//!   is meant. `collect-rake`: the rake of the table goes to the house.
+//!   of 32 bytes with value 7, or `none`.
+//!   `wait 60`: 60 seconds pass. `move 1`: the player leaves, but plays the hand to its end. `disconnect 1`,
+//!   `close-after-hand`. The dealer's automatic commands are `free-seat 1` and `note-no-chips 1`.
+//! - `deal`, `deal hand 2`, `settle`, `settle hand 1`, `void "reason"`: without a number, these apply to the next or
+//!   the latest hand. `collect-rake`: the table's rake goes to the house.
 //! - `3: raise 26 all-in`, `1 2 3: check`: the actions of players. `all-in` must be written if and only if the action
-//!   is all-in. `check-down`: everybody checks, as long as the player to act may check. `time-out 3 -> fold`: the time
-//!   of seat 3 is up, so it folds. `restart-clock`: the player to act has all their time again.
-//! - `pledge 1 7`: a pledge of 32 such bytes. `cut 1`, or `cut 1 next 8` with a pledge for the next hand. `end-cut`:
-//!   the time for cuts is up. All cuts give the same order, from position 51 down to 0.
-//! - `refused STATEMENT -> Variant { data }`: the order is refused with this error. `says "message"` on the next line
-//!   checks its message.
+//!   is all-in. `check-down`: everybody checks, as long as the player to act may check. `time-out 3 -> fold`: seat 3
+//!   runs out of time and is folded. `restart-clock`: resets the time of the player to act.
+//! - `pledge 1 7`: a pledge of 32 bytes with value 7. `cut 1`, or `cut 1 next 8` with a pledge for the next hand.
+//!   `end-cut`: the cut time runs out. All cuts give the same order, from position 51 down to 0.
+//! - `refused STATEMENT -> Variant { data }`: the request must be rejected with this error. `says "message"` on the
+//!   next line checks the error's message.
 //!
-//! Checks, with `none` for nobody:
+//! Checks, where `none` means an empty list:
 //! - `legal 3: fold, call 2, complete 10`, `turn 3`, `street fourth`, `board 1: 7c 3c`, `common-card 4c`,
 //!   `cards-dealt 9`, `pots 48 [1 2 3] 14 [1 3]`, `shown 1 2`, `mucked 3`, `words 1 "..."`, `outcome settled`.
-//! - `dealt 1 2 3 common`, `anted 1 5`, `returned 3 10`: everything of this kind that the latest order caused.
-//!   `no-event`: the order caused nothing, because there was nothing to change.
-//! - `award main 48 rake 2: 2 gets 24, 3 gets 22`, `award side 1 14: 1 gets 14`: the next award. A script names all
+//! - `dealt 1 2 3 common`, `anted 1 5`, `returned 3 10`: all events of this kind that the latest request caused.
+//!   `no-event`: the request caused no event, because there was nothing to change.
+//! - `award main 48 rake 2: 2 gets 24, 3 gets 22`, `award side 1 14: 1 gets 14`: the next award. A script checks all
 //!   awards of a hand or none.
 //! - `raked 2` (the hand), `table-rake 5` (not collected yet), `stacks 1 91 2 48` (the chips in front of every seat),
 //!   `plays-at ante 1 bring-in 2 bets 10 20` (the next hand), `sees 2 of 3: 4h 6h Qh` (the down cards of seat 3 that
 //!   the player in seat 2 sees; the viewer may also be `public` or `stranger`, and the cards `nothing` or `sealed`).
-//! - `preset club` (of the next hand), `result "Seat 1 wins 6."` (what everybody is told).
-//! - `level 2` (of the latest hand), `absent 1 3` (the dealer acts for them at once).
-//! - `left asked with 50`, `left eliminated in hand 1 from 4`: the latest order freed a seat. Other causes are `idle`
-//!   and `closed`.
-//! - `awaits 1 7 2 8`: the seats whose cuts the hand waits for, each with its pledge. `positions 51 50`: those that the
-//!   latest order dealt.
-//! - `still-open`: the script ends with its hand open. Without this statement, that is an error.
+//! - `preset club` (of the next hand), `result "Seat 1 wins 6."` (the public summary of the hand).
+//! - `level 2` (of the latest hand), `absent 1 3` (the dealer acts for these seats immediately).
+//! - `left asked with 50`, `left eliminated in hand 1 from 4`: the latest request freed a seat. Other causes are
+//!   `idle` and `closed`.
+//! - `awaits 1 7 2 8`: the seats whose cuts the hand waits for, each with its pledge. `positions 51 50`: the deck
+//!   positions that the latest request dealt.
+//! - `still-open`: the script ends with its hand open. Without this statement, an open hand is an error.
 //!
-//! After every event the chips are counted. No card may be dealt twice, or out of the order of an uncut deck.
+//! The runner counts the chips after every event. No card may be dealt twice, and an uncut deck must be dealt in order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -118,7 +119,8 @@ fn every_rejection_is_met_in_a_script() {
     assert!(missing.is_empty(), "no script meets these refusals: {missing:?}");
 }
 
-/// Section 9: for each difference between two presets, there is a hand that ends differently under the two values.
+/// For each rule on which two presets differ, some script must end differently under the two values. See "Presets" in
+/// `docs/rules.md`.
 #[test]
 fn every_disputed_rule_makes_a_hand_end_otherwise() {
     let mut wanted: BTreeSet<(String, String, String)> = BTreeSet::new();
@@ -127,7 +129,7 @@ fn every_disputed_rule_makes_a_hand_end_otherwise() {
         for (field, value) in rules::fields(&preset.rules()) {
             values.entry(field).or_default().insert(value);
         }
-        // The shares of ante and bring-in belong to the stakes. They are not a field of the rules.
+        // The default ante and bring-in belong to the stakes, so `fields` does not list them.
         if preset.ante_divisor().is_some() {
             values.entry("shares").or_default().insert(preset.name().to_owned());
         }
@@ -150,7 +152,7 @@ fn every_disputed_rule_makes_a_hand_end_otherwise() {
     assert!(wanted.is_empty(), "no script ends differently under these values: {wanted:?}");
 }
 
-/// The presets in the order of `docs/rules.md`, and the value of each field in each of them.
+/// The presets, in the order of `docs/rules.md`. `FIELDS` has the value of each rule in each preset.
 const PRESETS: [&str; 5] = ["full_tilt", "pokerstars", "club", "romanian", "wsop"];
 const FIELDS: [(&str, [&str; 5]); 11] = [
     ("suit_order", ["spades_highest", "spades_highest", "spades_highest", "clubs_highest", "spades_highest"]),
@@ -172,7 +174,7 @@ const FIELDS: [(&str, [&str; 5]); 11] = [
     ("open_all_in_hands", ["yes", "no", "no", "yes", "yes"]),
     (
         "mucked_hands",
-        // Under `romanian` all hands are shown, so this value does not matter. The engine has that of `pokerstars`.
+        // `romanian` shows all hands, so its value does not matter. The engine uses the value of `pokerstars`.
         [
             "players_of_the_hand",
             "players_of_the_hand",
@@ -207,7 +209,6 @@ fn pairs<T: Clone>(items: &[T]) -> Vec<(T, T)> {
 
 const OPENING: &str = "# R12: a sample\n# By hand: nothing\nseat 1 stack 9\nseat 2 stack 9 cards ?? ?? Kd\ndeal\n";
 
-/// A mistake in a script is reported with its file and line.
 #[test]
 fn a_wrong_script_is_refused_by_line() {
     let samples = [

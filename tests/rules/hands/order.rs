@@ -11,7 +11,7 @@ use super::words::{Words, quoted};
 /// A request to the table.
 pub enum Order {
     Table(TableCommand),
-    /// Without a number it is the next hand.
+    /// Deals a hand. `None` means the next hand number.
     Deal {
         hand: Option<u64>,
     },
@@ -21,27 +21,27 @@ pub enum Order {
         to: Option<Chips>,
         all_in: bool,
     },
-    /// The player's time is up, and the dealer must take this action for them.
+    /// The player's time runs out, and the dealer is expected to take `action` for them.
     TimeOut {
         seat: Seat,
         action: Action,
     },
     /// A cut, or the end of the wait for cuts.
     Cut(Command),
-    /// Settle, void, or restart the clock. Without a number it is the latest hand.
+    /// Settles or voids a hand, or restarts its clock. `None` means the latest hand.
     End {
         hand: Option<u64>,
         command: Command,
     },
 }
 
-/// Why a statement gives no request to the table.
+/// The reason why a statement could not be parsed as a request.
 pub enum NoOrder {
-    /// It is another kind of statement.
+    /// The statement is not a request.
     Other,
-    /// It cannot be read.
+    /// The statement has a syntax error.
     Unreadable(String),
-    /// R7 or the limits of the house rules refuse it. Holds the error in debug format and as a message.
+    /// The settings violate R7 or the limits of the house rules. Holds the error's debug text and its message.
     Invalid(String, String),
 }
 
@@ -51,7 +51,7 @@ impl From<String> for NoOrder {
     }
 }
 
-/// The orders of a statement: one for each seat that it names, or a single one if it names none.
+/// Parses a statement into requests: one for each seat in a list of actions, and otherwise a single one.
 pub fn parse(runner: &Runner, text: &str) -> Result<Vec<Order>, NoOrder> {
     if text.starts_with(|first: char| first.is_ascii_digit()) {
         return Ok(actions(text)?);
@@ -123,7 +123,7 @@ fn sit_out(runner: &Runner, seat: Seat, sitting_out: bool) -> Order {
     Order::Table(TableCommand::SetSittingOut { player: runner.player_at(seat), sitting_out })
 }
 
-/// `7` stands for the key of 32 such bytes. `none` takes the key away.
+/// Parses a card key. `7` means 32 bytes of value 7, and `none` removes the key.
 fn card_key(words: &mut Words<'_>) -> Result<Option<CardKey>, String> {
     if words.takes("none") {
         return Ok(None);
@@ -135,7 +135,7 @@ fn bytes(words: &mut Words<'_>) -> Result<[u8; 32], String> {
     Ok([u8::try_from(words.number()?).map_err(|_| "a key or a pledge is a number below 256")?; 32])
 }
 
-/// `1`, or `1 next 8`.
+/// Parses the arguments of `cut`: `1`, or `1 next 8`.
 fn cut(words: &mut Words<'_>) -> Result<Order, String> {
     let seat = words.seat()?;
     let next_pledge = if words.takes("next") { Some(Pledge::new(bytes(words)?)) } else { None };
@@ -150,7 +150,7 @@ fn action(word: &str) -> Result<Action, String> {
     Action::from_word(word).ok_or_else(|| format!("`{word}` is not an action"))
 }
 
-/// `3: raise 26 all-in`, or `1 2 3: check`.
+/// Parses player actions such as `3: raise 26 all-in` or `1 2 3: check`.
 fn actions(text: &str) -> Result<Vec<Order>, String> {
     let (seats, what) = text.split_once(':').ok_or("a colon is missing after the seats")?;
     let mut words = Words::of(what);
@@ -163,8 +163,8 @@ fn actions(text: &str) -> Result<Vec<Order>, String> {
     Ok(seats.into_iter().map(|seat| Order::Act { seat, action, to, all_in }).collect())
 }
 
-/// `seat 1 stack 100`, optionally with `player NAME`. The words after `cards` are for the deck. `seat any` needs a
-/// player.
+/// Parses `seat 1 stack 100`, optionally with `player NAME`, which `seat any` requires. The runner reads the words
+/// after `cards`.
 fn take_seat(words: &mut Words<'_>) -> Result<Order, String> {
     let seat = if words.takes("any") { None } else { Some(words.seat()?) };
     words.word("stack")?;
@@ -181,7 +181,7 @@ fn take_seat(words: &mut Words<'_>) -> Result<Order, String> {
     Ok(Order::Table(TableCommand::TakeSeat { seat, player, chips }))
 }
 
-/// The player in a seat, unless a script names another.
+/// Returns the default player for a seat, such as `p1` for seat 1.
 pub fn usual_player(seat: Seat) -> PlayerId {
     PlayerId::new(&format!("p{seat}")).expect("a short name without control characters")
 }

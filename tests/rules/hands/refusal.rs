@@ -1,4 +1,4 @@
-//! The names of all refusals, which the scripts must cover, and the text of a refusal in a script.
+//! Lists the rejections that the scripts must cover, and formats a rejection as scripts write it.
 
 use razz_dealer::engine::{Legal, Rejection};
 
@@ -6,20 +6,19 @@ use super::runner::START;
 
 macro_rules! rejections {
     ($($name:ident),+ $(,)?) => {
-        /// Every variant, in order of precedence.
+        /// The variants that scripts must cover, in order of precedence.
         pub const ALL: &[&str] = &[$(stringify!($name)),+];
 
-        /// The variant's name. After a variant is added to the engine, this does not compile until the variant is
-        /// listed.
+        /// Returns the variant's name. The match is exhaustive, so a new variant in the engine must be listed here.
         pub fn name(rejection: &Rejection) -> &'static str {
             match rejection {
                 $(Rejection::$name { .. } => stringify!($name),)+
-                // A script has no callers, so none can meet these. The service tests do.
+                // Scripts have no callers, so they cannot trigger these rejections. The service tests cover them.
                 Rejection::Removed => "Removed",
                 Rejection::StaysInTournament => "StaysInTournament",
                 Rejection::ClockStopped => "ClockStopped",
                 Rejection::NoSelfService => "NoSelfService",
-                // The engine hashes nothing. The simulation meets this one.
+                // The engine computes no hashes, so the simulation covers this rejection.
                 Rejection::CutMismatch { .. } => "CutMismatch",
             }
         }
@@ -63,7 +62,7 @@ rejections!(
     CutTooLate,
 );
 
-/// As a script writes it: `CapReached { max_raises: 3, legal: [fold, call 40] }`.
+/// Formats a rejection as scripts write it, such as `CapReached { max_raises: 3, legal: [fold, call 40] }`.
 pub fn in_script(rejection: &Rejection) -> String {
     if let Rejection::TournamentPaused { until } = rejection {
         return format!("TournamentPaused {{ until: second {} }}", (until.0 - START.0) / 1_000_000);

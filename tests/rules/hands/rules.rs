@@ -1,4 +1,4 @@
-//! House rules by the names of their fields, for the statements `rule`, `rake` and `flip`.
+//! Reads and sets house rules by field name, for the statements `rule`, `rake` and `flip`.
 
 use razz_dealer::engine::{
     Chips, FirstToShow, HeadsUpCap, HouseRules, LosingHands, MuckedHands, OddChip, Rake, SuitOrder,
@@ -36,7 +36,7 @@ fn name<T: PartialEq>(values: &Values<T>, value: &T) -> String {
     found.map(|(name, _)| (*name).to_owned()).expect("every value of a rule has a word")
 }
 
-/// Sets one field of the rules to the value that the word names.
+/// Parses `word` and stores it in the named field of `rules`.
 pub fn set(rules: &mut HouseRules, field: &str, word: &str) -> Result<(), String> {
     match field {
         "suit_order" => rules.suit_order = value(SUIT_ORDERS, word)?,
@@ -54,10 +54,11 @@ pub fn set(rules: &mut HouseRules, field: &str, word: &str) -> Result<(), String
     Ok(())
 }
 
-/// Every field and its value in words. If the rules get a new field, this does not compile until the field is added.
+/// Returns the name and value of each rule, as scripts write them. The destructuring is exhaustive, so a new field must
+/// be added here.
 pub fn fields(rules: &HouseRules) -> Vec<(&'static str, String)> {
     let HouseRules {
-        // It only says where the other fields came from.
+        // The preset is not a rule. It only records where the other fields came from.
         preset: _,
         suit_order,
         bring_in_may_fold,
@@ -86,8 +87,8 @@ pub fn fields(rules: &HouseRules) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Reads what follows `rake`: `1 per 20`, then any number of `cap 3` or `cap 3 for 2` (players), then `none-on-third`.
-/// The outer error is a mistake in the text. The inner error is a rake that the engine refuses.
+/// Parses the arguments of `rake`: `1 per 20`, then any number of `cap 3` or `cap 3 for 2` (players), then
+/// `none-on-third`. The outer error is a syntax error, and the inner error is the engine's rejection of the rake.
 pub fn rake(words: &mut Words<'_>) -> Result<Result<Rake, String>, String> {
     let amount = words.chips()?;
     words.word("per")?;

@@ -1,4 +1,4 @@
-//! Plays a script at a table, and checks what must hold after every event in any script.
+//! Runs a script against a table, and checks the invariants after every event.
 
 use std::collections::BTreeSet;
 use std::fmt::{Debug, Display};
@@ -14,21 +14,21 @@ use super::stock::Stock;
 use super::words::{Words, card};
 use super::{expect, refusal, rules};
 
-/// When each script begins.
+/// The time at which every script starts.
 pub const START: Micros = Micros(1_750_000_000_000_000);
 
-/// One value of a rule, which holds under every preset that a script names. The field `shares` stands for the preset
-/// that gives omitted stakes.
+/// A rule value that overrides every preset in one run of a script. The special field `shares` selects the preset that
+/// supplies omitted stakes.
 #[derive(Clone)]
 pub struct Flip {
     pub field: String,
     pub value: String,
 }
 
-/// What an accepted order led to.
+/// The events caused by an accepted request.
 pub enum Fresh {
     Hand(Vec<Event>),
-    /// `None` if there was nothing to change.
+    /// The table event, or `None` if the request changed nothing.
     Table(Option<Box<TableEvent>>),
 }
 
@@ -37,7 +37,7 @@ impl Fresh {
         if let Fresh::Hand(events) = self { events } else { &[] }
     }
 
-    /// Checks that the order led to nothing.
+    /// Checks that the request caused no event.
     pub fn none(&self) -> Result<(), String> {
         match self {
             Fresh::Table(None) => Ok(()),
@@ -48,24 +48,24 @@ impl Fresh {
     }
 }
 
-/// The table and the state of the script.
+/// A table and the state of the script that runs against it.
 pub struct Runner {
     pub(super) table: Table,
     now: Micros,
     stock: Stock,
     preset: Preset,
     flip: Option<Flip>,
-    /// The events of the latest accepted order.
+    /// The events of the latest accepted request.
     pub(super) fresh: Fresh,
-    /// The number of awards that the script has named.
+    /// The number of awards that the script has checked in this hand.
     pub(super) awards_named: usize,
-    /// The message of the latest refusal.
+    /// The message of the latest rejection.
     pub(super) said: String,
-    /// The refusals that the script expected and got.
+    /// The names of the expected rejections that occurred.
     pub(super) refusals: BTreeSet<&'static str>,
-    /// Chips that came to the table and have not left it.
+    /// The chips brought to the table, minus those taken away.
     pub(super) brought: Chips,
-    /// Rake of settled hands that was not collected yet.
+    /// The uncollected rake from settled hands.
     pub(super) raked: Chips,
     pub(super) still_open: bool,
 }
@@ -74,7 +74,7 @@ impl Runner {
     pub fn new(flip: Option<Flip>) -> Runner {
         let chips = |units| Chips::new(units).expect("a small amount");
         let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("valid stakes");
-        // An hour: hands wait to be settled.
+        // Delay settlement by an hour, so that a hand stays open until the script settles it.
         let settings = Settings { settle_after_ms: 3_600_000, ..Settings::new(stakes, Preset::Pokerstars.rules()) };
         Runner {
             table: Table::new(settings, START),
@@ -104,24 +104,24 @@ impl Runner {
         self.stock.dealt()
     }
 
-    /// The chips in front of each player.
+    /// Returns the chips in front of each player.
     pub fn stacks(&self) -> Vec<(Seat, Chips)> {
         self.table.occupants().map(|(seat, _)| (seat, self.table.chips_in_front(seat))).collect()
     }
 
-    /// The preset that gives omitted stakes.
+    /// Returns the preset that supplies omitted stakes.
     pub fn shares(&self) -> Preset {
         let flipped = self.flip.as_ref().filter(|flip| flip.field == "shares");
         flipped.and_then(|flip| Preset::named(&flip.value)).unwrap_or(self.preset)
     }
 
-    /// The player in the seat, or the usual one if it is empty.
+    /// Returns the player in `seat`, or the seat's default player if it is empty.
     pub fn player_at(&self, seat: Seat) -> PlayerId {
         let occupant = self.table.occupants().find(|(other, _)| *other == seat);
         occupant.map_or_else(|| usual_player(seat), |(_, occupant)| occupant.player.clone())
     }
 
-    /// The hand as this viewer may know it.
+    /// Returns the hand as `viewer` sees it.
     pub fn view(&self, viewer: &Viewer) -> View {
         View::of(self.hand(), viewer, Some(&self.stock.deck()))
     }
@@ -149,7 +149,7 @@ impl Runner {
         }
     }
 
-    /// Begins with a new table, for a setting that cannot change later.
+    /// Replaces the table with a new one, for a setting that cannot be changed after creation.
     fn create(&mut self, setting: &str) -> Result<(), String> {
         if self.table.occupants().next().is_some() || self.table.next_number() > 1 {
             return Err("`create` must come before the first player".to_owned());
@@ -184,7 +184,7 @@ impl Runner {
         }
     }
 
-    /// Updates the state of the script after an accepted order.
+    /// Updates the script's state after an accepted request.
     fn after(&mut self, statement: &str) -> Result<(), String> {
         let mut words = Words::of(statement);
         match words.next() {
@@ -200,7 +200,7 @@ impl Runner {
         }
     }
 
-    /// A flipped rule keeps its value under every preset.
+    /// Reapplies the flipped rule after a preset has overwritten it.
     fn keep_flip(&mut self) -> Result<(), String> {
         let Some(flip) = self.flip.clone().filter(|flip| flip.field != "shares") else { return Ok(()) };
         let mut settings = self.table.state().settings.clone();
@@ -208,7 +208,7 @@ impl Runner {
         self.follow(&Order::Table(TableCommand::ChangeSettings(settings)))
     }
 
-    /// Everybody checks as long as a check is legal.
+    /// Makes each player check, for as long as checking is legal.
     fn check_down(&mut self) -> Result<(), String> {
         let mut checks = 0;
         while let (Some(seat), Some(_)) = (self.hand().waits_for(), self.hand().legal().offer(Action::Check)) {
@@ -218,7 +218,7 @@ impl Runner {
         if checks > 0 { Ok(()) } else { Err(format!("nobody may check; legal: {}", self.hand().legal())) }
     }
 
-    /// `STATEMENT -> Variant { data }`.
+    /// Checks that a request is rejected with the expected error. `text` has the form `STATEMENT -> Variant { data }`.
     fn refused(&mut self, text: &str) -> Result<(), String> {
         let (statement, expected) = text.rsplit_once(" -> ").ok_or("`->` and the refusal are missing")?;
         let found = match order::parse(self, statement) {
@@ -262,7 +262,7 @@ impl Runner {
         events.map(Fresh::Hand)
     }
 
-    /// Carries out an order that must be accepted.
+    /// Executes a request that must be accepted.
     fn follow(&mut self, order: &Order) -> Result<(), String> {
         let deals = matches!(order, Order::Deal { .. });
         if deals {
@@ -272,7 +272,7 @@ impl Runner {
         let before = if deals { self.stock.gathered() } else { self.stock.clone() };
         let waits_for = self.hand().waits_for();
         let ask = |stock: &Stock| self.ask(order, stock).map_err(|refused| format!("refused: {refused}"));
-        // Twice: see the stock.
+        // Decide twice: first to learn which positions are dealt, then with the script's cards in those positions.
         let mut stock = before.clone();
         stock.place(ask(&before)?.of_hand())?;
         let fresh = ask(&stock)?;
@@ -314,13 +314,13 @@ impl Runner {
         Ok(())
     }
 
-    /// Either no award is named, or all of them.
+    /// Verifies that the script has checked either all awards of the hand or none.
     fn awards_are_named(&self) -> Result<(), String> {
         let (named, all) = (self.awards_named, self.hand().awards().len());
         if named == 0 || named == all { Ok(()) } else { Err(format!("{named} of {all} awards are named")) }
     }
 
-    /// Checks what must hold at the end of a script.
+    /// Checks the conditions that must hold at the end of a script.
     pub fn close(&self) -> Result<(), String> {
         self.awards_are_named()?;
         if self.hand().is_open() != self.still_open {

@@ -1,30 +1,30 @@
-//! A script that was read from its file, and its runs.
+//! Parses a script file and runs it.
 
 use std::collections::BTreeSet;
 
 use super::ending::Ending;
 use super::runner::{Flip, Runner};
 
-/// A script.
+/// A parsed script.
 pub struct Script {
     /// The file's name.
     pub name: String,
-    /// The rules that its header names.
+    /// The rule numbers listed in the header.
     pub rules: Vec<u8>,
-    /// The rule that its `flip` statement names, if it has one.
+    /// The rule that the `flip` statement varies, if there is one.
     pub flip: Option<String>,
-    /// The values of that rule.
+    /// The values to try for the flipped rule.
     values: Vec<String>,
-    /// Line numbers and statements.
+    /// The statements, each with its line number.
     statements: Vec<(usize, String)>,
-    /// The number of the line after the last.
+    /// The line number just past the end of the file.
     end: usize,
 }
 
-/// One run of a script.
+/// The result of one run of a script.
 #[derive(Clone)]
 pub struct Played {
-    /// The value of the flipped rule. Empty if the script flips none.
+    /// The value of the flipped rule, or empty if the script has no `flip`.
     pub value: String,
     pub ending: Ending,
     pub refusals: BTreeSet<&'static str>,
@@ -83,7 +83,7 @@ impl Script {
     }
 }
 
-/// Reads the rules from a header such as `# R19 R21: ...`.
+/// Parses the rule numbers from a header such as `# R19 R21: ...`.
 fn header(line: &str) -> Option<Vec<u8>> {
     let (rules, _) = line.strip_prefix("# ")?.split_once(':')?;
     rules.split_whitespace().map(|rule| rule.strip_prefix('R')?.parse().ok()).collect()

@@ -9,7 +9,7 @@ use super::rules;
 use super::runner::{Runner, START};
 use super::words::Words;
 
-/// The settings of the table after this statement. `None` if it is about something else.
+/// Returns the table's settings with this statement applied, or `None` if the statement is not a setting.
 pub fn settings(runner: &Runner, text: &str) -> Result<Option<TableSettings>, NoOrder> {
     let mut settings = runner.table().state().settings.clone();
     let mut words = Words::of(text);
@@ -51,7 +51,8 @@ pub fn settings(runner: &Runner, text: &str) -> Result<Option<TableSettings>, No
     Ok(Some(settings))
 }
 
-/// `levels in 60: ante 1 bring-in 2 small-bet 10 for 600, break for 300, ante 2 bring-in 4 small-bet 20`.
+/// Parses a schedule such as `levels in 60: ante 1 bring-in 2 small-bet 10 for 600, break for 300, ante 2 bring-in 4
+/// small-bet 20`.
 fn tournament(runner: &Runner, text: &str) -> Result<Arc<Tournament>, NoOrder> {
     let parts = text.strip_prefix("levels in ").and_then(|rest| rest.split_once(':'));
     let (delay, levels) = parts.ok_or_else(|| "`in`, the seconds until the start, or a colon is missing".to_owned())?;
@@ -67,18 +68,19 @@ fn tournament(runner: &Runner, text: &str) -> Result<Arc<Tournament>, NoOrder> {
     tournament.map(Arc::new).map_err(|error| NoOrder::Invalid(format!("{error:?}"), error.to_string()))
 }
 
-/// Reads a number of seconds.
+/// Parses a number of seconds and converts it to milliseconds.
 fn millis(words: &mut Words<'_>) -> Result<u32, String> {
     u32::try_from(words.number()? * 1000).map_err(|_| "that many seconds are too many".to_owned())
 }
 
-/// Reads the name of a preset.
+/// Parses the name of a preset.
 pub fn preset(words: &mut Words<'_>) -> Result<Preset, String> {
     let name = words.next().unwrap_or_default();
     Preset::named(name).ok_or_else(|| format!("`{name}` is not a preset"))
 }
 
-/// `ante 1 bring-in 2 small-bet 10`; an omitted amount is the preset's share of the small bet.
+/// Parses stakes such as `ante 1 bring-in 2 small-bet 10`. An omitted amount defaults to the preset's share of the
+/// small bet.
 fn stakes(runner: &Runner, words: &mut Words<'_>) -> Result<Stakes, NoOrder> {
     let ante = if words.takes("ante") { Some(words.chips()?) } else { None };
     let bring_in = if words.takes("bring-in") { Some(words.chips()?) } else { None };

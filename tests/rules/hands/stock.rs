@@ -1,16 +1,16 @@
-//! The deck of a scripted hand. Who gets which position of the deck depends on who is still in, so the deck is made
-//! while it is dealt. Cards that have been dealt keep their positions. Every command is decided twice: first to learn
-//! which positions it deals, then with the stated cards in those positions.
+//! Builds the deck of a scripted hand during the deal, because which seat gets which position depends on who is still
+//! in. Cards that have been dealt keep their positions. Every command is decided twice: first to learn which positions
+//! it deals, then with the script's cards in those positions.
 
 use razz_dealer::engine::{Card, CardSet, Deck, Event, PerSeat, Seat};
 
-/// The stated cards, and the positions of the cards that have been dealt.
+/// The cards that the script specifies, and the positions of the cards dealt so far.
 #[derive(Clone)]
 pub struct Stock {
     stated: PerSeat<Vec<Option<Card>>>,
     common: Option<Card>,
     placed: [Option<Card>; Card::COUNT],
-    /// How many cards each seat has.
+    /// The number of cards dealt to each seat.
     held: PerSeat<usize>,
     dealt: usize,
     is_cut: bool,
@@ -28,7 +28,7 @@ impl Stock {
         }
     }
 
-    /// The stock for the next hand: the same stated cards, with nothing dealt.
+    /// Returns a copy for the next hand, with the same specified cards and nothing dealt.
     pub fn gathered(&self) -> Stock {
         Stock { stated: self.stated.clone(), common: self.common, ..Stock::new() }
     }
@@ -56,8 +56,8 @@ impl Stock {
         again.map_or(Ok(()), |card| Err(format!("{card} is stated twice")))
     }
 
-    /// Puts the stated cards into the positions that these events deal. If no card is stated, the highest free card is
-    /// taken: by rank, then spades, hearts, diamonds, clubs.
+    /// Puts the script's cards into the positions that `events` deal. Where the script specifies no card, uses the
+    /// highest free one: by rank, then spades, hearts, diamonds, clubs.
     pub fn place(&mut self, events: &[Event]) -> Result<(), String> {
         for event in events {
             self.is_cut |= matches!(event, Event::DeckCut { .. });
@@ -91,14 +91,14 @@ impl Stock {
         cards.into_iter().find(|&card| !stated.contains(card) && !self.placed.contains(&Some(card)))
     }
 
-    /// A whole deck, with the dealt cards in their positions.
+    /// Returns a complete deck with the dealt cards in their positions.
     pub fn deck(&self) -> Deck {
         let mut rest = Card::all().filter(|&card| !self.placed.contains(&Some(card)));
         let order = self.placed.map(|card| card.or_else(|| rest.next()).expect("52 cards for 52 places"));
         Deck::new(order).expect("each card has one place")
     }
 
-    /// How many cards have been dealt.
+    /// Returns the number of cards dealt so far.
     pub const fn dealt(&self) -> usize {
         self.dealt
     }

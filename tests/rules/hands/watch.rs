@@ -1,4 +1,4 @@
-//! Checks what must hold after every order and every event in any script.
+//! The invariants that every script checks after each request and each event.
 
 use razz_dealer::engine::{Action, Chips, Event, Outcome, Seat, TableChips, TableCommand, Viewer};
 
@@ -6,7 +6,8 @@ use super::order::Order;
 use super::runner::Runner;
 
 impl Runner {
-    /// Before its end, a hand changes no chips of the table. At its end each player gets what the view shows.
+    /// Checks that an open hand leaves the table's chips unchanged, and that a finished hand pays each player what the
+    /// view shows.
     pub(super) fn only_an_ending_moves_chips(&self, before: &TableChips) -> Result<(), String> {
         let (hand, after) = (self.hand(), self.table.chips());
         if hand.is_open() {
@@ -47,7 +48,7 @@ impl Runner {
         Ok(())
     }
 
-    /// Checks that an action did what the script says.
+    /// Checks that a request had the effect that the script describes.
     pub(super) fn is_as_said(&self, order: &Order, waits_for: Option<Seat>) -> Result<(), String> {
         let first = |skip| self.fresh.of_hand().get(skip).and_then(done);
         match *order {
@@ -71,7 +72,7 @@ impl Runner {
     }
 }
 
-/// The seat and the action of an event, and whether it was all-in.
+/// Returns the seat, the action and the all-in flag of an event, or `None` if it is not a player's action.
 fn done(event: &Event) -> Option<(Seat, Action, bool)> {
     match *event {
         Event::Folded { seat } => Some((seat, Action::Fold, false)),

@@ -2,7 +2,7 @@
 
 use razz_dealer::engine::{Card, Chips, Seat};
 
-/// The words that are left.
+/// The unread words of a statement.
 pub struct Words<'a> {
     rest: std::iter::Peekable<std::str::SplitWhitespace<'a>>,
 }
@@ -24,13 +24,13 @@ impl<'a> Words<'a> {
         self.next().ok_or_else(|| format!("{what} is missing"))
     }
 
-    /// Takes the next word, which must be this one.
+    /// Consumes the next word, which must be `wanted`.
     pub fn word(&mut self, wanted: &str) -> Result<(), String> {
         let found = self.must(wanted)?;
         if found == wanted { Ok(()) } else { Err(format!("`{wanted}` is expected, not `{found}`")) }
     }
 
-    /// Takes the next word if it is this one. Says whether it was.
+    /// Consumes the next word if it is `wanted`, and returns whether it did.
     pub fn takes(&mut self, wanted: &str) -> bool {
         let there = self.peek() == Some(wanted);
         if there {
@@ -54,7 +54,7 @@ impl<'a> Words<'a> {
         word.parse().ok().and_then(Seat::new).ok_or_else(|| format!("`{word}` is no seat"))
     }
 
-    /// Takes all words that are left, as seats. `none` stands for no seat.
+    /// Parses the remaining words as seats. `none` means an empty list.
     pub fn seats(&mut self) -> Result<Vec<Seat>, String> {
         let mut seats = Vec::new();
         if self.takes("none") {
@@ -67,7 +67,7 @@ impl<'a> Words<'a> {
         if seats.is_empty() { Err("a seat, or `none`, is missing".to_owned()) } else { Ok(seats) }
     }
 
-    /// Takes all words that are left, as seats with amounts. `none` stands for no pair.
+    /// Parses the remaining words as pairs of seat and amount. `none` means an empty list.
     pub fn pairs(&mut self) -> Result<Vec<(Seat, Chips)>, String> {
         let mut pairs = Vec::new();
         if self.takes("none") {
@@ -80,7 +80,7 @@ impl<'a> Words<'a> {
         if pairs.is_empty() { Err("a seat with an amount, or `none`, is missing".to_owned()) } else { Ok(pairs) }
     }
 
-    /// Takes all words that are left, as cards. `??` is any card.
+    /// Parses the remaining words as cards. `??` means any card.
     pub fn cards(&mut self) -> Result<Vec<Option<Card>>, String> {
         let mut cards = Vec::new();
         while let Some(word) = self.next() {
@@ -95,12 +95,12 @@ impl<'a> Words<'a> {
     }
 }
 
-/// Reads one card.
+/// Parses one card.
 pub fn card(word: &str) -> Result<Card, String> {
     word.parse().map_err(|error| format!("`{word}`: {error}"))
 }
 
-/// The text between the first and the last quotation mark.
+/// Returns the text between the first and the last quotation mark.
 pub fn quoted(text: &str) -> Result<&str, String> {
     let (first, last) = (text.find('"'), text.rfind('"'));
     let between = first.zip(last).and_then(|(first, last)| text.get(first + 1..last));

@@ -1,4 +1,5 @@
-//! Pledges and cuts in the random hands (R46). The engine hashes nothing, so any bytes and any order will do.
+//! Adds pledges and cuts to the random hands (R46). The engine computes no hashes, so arbitrary bytes and dealing
+//! orders are valid.
 
 use std::collections::VecDeque;
 
@@ -13,7 +14,7 @@ use super::{noise, views};
 
 const CUT_TIME_MS: u32 = 1000;
 
-/// In one of nine worlds the players cut. Those have no eighth seat.
+/// Enables cuts in one game out of nine, and removes the eighth seat from those tables.
 pub fn table(table: Table, world: u64) -> Table {
     if world % 9 != 2 {
         return table;
@@ -29,7 +30,7 @@ impl Game {
         [self.dice.below(256).to_le_bytes()[0]; 32]
     }
 
-    /// Some players pledge before the deal.
+    /// Makes a random subset of the players pledge before the deal.
     pub(super) fn pledge(&mut self) {
         for seat in Seat::all() {
             let state = self.table.state();
@@ -41,7 +42,7 @@ impl Game {
         }
     }
 
-    /// A hand opens with the pledges of its players, and ends all others.
+    /// Asserts that a hand opens with the pledges of its players. Opening a hand discards all other pledges.
     pub(super) fn assert_pledges(&mut self, opening: &Opening) {
         let pledges = std::mem::take(&mut self.pledges);
         assert!(opening.dealt_in.iter().all(|it| it.cut_pledge == pledges[it.seat]), "{pledges:?} in {opening:?}");
@@ -49,7 +50,7 @@ impl Game {
         assert_eq!(opening.cut_time_ms, if waits { CUT_TIME_MS } else { 0 });
     }
 
-    /// The players cut in any order, until all have, the time is up, or the hand is voided.
+    /// Makes the players cut in random order, until all have cut, the cut time runs out, or the hand is voided.
     pub(super) fn cut(&mut self, play: &mut Play, thorough: bool) {
         while let Next::Cuts(awaited) = play.reference.next(&play.deck) {
             let mut order = std::array::from_fn(|place| u8::try_from(place).expect("52 places"));

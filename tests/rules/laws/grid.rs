@@ -1,4 +1,4 @@
-//! Promise 1: an action is accepted if and only if it is legal.
+//! Checks that an action is accepted if and only if it is legal (promise 1 in `docs/guarantees.md`).
 
 use razz_dealer::engine::{Action, Chips, Command, Deck, Hand, Offer, Outcome, Refused, Rejection, Seat, decide};
 use razz_dealer::lab::players::{self, Dice};
@@ -18,11 +18,11 @@ const ACTIONS: [Action; 9] = [
     Action::Muck,
 ];
 
-/// Checks that `legal` offers what the reference offers, and that `decide` accepts that and nothing else. If
-/// `thorough`, every action is tried for every seat, with several amounts. Otherwise every action is tried for the
-/// player to act, and one for a random seat.
+/// Checks that `legal` offers the same actions as the reference, and that `decide` accepts exactly those. If `thorough`
+/// is set, tries every action for every seat, with several amounts. Otherwise tries every action for the player to act,
+/// and one for a random seat.
 ///
-/// A refusal cannot change the hand, because [`decide`] only reads it.
+/// A rejection cannot change the hand, because [`decide`] only reads it.
 pub fn accepted_is_legal(hand: &Hand, play: &Play, next: &Next, thorough: bool, dice: &mut Dice) {
     let legal = hand.legal();
     let (turn, offers): (Option<Seat>, &[Offer]) = match next {
@@ -32,7 +32,7 @@ pub fn accepted_is_legal(hand: &Hand, play: &Play, next: &Next, thorough: bool, 
     assert_eq!(legal.seat, turn, "after {:?}", play.log);
     assert_eq!(legal.offers().collect::<Vec<_>>(), offers, "after {:?}", play.log);
     assert_amounts(hand, turn, offers);
-    // A refusal must not depend on the deck. So refused commands are also tried with a deck from another hand.
+    // A rejection must not depend on the deck, so rejected commands are also tried with another hand's deck.
     let stranger = players::deck(dice.below(1000), 1);
     let mut context = |seat: Seat, action: Action| {
         let offer = offers.iter().find(|offer| offer.action == action && turn == Some(seat));
@@ -71,8 +71,7 @@ fn assert_amounts(hand: &Hand, turn: Option<Seat>, offers: &[Offer]) {
     }
 }
 
-/// Checks the answer to one command. `due` has the player to act, and the offer for this seat and action, if there is
-/// one.
+/// Checks the engine's decision on one action. `due` holds the player to act, and the matching offer if there is one.
 fn assert_answer(hand: &Hand, deck: &Deck, stranger: &Deck, command: &Command, due: (Option<Seat>, Option<&Offer>)) {
     let Command::Act { seat, action, to } = *command else { panic!("not an action") };
     let answer = decide(hand, deck, command);
@@ -104,7 +103,7 @@ fn assert_answer(hand: &Hand, deck: &Deck, stranger: &Deck, command: &Command, d
     assert_eq!(decide(hand, stranger, command), Err(rejection.into()), "a refusal depends on the deck");
 }
 
-/// Checks that a hand is settled only once it is played out, and that time runs out only for a player to act.
+/// Checks that a hand can be settled only once it is played out, and can time out only during a player's turn.
 fn assert_others(hand: &Hand, deck: &Deck, turn: Option<Seat>) {
     let settled = decide(hand, deck, &Command::Settle);
     let timed_out = decide(hand, deck, &Command::TimeOut);
@@ -117,7 +116,7 @@ fn assert_others(hand: &Hand, deck: &Deck, turn: Option<Seat>) {
     }
 }
 
-/// The refusal if it is nobody's turn.
+/// Returns the rejection to expect when it is no player's turn.
 fn over(hand: &Hand) -> Rejection {
     let number = hand.number();
     match hand.outcome() {

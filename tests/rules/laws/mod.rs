@@ -1,22 +1,22 @@
-//! The laws, over seeded random hands. `RAZZ_LAW_HANDS` sets how many.
+//! Checks the engine's invariants ("laws") over seeded random hands. `RAZZ_LAW_HANDS` sets the number of hands.
 //!
-//! Each hand is played at a table, next to a second implementation of the rules ([`reference`]), which predicts
-//! every event. The laws for every hand:
-//! - No event makes or loses a chip.
+//! Each hand is played at a table, alongside a second implementation of the rules ([`reference`]) that predicts
+//! every event. Every hand must satisfy these invariants:
+//! - No event creates or loses a chip.
 //! - The legal actions are those that the reference offers, and only legal actions are accepted.
-//! - The hand ends after a limited number of decisions.
-//! - Pots, rake, awards and winners are those of the reference.
-//! - After every event, a replay of the log gives the same hand, which decides the same.
-//! - Hidden cards decide nothing.
-//! - Chips come from a wallet in the table's currency, and go to one. A tournament table keeps R42 to R45.
-//! - A hand opens with the pledges that hold, waits for their cuts, and is dealt in their order (R46, R47).
+//! - The hand ends after a bounded number of decisions.
+//! - Pots, rake, awards and winners match the reference.
+//! - After every event, a replay of the log gives the same hand and the same decisions.
+//! - Hidden cards affect nothing until they are revealed.
+//! - Chips move only from and to wallets in the table's currency. A tournament table follows R42 to R45.
+//! - A hand opens with its players' pledges, waits for their cuts, and is dealt in the resulting order (R46, R47).
 //!
-//! More checks in every tenth world:
+//! Every tenth game gets these additional checks:
 //! - Every seat and action is tried at every decision, with several amounts.
-//! - A table that takes over the whole hand at once ends as the one that played it.
-//! - Forged events are refused, and hands that the table could not have opened.
-//! - The story of the hand has the same chips and cards.
-//! - The same hand is played at the highest amounts.
+//! - A table that adopts the whole hand in one step ends up equal to the table that played it.
+//! - Forged events are rejected, as are hands that the table could not have opened.
+//! - The hand's history reports the same chips and cards.
+//! - The hand plays out the same way with all amounts scaled up to the maximum.
 //! - Every view is searched for hidden cards.
 
 mod cuts;
@@ -39,10 +39,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tally::Tally;
 pub use walk::{Game, chips_in_play};
 
-/// So many hands are enough to meet each rare case a hundred times.
+/// The number of hands in a full run, which is enough for each rare case to occur 100 times.
 const HANDS: u64 = 40_000;
 
-/// One in this many worlds gets the thorough checks.
+/// One game in this many gets the thorough checks.
 const THOROUGH: u64 = 10;
 
 #[test]

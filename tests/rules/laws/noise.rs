@@ -1,4 +1,4 @@
-//! Requests to the table during a hand. None of them changes the hand (R4), nor the chips of others.
+//! Sends random table commands during a hand. They must not change the hand (R4) or other players' chips.
 
 use razz_dealer::engine::{Rejection, Seat, TableCommand, TableEvent, TableSettings, View, Viewer};
 use razz_dealer::ledger::HOUSE;
@@ -8,7 +8,7 @@ use super::reference::units;
 use super::tournament;
 use super::walk::{Game, Play};
 
-/// Other stakes and rules, or other levels.
+/// Returns the table's settings with new random stakes and rules, and new levels if it is a tournament table.
 fn settings(game: &mut Game) -> TableSettings {
     let mut settings = TableSettings { hand: world::settings(&mut game.dice), ..game.table.state().settings.clone() };
     if settings.tournament.is_some() {
@@ -18,7 +18,7 @@ fn settings(game: &mut Game) -> TableSettings {
     settings
 }
 
-/// Sends one random request to the table.
+/// Sends one random command to the table and checks its effect.
 pub fn around_the_hand(game: &mut Game, play: &mut Play) {
     let seats: Vec<Seat> = Seat::all().collect();
     let seat = game.dice.pick(&seats).expect("eight");
@@ -62,7 +62,7 @@ pub fn around_the_hand(game: &mut Game, play: &mut Play) {
         Err(Rejection::StillDealtIn { .. }) => assert!(game.table.is_dealt_in(seat)),
         Err(Rejection::NoSuchSeat { .. }) => assert!(seat.number() > game.table.state().settings.seat_count),
         Err(rejection) => {
-            // R44: the seat is lost when the hand is paid, and no chips can save it.
+            // R44: an eliminated player loses the seat when the hand is settled, and cannot keep it by adding chips.
             let is_out = game.table.state().settings.tournament.is_some() && game.table.chips().seats[seat].is_zero();
             let is_too_late = is_out && matches!(command, TableCommand::AddChips { .. });
             assert!(rejection == Rejection::NotSeated && (!is_taken || is_too_late), "{rejection:?}");

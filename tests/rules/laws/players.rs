@@ -1,5 +1,5 @@
-//! The seeded players and decks are the same on every machine. The players use all kinds of actions, and no card comes
-//! twice.
+//! Tests that seeded bots and decks behave the same on every machine, that the bots use all kinds of actions, and that
+//! no card is dealt twice.
 
 use std::sync::Arc;
 
@@ -33,8 +33,8 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
     })
 }
 
-/// Tests R3 in hands of eight players. All are all-in from the ante, so every hand is dealt to the last card.
-/// `RAZZ_DEALT_HANDS` says how many: `tests/run --long` deals a million.
+/// All eight players are all-in from the ante, so every hand is dealt to the last card. `RAZZ_DEALT_HANDS` sets the
+/// number of hands, which is a million in `tests/run --long`.
 #[test]
 fn r3_no_card_comes_twice_in_many_hands_of_eight() {
     let hands = support::sample::size("RAZZ_DEALT_HANDS", 2_000, 100_000);
@@ -49,8 +49,8 @@ fn r3_no_card_comes_twice_in_many_hands_of_eight() {
     });
 }
 
-/// Checks that the 48 cards up to sixth street and the common card (R27) come from different places, and none comes
-/// twice.
+/// Asserts that the 48 cards up to sixth street and the common card (R27) are all distinct and come from distinct deck
+/// positions.
 fn dealt_once(deal: &Command, number: u64) {
     let deck = players::deck(3, number);
     let (mut places, mut cards) = (0u64, CardSet::EMPTY);
@@ -85,7 +85,7 @@ fn dealt_once(deal: &Command, number: u64) {
     assert_eq!((places.count_ones(), cards.len()), (49, 49));
 }
 
-/// Plays a hand with the seeded players, each with its own view. Returns the number of actions and the events.
+/// Plays a hand with seeded bots, each of which sees only its own view. Returns the number of actions and the events.
 fn played(bots: &mut Bots, deck: &Deck) -> (u32, Vec<Event>) {
     let mut hand = Hand::default();
     let mut command = Command::Deal(opening(6, 2000, Preset::Pokerstars));
@@ -122,7 +122,7 @@ fn seeded_players_play_lively_and_the_same_for_the_same_seed() {
     assert!(shown > 250 && raises > 250 && folds > 250, "{shown} shown, {raises} raised, {folds} folded");
 }
 
-/// A seed must always give the same game, so that old runs can be repeated.
+/// A seed must always give the same game, so that old runs can be reproduced.
 #[test]
 fn a_seed_gives_these_cards_and_these_draws() {
     let first: Vec<String> = players::deck(1, 1).order()[..8].iter().map(Card::to_string).collect();
@@ -135,12 +135,11 @@ fn a_seed_gives_these_cards_and_these_draws() {
     assert_eq!((dice.below(1), dice.below(0)), (0, 0));
 }
 
-/// Each card is on top of as many decks as any other.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn decks_are_even() {
     let mut tops = [0u32; Card::COUNT];
     (0..52_000).for_each(|number| tops[usize::from(players::deck(5, number).order()[0].index())] += 1);
-    // A thousand each, give or take six standard deviations of 31.
+    // Expect each card 1,000 times, within six standard deviations of 31.
     assert!(tops.iter().all(|count| count.abs_diff(1000) < 190), "{tops:?}");
 }

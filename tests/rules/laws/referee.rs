@@ -1,16 +1,16 @@
-//! The reference's betting (R10 to R22): whose turn it is, and what that player may do. Both are worked out from the
-//! list of all actions of the round.
+//! The betting rules of the reference implementation (R10 to R22). Derives whose turn it is, and what that player may
+//! do, from the list of all actions in the round.
 
 use razz_dealer::engine::{Action, Chips, HeadsUpCap, Offer, Seat, Suit, SuitOrder};
 
 use super::reference::{Act, Chair, Reference, units};
 
-/// The levels of a round (R19): `full` is F there, and `highest` is H.
+/// The betting levels of a round (R19). `full` is the last full level, and `highest` is the current price.
 struct Levels {
     full: i64,
     highest: i64,
     count: usize,
-    /// For each action, whether it was an increase that was full by itself.
+    /// For each action, whether it was a full increase over the previous increase.
     full_by_itself: Vec<bool>,
     increased: bool,
 }
@@ -20,7 +20,7 @@ const fn is_increase(act: &Act) -> bool {
 }
 
 impl Reference {
-    /// U: the bet of the street (R5).
+    /// Returns the bet size of the current street (R5).
     fn bet(&self) -> i64 {
         units(self.stakes.small_bet()) * if self.street < 5 { 1 } else { 2 }
     }
@@ -47,7 +47,7 @@ impl Reference {
         levels
     }
 
-    /// The player to act, if there is one (R12, R13, R20, R22, R26).
+    /// Returns the player to act, if there is one (R12, R13, R20, R22, R26).
     pub fn turn(&self) -> Option<Seat> {
         let able = self.able();
         let not_opened = self.street == 3 && self.acts.iter().all(|act| act.action == Action::Fold);
@@ -76,7 +76,7 @@ impl Reference {
             .map(|chair| chair.seat)
     }
 
-    /// R10, R11.
+    /// Returns the live seat with the highest door card, breaking ties by suit (R10, R11).
     fn highest_door(&self) -> Seat {
         let suits = match self.rules.suit_order {
             SuitOrder::SpadesHigh => [Suit::Clubs, Suit::Diamonds, Suit::Hearts, Suit::Spades],
@@ -89,7 +89,7 @@ impl Reference {
         self.live().max_by_key(door).expect("somebody is in").seat
     }
 
-    /// The total that this player must have wagered in the round to stay in (R14, R15).
+    /// Returns the total that this player must wager in the round to stay in (R14, R15).
     fn price(&self, chair: &Chair) -> i64 {
         let levels = self.levels();
         let post = self.acts.iter().find(|act| act.action == Action::BringIn).map(|act| act.to);
@@ -104,7 +104,7 @@ impl Reference {
         }
     }
 
-    /// The legal actions of this player, in the order in which the engine offers them.
+    /// Returns the legal actions of `seat`, in the order in which the engine offers them.
     pub fn offers(&self, seat: Seat) -> Vec<Offer> {
         let chair = self.chair(seat);
         let everything = chair.wager + chair.stack;
@@ -143,12 +143,12 @@ impl Reference {
     fn may_increase(&self, chair: &Chair, levels: &Levels) -> bool {
         // R18: an increase must go above the highest wager.
         let has_more = chair.wager + chair.stack > levels.highest;
-        // R22
+        // R22: an opponent must be able to respond.
         let opponents = self.chairs.iter().any(|other| other.seat != chair.seat && other.able());
-        // R17
+        // R17: the number of raises is capped, unless the house rules exempt heads-up rounds.
         let uncapped = self.rules.heads_up_cap == HeadsUpCap::NotHeadsUp && self.able_at_start == 2;
         let below_cap = uncapped || levels.count < 1 + usize::from(self.rules.max_raises);
-        // R19
+        // R19: a player who has already acted may raise again only if the betting was reopened.
         let reopened = match self.acts.iter().rposition(|act| act.seat == chair.seat) {
             None => true,
             Some(own) => {
@@ -158,7 +158,7 @@ impl Reference {
         has_more && opponents && below_cap && reopened
     }
 
-    /// The name of an increase (R19).
+    /// Classifies an increase to `to` as a bet, a completion or a raise (R19).
     fn name_of(&self, to: i64, levels: &Levels) -> Action {
         let full = 2 * (to - levels.full) >= self.bet();
         match (levels.highest, full) {

@@ -1,5 +1,5 @@
-//! A second implementation of the rules. It works out what must come next in a hand from the events so far. It uses
-//! plain lists, and it knows the whole deck. It is slow, and it calls none of the engine's rules.
+//! A reference implementation of the rules, which predicts the next step of a hand from the events so far. It uses
+//! plain lists and knows the whole deck. It is slow, and calls none of the engine's rule code.
 
 use std::collections::VecDeque;
 
@@ -8,22 +8,22 @@ use razz_dealer::engine::{Action, Award, Card, Chips, Deck, Event, HouseRules, O
 use super::super::low::{Key, best, value};
 use super::super::pots;
 
-/// What must come next.
+/// The next step that the reference expects in a hand.
 #[derive(PartialEq, Debug)]
 pub enum Next {
-    /// The dealer must make exactly this event.
+    /// The dealer must produce exactly this event.
     Dealer(Event),
-    /// This player must take one of these offers.
+    /// The player in this seat must choose one of these offers.
     Player(Seat, Vec<Offer>),
-    /// A cut of one of these seats, or the order of dealing.
+    /// One of these seats must cut, or the dealing order must be fixed.
     Cuts(Vec<Seat>),
-    /// Only a settlement, when somebody asks for it.
+    /// The hand is played out and waits for a request to settle it.
     PlayedOut,
-    /// Nothing: the hand is over.
+    /// The hand has been settled or voided.
     Over,
 }
 
-/// A player.
+/// A player's state in the reference implementation.
 #[expect(clippy::struct_excessive_bools, reason = "the rules name each of these facts separately")]
 pub struct Chair {
     pub seat: Seat,
@@ -34,7 +34,7 @@ pub struct Chair {
     pub folded: bool,
     pub down: Vec<u8>,
     pub up: Vec<Card>,
-    /// After a cut, the positions that are put aside for this player (R47).
+    /// The deck positions reserved for this player after a cut (R47).
     pile: Vec<u8>,
     pub offered: bool,
     pub shown: bool,
@@ -57,7 +57,7 @@ impl Chair {
     }
 }
 
-/// A player's action in the present round. `to` is the player's total in the round, or 0 if no chip moved.
+/// A player's action in the current round. `to` is the player's total in the round, or 0 if no chips moved.
 #[derive(Clone, Copy)]
 pub struct Act {
     pub seat: Seat,
@@ -79,34 +79,34 @@ enum Phase {
     Over,
 }
 
-/// The hand as the reference knows it.
+/// The state of a hand in the reference implementation.
 pub struct Reference {
     pub stakes: Stakes,
     pub rules: HouseRules,
     settles_at_once: bool,
     pub chairs: Vec<Chair>,
     phase: Phase,
-    /// 0 for the antes, then 3 to 7.
+    /// The current street: 0 during the antes, then 3 to 7.
     pub street: u8,
-    /// The seats that still get a card on this street. `None` stands for the common card.
+    /// The seats still to be dealt a card on this street. `None` means the common card.
     plan: VecDeque<Option<Seat>>,
     /// The actions of this round, in order.
     pub acts: Vec<Act>,
-    /// How many players could act when the round began.
+    /// The number of players who could act when the round began.
     pub able_at_start: usize,
     position: u8,
-    /// The seats with a pledge that have not cut.
+    /// The seats that have pledged but not yet cut.
     pub awaited: Vec<Seat>,
     pub common: Option<Card>,
     /// The street and the seat of every completion, bet and raise, in order.
     pub aggressions: Vec<(u8, Seat)>,
     pub opener: Option<Seat>,
     pub awards: Vec<Award>,
-    /// The value of each player's whole hand. Empty until it is needed.
+    /// The value of each player's complete hand, computed on first use.
     values: Vec<Key>,
 }
 
-/// Chips as a plain number.
+/// Converts chips to a plain number.
 pub const fn units(chips: Chips) -> i64 {
     chips.units()
 }
@@ -169,7 +169,7 @@ impl Reference {
         self.chairs.iter().filter(|chair| chair.able()).count()
     }
 
-    /// Takes in an event that happened.
+    /// Updates the state with an event.
     pub fn take(&mut self, event: &Event) {
         match event {
             Event::CutMade { seat, .. } => self.awaited.retain(|other| other != seat),
@@ -233,7 +233,7 @@ impl Reference {
         }
     }
 
-    /// What must come next, with this deck.
+    /// Returns the next expected step, given `deck`, and advances past any completed phases.
     pub fn next(&mut self, deck: &Deck) -> Next {
         loop {
             let next = match self.phase {
@@ -275,38 +275,38 @@ impl Reference {
 
     fn phase_after_betting(&self) -> Phase {
         if self.live().count() == 1 {
-            // R23
+            // R23: the last live player wins without a showdown.
             Phase::Award
         } else if self.street == 7 {
             Phase::Show
         } else if self.street > 0 && self.able() < 2 && self.all_lie_open() {
-            // R41
+            // R41: the live hands are shown before the remaining cards are dealt.
             Phase::Tabling
         } else {
             Phase::Deal
         }
     }
 
-    /// R41: whether all live hands must be tabled, because a live player is all-in.
+    /// Whether all live hands must be shown because a live player is all-in (R41).
     pub fn all_lie_open(&self) -> bool {
         self.rules.open_all_in_hands && self.live().any(Chair::all_in)
     }
 
-    /// R6, R8, in seat order.
+    /// Returns the next ante to be posted, in seat order (R6, R8).
     fn next_ante(&self) -> Option<Next> {
         let ante = units(self.stakes.ante());
         let chair = self.chairs.iter().find(|chair| chair.put_in == 0).filter(|_| ante > 0)?;
         Some(Next::Dealer(Event::AntePosted { seat: chair.seat, amount: chips(ante.min(chair.stack)) }))
     }
 
-    /// R8, R21.
+    /// Returns the refund of an unmatched ante or wager, if one is due (R8, R21).
     fn next_refund(&self) -> Option<Next> {
         let wagers: Vec<(Seat, i64)> = self.chairs.iter().map(|chair| (chair.seat, chair.wager)).collect();
         let (seat, amount) = pots::excess(&wagers)?;
         Some(Next::Dealer(Event::ExcessReturned { seat, amount: chips(amount) }))
     }
 
-    /// R9, R24, R27.
+    /// Advances to the next street and queues its cards (R9, R24, R27).
     fn begin_street(&mut self) {
         self.street = if self.street == 0 { 3 } else { self.street + 1 };
         let live: Vec<Option<Seat>> = self.live().map(|chair| Some(chair.seat)).collect();
@@ -342,26 +342,26 @@ impl Reference {
         self.able_at_start = self.able();
     }
 
-    /// All seats clockwise, from the one after this to this one.
+    /// Iterates clockwise over all players, starting after `from` and ending with it.
     pub fn clockwise(&self, from: Seat) -> impl Iterator<Item = &Chair> {
         let after = self.chairs.iter().filter(move |chair| chair.seat > from);
         after.chain(self.chairs.iter().filter(move |chair| chair.seat <= from))
     }
 
-    /// R25, R26: the live seat with the lowest board. If boards are equal, the first of them.
+    /// Returns the live seat with the lowest board. Ties go to the lowest seat (R25, R26).
     pub fn lowest_board(&self) -> Seat {
         self.live().min_by_key(|chair| value(&chair.up)).expect("somebody is in").seat
     }
 
-    /// All cards of a seat, with the common card. The down cards come from the deck.
+    /// Returns all cards of a seat, including the common card. Down cards are looked up in `deck`.
     pub fn cards(&self, seat: Seat, deck: &Deck) -> Vec<Card> {
         let chair = self.chair(seat);
         let down = chair.down.iter().map(|&position| deck.card(position).expect("dealt"));
         chair.up.iter().copied().chain(down).chain(self.common).collect()
     }
 
-    /// The value of a seat's whole hand. The values of all seats are kept from the first call, so that must come after
-    /// the last card.
+    /// Returns the value of a seat's complete hand. The first call caches the values of all seats, so it must come
+    /// after the last card is dealt.
     pub fn whole(&mut self, seat: Seat, deck: &Deck) -> Key {
         if self.values.is_empty() {
             self.values = self.chairs.iter().map(|chair| best(&self.cards(chair.seat, deck))).collect();
@@ -370,7 +370,7 @@ impl Reference {
         self.values[place].clone()
     }
 
-    /// The settlement that the awards so far lead to.
+    /// Returns the settlement event that results from the awards so far.
     pub fn settlement(&self) -> Event {
         let won = |seat: Seat| self.awards.iter().flat_map(|award| &award.shares).filter(move |share| share.0 == seat);
         let end =

@@ -1,4 +1,5 @@
-//! A table takes over a hand that was replayed beside it. A hand or an event that cannot come next is refused.
+//! Checks that a table can adopt a hand that was replayed separately, and that it rejects a hand or event that cannot
+//! come next.
 
 use std::sync::Arc;
 
@@ -9,8 +10,8 @@ use support::world::NOW;
 use super::reference::{Next, Reference};
 use super::walk::{Play, event_of};
 
-/// A replayed table takes over each hand at once, and then what happened during the hand. It ends as the table that was
-/// played at, with the same chips.
+/// Checks that a copy of the table can adopt the finished hand in one step, followed by the table events from during
+/// the hand. The copy must end up equal to the original table, including its chips.
 pub fn a_whole_hand_is_taken_over(play: &Play, table: &Table) {
     let mut replayed = play.before.clone();
     replayed.take_hand(table.hand().clone()).expect("what was played");
@@ -31,7 +32,7 @@ pub fn a_whole_hand_is_taken_over(play: &Play, table: &Table) {
     assert!(richer.take_hand(table.hand().clone()).is_err(), "the hand begins with other chips");
 }
 
-/// Openings that the table would not have made.
+/// Returns altered copies of `opening` that the table could not have produced.
 fn other_openings(opening: &Opening) -> Vec<Opening> {
     let changes: [fn(&mut Opening); 11] = [
         |opening| opening.number += 1,
@@ -57,8 +58,8 @@ fn other_openings(opening: &Opening) -> Vec<Opening> {
     changes.into_iter().map(other).collect()
 }
 
-/// At every point of the log, events from other points are tried, some of them slightly changed. They are accepted only
-/// if they could come next.
+/// After each event of the log, tries random events from the same log, some of them slightly altered. The hand may
+/// accept one only if it could come next.
 pub fn forgeries_are_refused(play: &Play, dice: &mut Dice) {
     let Some(Event::HandOpened(opening)) = play.log.first() else { panic!("a log without an opening") };
     let mut hand = Hand::default();
@@ -79,7 +80,7 @@ pub fn forgeries_are_refused(play: &Play, dice: &mut Dice) {
     }
 }
 
-/// The event itself, or the event with a slightly different amount or the opposite `all_in`.
+/// Returns a copy of `event`, sometimes with an amount that is off by one or with `all_in` inverted.
 fn changed(event: &Event, dice: &mut Dice) -> Event {
     let mut event = event.clone();
     let other = dice.below(3);
@@ -110,7 +111,7 @@ fn changed(event: &Event, dice: &mut Dice) -> Event {
     event
 }
 
-/// Whether this event can come next, as far as this can be known without the deck.
+/// Whether `event` can come next, as far as a hand can know without the deck.
 fn may_come(event: &Event, next: &Next, reference: &Reference, play: &Play) -> bool {
     match (event, next) {
         (_, Next::Over) => false,

@@ -1,4 +1,4 @@
-//! Amounts are exact: the same hand goes the same way if all amounts are multiplied, up to the largest amount possible.
+//! Checks that amounts are exact: a hand plays out the same way when all amounts are scaled up to the maximum.
 
 use std::sync::Arc;
 
@@ -6,12 +6,12 @@ use razz_dealer::engine::{Chips, Command, DealtIn, Event, Hand, HouseRules, Open
 
 use super::walk::Play;
 
-/// Plays the commands again with all amounts multiplied, so that nearly the largest possible amount is in play. Rake
-/// and split pots round, so only the pots themselves are compared.
+/// Replays the commands with all amounts multiplied, so that nearly `Chips::MAX` is in play. Rake and split pots
+/// involve rounding, so awards are compared only by pot size and winners.
 pub fn the_unit_decides_nothing(play: &Play) {
     let Some(Event::HandOpened(opening)) = play.log.first() else { panic!("a log without an opening") };
     let brought: Chips = opening.dealt_in.iter().map(|dealt| dealt.stack).sum();
-    // The big bet must also fit, even if nobody has that much.
+    // The scaled big bet must also fit in `Chips`, even if it exceeds all stacks together.
     let most = brought.max(opening.settings.stakes.big_bet());
     let unit = Chips::MAX.count_of(most);
     let large = Command::Deal(Arc::new(enlarged(opening, unit)));
@@ -28,7 +28,7 @@ pub fn the_unit_decides_nothing(play: &Play) {
         for (event, small) in decide(&hand, &play.deck, &command).expect("the same is legal").iter().zip(small) {
             match (event, small) {
                 (Event::HandOpened(_), _) | (Event::HandSettled { .. }, Event::HandSettled { .. }) => {}
-                // Only the table knows who is away.
+                // Ignore `away`, because only the table knows who is absent.
                 (Event::TimedOut { seat, .. }, Event::TimedOut { seat: same, .. }) => assert_eq!(seat, same),
                 (Event::PotAwarded(large), Event::PotAwarded(small)) => {
                     assert_eq!((large.pot, large.amount), (small.pot, small.amount.times(unit)));
@@ -55,7 +55,7 @@ fn enlarged(opening: &Opening, unit: i64) -> Opening {
     }
 }
 
-/// The event with every amount multiplied by `unit`.
+/// Returns `event` with every amount multiplied by `unit`.
 fn times(event: &Event, unit: i64) -> Event {
     let mut event = event.clone();
     match &mut event {

@@ -1,4 +1,4 @@
-//! The reference's showdown (R29 to R31, R41) and awards (R34 to R37).
+//! The showdown (R29 to R31, R41) and awards (R34 to R37) of the reference implementation.
 
 use razz_dealer::engine::{Action, Award, Chips, Deck, Event, FirstToShow, LosingHands, Offer, Seat};
 
@@ -6,14 +6,14 @@ use super::super::pots::{self, Heap, PutIn, Share};
 use super::reference::{Next, Reference, units};
 
 impl Reference {
-    /// The pots after a betting round (R34).
+    /// Returns the pots after a betting round (R34).
     pub fn heaps(&self) -> Vec<Heap> {
         let put_in =
             |chair: &super::reference::Chair| PutIn { seat: chair.seat, chips: chair.put_in, live: !chair.folded };
         pots::heaps(self.chairs.iter().map(put_in).collect())
     }
 
-    /// R29.
+    /// Returns the seat that shows first (R29).
     fn first_to_show(&self) -> Seat {
         let is_live = |seat: Seat| !self.chair(seat).folded;
         let mut back = self.aggressions.iter().rev().filter(|aggression| is_live(aggression.1));
@@ -33,7 +33,7 @@ impl Reference {
         }
     }
 
-    /// The next step of the showdown: a hand is shown, or its player may show or muck it (R29, R30, R41).
+    /// Returns the next step of the showdown: either a hand is shown, or its player may show or muck (R29, R30, R41).
     pub fn next_show(&mut self, deck: &Deck) -> Option<Next> {
         let first = self.first_to_show();
         let mut order: Vec<Seat> = self.clockwise(first).map(|chair| chair.seat).collect();
@@ -52,13 +52,14 @@ impl Reference {
         Some(Next::Dealer(if shows { self.shown(seat, deck) } else { Event::ShowOffered { seat } }))
     }
 
-    /// The event that shows this player's hand.
+    /// Returns the `HandShown` event for `seat`.
     pub fn shown(&self, seat: Seat, deck: &Deck) -> Event {
         let down = self.chair(seat).down.iter();
         Event::HandShown { seat, cards: down.map(|&place| (place, deck.card(place).expect("dealt"))).collect() }
     }
 
-    /// R30.
+    /// Whether this hand must be shown because it beats or ties all shown hands in a contested pot that it can win
+    /// (R30).
     fn must_show(&mut self, seat: Seat, deck: &Deck) -> bool {
         let own = self.whole(seat, deck);
         self.heaps().into_iter().filter(|heap| heap.seats.len() > 1 && heap.seats.contains(&seat)).any(|heap| {
@@ -67,7 +68,7 @@ impl Reference {
         })
     }
 
-    /// The next award (R35 to R37). The last side pot is first, the main pot is last.
+    /// Returns the next award (R35 to R37). The last side pot is awarded first, and the main pot last.
     pub fn next_award(&mut self, deck: &Deck) -> Option<Next> {
         let heaps = self.heaps();
         let number = heaps.len().checked_sub(self.awards.len() + 1)?;
@@ -90,8 +91,8 @@ impl Reference {
         })))
     }
 
-    /// R31, R34: the players with the lowest hand among those who can win the pot, even if it was not shown. A player
-    /// who is alone wins in any case.
+    /// Returns the players with the lowest hand among those who can win the pot, even if it was not shown (R31, R34). A
+    /// sole contender wins regardless of cards.
     fn winners(&mut self, heap: &Heap, deck: &Deck) -> Vec<Seat> {
         if heap.seats.len() == 1 {
             return heap.seats.clone();
@@ -100,7 +101,7 @@ impl Reference {
         heap.seats.iter().copied().filter(|&seat| Some(self.whole(seat, deck)) == best).collect()
     }
 
-    /// R37.
+    /// Returns the total rake of the hand (R37).
     fn rake(&self) -> i64 {
         let Some(rake) = self.rules.rake else { return 0 };
         if rake.none_on_third_street() && self.street == 3 && self.live().count() == 1 {

@@ -1,5 +1,5 @@
-//! The story of a hand says the same as the hand: after each command, its chips and cards add up to those of the hand.
-//! Nobody is told a card that they may not see.
+//! Checks a hand's history against the hand itself. After each command, the chips and cards in the history must match
+//! those of the hand, and no viewer may be shown a hidden card.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +8,13 @@ use razz_dealer::history::{CardDealt, GameEvent, KnownCards, What, of_hand};
 
 use super::walk::Play;
 
-/// What the events so far say.
+/// The chips, cards and streets accumulated from the history events so far.
 #[derive(Default)]
 struct Told {
-    /// What each player has put in, without what came back.
+    /// The chips that each player has put in, minus those returned.
     put_in: PerSeat<Chips>,
     won: PerSeat<Chips>,
-    /// The cards of each seat by their positions. `None`: the common card.
+    /// The deck positions of each seat's cards. The key `None` holds the common card.
     cards: BTreeMap<Option<Seat>, Vec<u8>>,
     streets: Vec<Street>,
 }
@@ -56,7 +56,7 @@ fn viewers(hand: &Hand) -> Vec<Viewer> {
     players.chain([stranger]).map(Viewer::Player).chain([Viewer::Public]).collect()
 }
 
-/// Checks what each viewer is told about the cards of the hand as it is now.
+/// Asserts that the history shows each viewer exactly the cards that they may currently see.
 fn hides_what_is_hidden(hand: &Hand, deck: &Deck, story: &[GameEvent]) {
     for viewer in viewers(hand) {
         let (known, visible) = (KnownCards::of(hand, &viewer, Some(deck)), hand.visible(&viewer));
@@ -76,7 +76,7 @@ fn hides_what_is_hidden(hand: &Hand, deck: &Deck, story: &[GameEvent]) {
     }
 }
 
-/// Tells the hand command by command, as its records do.
+/// Builds the history one command at a time, as it is built from records, and checks it against the hand.
 pub fn says_what_happened(play: &Play) {
     let (mut hand, mut told, mut story) = (Hand::default(), Told::default(), Vec::new());
     let ends = play.commands.iter().skip(1).map(|(_, begins)| *begins).chain([play.log.len()]);

@@ -1,10 +1,10 @@
-//! Counts what occurs in the random hands. The laws prove nothing about things that never occur.
+//! Counts the situations that occur in the random hands, because the checks prove nothing about those that never occur.
 
 use razz_dealer::engine::Event;
 
 use super::walk::Play;
 
-/// How often something occurred.
+/// The number of times that each situation occurred.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Tally {
     pub hands: u64,
@@ -33,7 +33,7 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// The tally of one hand.
+    /// Counts the situations in one hand.
     pub fn of(play: &Play, decisions: i64) -> Tally {
         let count = |of: fn(&Event) -> bool| u64::from(play.log.iter().any(of));
         let awards = &play.reference.awards;
@@ -88,7 +88,7 @@ impl Tally {
         }
     }
 
-    /// The sum of two tallies.
+    /// Combines two tallies.
     pub fn and(self, other: Tally) -> Tally {
         Tally {
             hands: self.hands + other.hands,
@@ -117,7 +117,7 @@ impl Tally {
         }
     }
 
-    /// The count of the rarest thing that must have occurred.
+    /// Returns the lowest count among the situations that a full run must cover.
     pub fn rarest(&self) -> u64 {
         let all = [
             self.showdowns,

@@ -1,4 +1,4 @@
-//! Tables in other currencies, and the laws of tournament tables (R42 to R45).
+//! Adds other currencies and tournament tables to the random hands, and checks the tournament rules (R42 to R45).
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use super::walk::{Game, Play};
 
 const MILLISECOND: i64 = 1000;
 
-/// Of seven worlds, one plays for play money, and one is a tournament.
+/// Returns a game's currency. Of every seven games, one uses play money and one is a tournament.
 fn currency(world: u64) -> &'static str {
     match world % 7 {
         1 => "play",
@@ -24,7 +24,7 @@ fn currency(world: u64) -> &'static str {
     }
 }
 
-/// A new table, with the currency and the schedule of its world.
+/// Creates a random table with the game's currency, and with a schedule if the game is a tournament.
 pub fn table(dice: &mut Dice, world: u64) -> Table {
     let table = world::table(dice);
     let mut state = table.state().clone();
@@ -36,7 +36,8 @@ pub fn table(dice: &mut Dice, world: u64) -> Table {
     Table::restore(state, *table.chips(), 0, Hand::default())
 }
 
-/// Levels of a few milliseconds, so that many deals fall on the first or last microsecond of one.
+/// Creates a random schedule. Levels last only a few milliseconds, so that many deals fall on a level's first or last
+/// microsecond.
 pub fn schedule(dice: &mut Dice) -> Arc<Tournament> {
     let count = 1 + dice.below(6);
     let level = |number| {
@@ -48,7 +49,8 @@ pub fn schedule(dice: &mut Dice) -> Arc<Tournament> {
     Arc::new(Tournament::new(Micros(NOW.0 + MILLISECOND), (1..=count).map(level).collect()).expect("a schedule"))
 }
 
-/// R43: the first level from this time on that is no break: when it can be played, its number and its stakes.
+/// Finds the first level at or after `now` that is not a break (R43). Returns the earliest time at which it can be
+/// played, its number and its stakes.
 fn next_level(tournament: &Tournament, now: Micros) -> (Micros, u32, Stakes) {
     let mut begins = tournament.start().0;
     for (number, level) in (1..).zip(tournament.levels()) {
@@ -68,7 +70,8 @@ impl Game {
         self.table.state().settings.tournament.clone()
     }
 
-    /// Whether the dealer must act for this seat at once (R42). No table here has a clock, so nobody misses a turn.
+    /// Whether the dealer must act for this seat immediately (R42). These tables have no clock, so no player misses a
+    /// turn.
     pub(super) fn is_away(&self, seat: Seat) -> bool {
         self.schedule().is_some() && self.table.state().seats[seat].as_ref().is_some_and(|it| it.sitting_out)
     }
@@ -79,7 +82,7 @@ impl Game {
         Some(event)
     }
 
-    /// Lets some players sit out and some time pass, and then waits for the end of a break.
+    /// At a tournament table, sits some players out and advances the time, skipping to the end of any break.
     pub(super) fn await_deal(&mut self, deck: &Deck, bond: DeckBond) {
         let Some(tournament) = self.schedule() else { return };
         for seat in Seat::all() {
@@ -107,7 +110,7 @@ impl Game {
         assert_eq!((opening.level, opening.settings.stakes), (Some(number), stakes), "R43 at {:?}", self.now);
     }
 
-    /// R45: now and then the platform moves a player. The hand goes on as if it had not.
+    /// Occasionally moves a player to another table, as a platform would (R45). The open hand must not be affected.
     pub(super) fn move_somebody(&mut self, play: &mut Play) {
         if self.schedule().is_none() || !self.table.hand().is_open() || !self.dice.chance(30) {
             return;
@@ -120,7 +123,8 @@ impl Game {
         play.meanwhile.extend(event);
     }
 
-    /// After a hand, the dealer frees the seats of those who are out (R44) or are moved (R45), and no other.
+    /// Checks that after a hand, the dealer frees exactly the seats of players who were eliminated (R44) or moved
+    /// (R45).
     pub(super) fn free_seats(&mut self, play: &Play) {
         let (hand, is_tournament) = (self.table.hand().number(), self.schedule().is_some());
         for seat in Seat::all() {
@@ -143,7 +147,7 @@ impl Game {
         assert!(!is_tournament || units(self.table.chips().rake) == 0, "R45: there is no rake");
     }
 
-    /// Chips that leave the table or come to it change one wallet: that of their owner, in the table's currency.
+    /// Asserts that `event` changes exactly one wallet by `gain`: the wallet of `owner`, in the table's currency.
     pub(super) fn assert_transfer(&self, event: &TableEvent, owner: &str, gain: i64) {
         let moved = transfer_in(&self.table.state().settings.currency, TableId([1; 16]), Seq(1), event);
         let key = format!("{owner} {}", currency(self.index)).trim_end().to_owned();

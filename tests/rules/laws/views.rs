@@ -1,4 +1,5 @@
-//! Nobody sees a card too early (promise 3), and no hidden card decides anything before it is revealed.
+//! Checks that no viewer sees a card too early (promise 3 in `docs/guarantees.md`), and that hidden cards affect
+//! nothing until they are revealed.
 
 use razz_dealer::engine::{
     Card, Deck, Event, Hand, Low, MuckedHands, Outcome, PlayerId, Seat, SeatView, View, Viewer, decide, low_in_words,
@@ -9,8 +10,8 @@ use support::world::player;
 use super::reference::Chair;
 use super::walk::Play;
 
-/// Checks that every view shows exactly the cards that its viewer may see. If `thorough`, the text of each view is
-/// searched for hidden cards too.
+/// Checks that every view shows exactly the cards that its viewer may see. If `thorough` is set, also searches each
+/// view's debug text for hidden cards.
 pub fn show_what_they_may(hand: &Hand, play: &Play, thorough: bool) {
     let stranger = PlayerId::new("stranger").expect("an id");
     let public = View::of(hand, &Viewer::Public, Some(&play.deck));
@@ -30,7 +31,7 @@ pub fn show_what_they_may(hand: &Hand, play: &Play, thorough: bool) {
         }
         let is_open = view.seats.iter().zip(&public.seats).all(|(seen, open)| seen.down == open.down);
         assert_eq!(view.confidential, !is_open, "for {viewer:?} after {:?}", play.log);
-        // A viewer may have proofs for exactly the cards in the view.
+        // A viewer is entitled to proofs for exactly the cards in the view.
         let shown = view.seats.iter().map(|seat| seat.down.len() + seat.board.len()).sum::<usize>();
         assert_eq!(hand.visible(&viewer).len(), shown + usize::from(view.common.is_some()), "for {viewer:?}");
         if thorough {
@@ -39,14 +40,14 @@ pub fn show_what_they_may(hand: &Hand, play: &Play, thorough: bool) {
             let slipped = hidden.iter().find(|card| words.contains(&card.to_string().as_str()));
             assert_eq!(slipped, None, "for {viewer:?}: {text}");
         }
-        // A view that is made without the deck has no down cards but those that were shown.
+        // A view built without the deck contains only the down cards that were shown.
         let without = View::of(hand, &viewer, None);
         let open = |seat: Seat| play.reference.chair(seat).shown;
         assert!(without.seats.iter().all(|seen| seen.down.is_empty() || open(seen.seat)));
     }
 }
 
-/// In words, as soon as the viewer sees five cards.
+/// Describes a seat's best hand, or returns `None` if the viewer sees fewer than five of its cards.
 fn best_hand(seen: &SeatView, common: Option<Card>) -> Option<String> {
     let cards: Vec<Card> = seen.board.iter().chain(&seen.down).copied().chain(common).collect();
     (cards.len() >= 5).then(|| low_in_words(Low::of(cards.into_iter().collect())))
@@ -70,8 +71,8 @@ fn is_opened(hand: &Hand) -> bool {
     hand.opening().settings.open_decks && hand.outcome() == Some(&Outcome::Settled)
 }
 
-/// Shuffles all cards that no event of the log shows, and repeats the commands. Up to the first reveal, every event
-/// must be the same, and so every offer is.
+/// Shuffles all cards that were not dealt face up, and replays the commands. Every event before the first reveal must
+/// be the same, which implies that every offer is too.
 pub fn hidden_cards_decide_nothing(play: &Play, dice: &mut Dice) {
     let mut hidden: Vec<usize> = (0..Card::COUNT).filter(|&place| !is_open(&play.log, place)).collect();
     let mut order = *play.deck.order();
@@ -86,12 +87,12 @@ pub fn hidden_cards_decide_nothing(play: &Play, dice: &mut Dice) {
         let events = decide(&hand, &other, command).expect("it was accepted with the cards as they are");
         for (offset, event) in events.iter().enumerate() {
             if begin + offset >= until {
-                // The first reveal comes at the same point. What it says may depend on the cards.
+                // The first reveal must come at the same point, but its content may depend on the cards.
                 assert!(reveals(event), "{event:?}");
                 return;
             }
             match (event, &play.log[begin + offset]) {
-                // Only the table knows who is away.
+                // Ignore `away`, because only the table knows who is absent.
                 (Event::TimedOut { seat, .. }, Event::TimedOut { seat: same, .. }) => assert_eq!(seat, same),
                 (event, played) => assert_eq!(event, played),
             }

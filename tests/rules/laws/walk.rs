@@ -17,39 +17,39 @@ use super::{cuts, grid, noise, replay, scale, story, tournament, views};
 /// The seed of all random tables.
 const SEED: u64 = 20_260_101;
 
-/// A table, and what the test knows about it without the engine.
+/// A random table, and the state that the test tracks independently of the engine.
 pub struct Game {
     pub dice: Dice,
     pub table: Table,
     temper: Temper,
-    /// The chips that each seat must hold: chips brought, less chips taken away, and what settled hands changed.
+    /// The expected chips at each seat: those brought, minus those taken away, plus the results of settled hands.
     pub held: PerSeat<i64>,
-    /// The rake that the table must hold.
+    /// The expected uncollected rake at the table.
     pub rake: i64,
-    /// The number of its world.
+    /// The game's index, which selects its decks, currency and kind of table.
     pub(super) index: u64,
-    /// The time of the latest deal. Only a tournament table looks at it.
+    /// The time of the latest deal. Only tournament tables use it.
     pub(super) now: Micros,
-    /// The pledges that must hold in the next hand.
+    /// The pledges that the next hand is expected to open with.
     pub(super) pledges: PerSeat<Option<Pledge>>,
 }
 
-/// One hand in play.
+/// The state of one hand while the test plays it.
 pub struct Play {
     pub deck: Deck,
     pub reference: Reference,
-    /// The same hand, built only from events.
+    /// A copy of the hand, rebuilt only from its events.
     replica: Hand,
     pub log: Vec<Event>,
     /// The table before the hand.
     pub before: Table,
-    /// What happened at the table during the hand.
+    /// The table events that occurred during the hand.
     pub meanwhile: Vec<TableEvent>,
-    /// The commands, each with the length of the log at that time.
+    /// The commands sent so far, each with the index of its first event in `log`.
     pub commands: Vec<(Command, usize)>,
 }
 
-/// The event that records an accepted offer.
+/// Returns the event that results when `seat` accepts `offer`.
 pub fn event_of(seat: Seat, offer: Offer, reference: &Reference, deck: &Deck) -> Event {
     let Offer { action, to, all_in } = offer;
     match action {
@@ -65,13 +65,13 @@ pub fn event_of(seat: Seat, offer: Offer, reference: &Reference, deck: &Deck) ->
     }
 }
 
-/// The largest possible number of decisions in a hand.
+/// Returns an upper bound on the number of decisions in a hand.
 ///
-/// A player acts at most once between two increases, so a round with `i` increases has at most `n (i + 1)` acts, `n`
-/// being the players. An increase is all-in or exact. Each player goes all-in once in the hand: at most `n` of those.
-/// An exact one raises the full level by a bet: at most `max_raises + 1` in each of five rounds. Where a round is
-/// uncapped, the levels of all rounds together still cannot pass the largest stack. Then each player decides once
-/// whether to show.
+/// A player acts at most once between two increases, so a round with `n` players and `i` increases has at most
+/// `n * (i + 1)` actions. An increase is either all-in or full-sized. Each player goes all-in at most once, which gives
+/// at most `n` all-in increases. A full-sized increase raises the full level by one bet, at most `max_raises + 1` times
+/// in each of five rounds. Even without a cap, the levels of all rounds together cannot exceed the largest stack.
+/// Finally, each player decides once whether to show.
 fn most_decisions(reference: &Reference) -> i64 {
     let players = i64::try_from(reference.chairs.len()).expect("at most eight");
     let deepest = reference.chairs.iter().map(|chair| chair.brought).max().expect("players");
@@ -84,11 +84,12 @@ fn most_decisions(reference: &Reference) -> i64 {
     players * (5 + exact + players) + players
 }
 
-/// What the players have brought, and what is there now. Both must be the same (promise 2).
+/// Returns the chips that the players brought to the hand, and the chips that it accounts for now. The two must be
+/// equal (promise 2 in `docs/guarantees.md`).
 pub fn chips_in_play(hand: &Hand) -> (i64, i64) {
     let brought = hand.players().map(|(_, player)| units(player.brought)).sum();
     let in_front: i64 = hand.stacks().into_iter().map(|(_, stack)| units(stack)).sum();
-    // R39: in a voided hand the players have all chips back. Otherwise some are in the middle until they are awarded.
+    // A voided hand returns all chips to the players (R39). Otherwise chips stay in the pot until they are awarded.
     let awarded: i64 = hand.awards().iter().map(|award| units(award.amount)).sum();
     let in_the_middle = units(hand.total_pot()) - awarded + units(hand.rake_taken());
     let is_voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
@@ -100,7 +101,7 @@ impl Game {
         Game::with(Dice::new(SEED, index), index)
     }
 
-    /// A table that these dice decide about, with the decks of this number.
+    /// Creates a game that takes its random choices from `dice`, and its decks from `index`.
     pub fn with(mut dice: Dice, index: u64) -> Game {
         let table = cuts::table(tournament::table(&mut dice, index), index);
         let temper = world::temper(&mut dice);
@@ -169,7 +170,7 @@ impl Game {
         next
     }
 
-    /// Makes one random decision: an action of the player to act, a timeout or a void.
+    /// Makes one random decision: a player's action, a time-out or a void.
     fn decide(&mut self, play: &mut Play, seat: Seat, offers: &[Offer]) {
         if self.dice.below(1000) < self.temper.voids {
             return self.void(play);
@@ -178,7 +179,7 @@ impl Game {
         let away = self.is_away(seat);
         assert_eq!(self.table.is_absent(seat), away, "R42 and R45 for seat {seat}");
         if away || self.dice.below(1000) < self.temper.time_outs {
-            // R38
+            // R38: on a time-out, the dealer takes the first of these actions that is legal.
             let mild = [Action::Check, Action::BringIn, Action::Fold, Action::Muck].into_iter().find_map(find);
             let acted = event_of(seat, mild.expect("something mild"), &play.reference, &play.deck);
             let expected = VecDeque::from([Event::TimedOut { seat, away }, acted]);
@@ -221,7 +222,7 @@ impl Game {
     pub(super) fn command(&mut self, play: &mut Play, command: &Command, expected: VecDeque<Event>) {
         let number = self.table.hand().number();
         let events = match command {
-            // Needs no deck.
+            // Ending a hand needs no deck.
             Command::Settle | Command::Void { .. } => self.table.end(number, command),
             _ => self.table.play(&play.deck, number, command),
         };
@@ -230,9 +231,10 @@ impl Game {
 
     fn feed(&mut self, play: &mut Play, command: &Command, events: Vec<Event>, mut expected: VecDeque<Event>) {
         play.commands.push((command.clone(), play.log.len()));
-        // The replayed hand decides the same, so a restart can continue from the log at any point (R40).
+        // The replica must decide the same events, so that a restarted dealer can resume from any point in the log
+        // (R40).
         let mut replayed = decide(&play.replica, &play.deck, command).expect("as the table did");
-        // A hand does not know who is away.
+        // Only the table knows who is absent, so fill in `away` for the replica.
         if let Some(Event::TimedOut { seat, away }) = replayed.first_mut() {
             *away = self.is_away(*seat);
         }
@@ -258,13 +260,14 @@ impl Game {
         assert!(!matches!(due, Next::Dealer(_)), "{due:?} is missing after {:?}", play.log);
     }
 
-    /// Checks promise 2 after one event, and that engine, replica and reference agree.
+    /// Asserts after an event that no chip was created or lost (promise 2), and that the engine, the replica and the
+    /// reference agree.
     fn assert_whole(&self, play: &mut Play) {
         let hand = self.table.hand();
         let (brought, there) = chips_in_play(hand);
         assert_eq!(brought, there, "after {:?}", play.log);
         self.assert_chips_of_the_table(play);
-        // `next` moves the reference on to the new round, where the engine already is.
+        // Advance the reference to any new round that the engine has already begun.
         play.reference.next(&play.deck);
         for (chair, (seat, player)) in play.reference.chairs.iter().zip(hand.players()) {
             let engine = [player.brought, player.stack, player.put_in, player.wager].map(units);
@@ -277,8 +280,8 @@ impl Game {
         assert_eq!((play.replica.due(), play.replica.legal()), (hand.due(), hand.legal()));
     }
 
-    /// A hand changes the chips of its table only when it is settled. Until then, what players have put in is missing
-    /// in front of them alone.
+    /// Asserts that a hand changes the table's chips only when it is settled. Until then, wagers reduce only the chips
+    /// in front of each player.
     fn assert_chips_of_the_table(&self, play: &Play) {
         let chips = self.table.chips();
         assert_eq!(units(chips.rake), self.rake, "after {:?}", play.log);
@@ -293,7 +296,7 @@ impl Game {
         assert_eq!(units(chips.total()), seats + self.rake);
     }
 
-    /// R34: the pots shown hold all chips in the middle except the open wagers.
+    /// Asserts that the pots hold all chips put in, except the wagers of the current round (R34).
     fn assert_pots(&self, play: &Play) {
         let hand = self.table.hand();
         let pots = hand.pots();
