@@ -1,5 +1,6 @@
-//! In every run, each table that a dealer catches up is compared with a full load of the same moment.
-//! The runs of this file add failovers that lose acknowledged records, which the callers of the others do not allow.
+//! Checks that each table that a dealer catches up equals a full load taken at the same moment. All simulations make
+//! this check. The runs in this file add failovers that lose acknowledged records, which the callers of the other runs
+//! do not tolerate.
 
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -18,13 +19,13 @@ use crate::fleet::{Fleet, STEP};
 use crate::scheduler::Connected;
 use crate::tables::TABLES;
 
-/// Compares the caught-up tables of all dealers of a run.
+/// Compares each caught-up table with a fully loaded one, for all dealers of a run.
 #[derive(Default)]
 pub struct Checker {
-    /// What a full load would have read instead of the last read that was answered.
+    /// The rows that a full load would have returned at the time of the last completed catch-up read.
     rows: Mutex<Option<(StoredTable, StoredHand)>>,
     pub compared: AtomicU64,
-    /// A planted mistake: new records come without their age.
+    /// Whether to inject a bug that returns new records without their age.
     forgets_age: AtomicBool,
 }
 
@@ -57,7 +58,7 @@ impl CatchUp for Connected {
     }
 }
 
-/// Three dealers play at the cash tables. Returns how many tables they caught up, and how many commits were lost.
+/// Runs three dealers at the cash tables. Returns the number of catch-ups and the number of lost commits.
 fn run(seed: u64, forgets_age: bool) -> (u64, usize) {
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime");
@@ -79,7 +80,7 @@ fn run(seed: u64, forgets_age: bool) -> (u64, usize) {
             fleet.scheduler.step();
             let mut data = fleet.store.data();
             data.clock += 150;
-            // By then, all tables exist.
+            // Start the failovers only after 100 records, when all tables exist.
             if data.records > 100 && dice.below(150) == 0 {
                 let commits = usize::try_from(dice.below(8)).expect("few");
                 data.fail_over(commits);

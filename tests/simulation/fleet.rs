@@ -1,4 +1,4 @@
-//! Several dealers over one store. They are killed and started again.
+//! A group of dealers that share one store, and that the simulation can kill and restart.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,10 +17,10 @@ use crate::log::KEY;
 use crate::memory::MemoryStore;
 use crate::scheduler::{Connected, Scheduler};
 
-/// How far the timers of dealers move in one step.
+/// The time by which the dealers' timers advance in one simulation step.
 pub const STEP: Duration = Duration::from_micros(150);
 
-/// The dealers of a run.
+/// The dealers of one simulation run.
 pub struct Fleet {
     pub store: Arc<MemoryStore>,
     pub scheduler: Arc<Scheduler>,
@@ -29,7 +29,7 @@ pub struct Fleet {
     seed: u64,
 }
 
-/// A dealer, and those who wait for its answers.
+/// A dealer and the calls that are waiting for its response.
 struct Slot {
     dealer: Mutex<Arc<Dealer>>,
     calls: Mutex<Calls>,
@@ -37,7 +37,8 @@ struct Slot {
     log_tick: Notify,
 }
 
-/// The calls of a dealer in their order. When it is killed they end in this order, so that a seed repeats its run.
+/// A dealer's in-flight calls. If the dealer is killed, they end in the order in which they began, which keeps runs
+/// reproducible.
 #[derive(Default)]
 struct Calls {
     starts: u64,
@@ -64,11 +65,11 @@ impl Fleet {
         fleet
     }
 
-    /// A new dealer, with nothing in memory.
+    /// Creates a dealer with an empty cache.
     fn start(&self, number: u64) -> Arc<Dealer> {
         let (store, scheduler) = (Arc::clone(&self.store), Arc::clone(&self.scheduler));
         let connected = Connected { store, scheduler, checker: Arc::clone(&self.checker) };
-        // The random numbers of a dealer follow from the seed, and are never those of an earlier one.
+        // Derive the dealer's random numbers from the seed, and make them differ from those of all earlier dealers.
         let world = World::scripted(0, 1, Dice::new(self.seed, 100 + number).below(u64::MAX));
         let dealer = Dealer::new(Arc::new(connected), world, SealingKey::new([1; 32]), Decks::OsEntropy);
         let dealer = Arc::new(dealer.with_log_keys(vec![KEY.clone()]));
@@ -76,7 +77,7 @@ impl Fleet {
         dealer
     }
 
-    /// Kills a dealer and starts it again. Whoever waits for its answer gets none.
+    /// Kills a dealer and starts it again. Its in-flight calls get no response.
     pub fn restart(&self, number: u64) {
         let slot = self.slot(number);
         let mut calls = slot.calls();
@@ -85,7 +86,8 @@ impl Fleet {
         calls.open.clear();
     }
 
-    /// Restarts the database. No record is lost, but no dealer can know that. The log loses what was not confirmed.
+    /// Restarts the database. No record is lost, but the dealers cannot know that. The signed log loses its unconfirmed
+    /// writes.
     pub fn restart_database(&self) {
         let mut data = self.store.data();
         data.epoch = Epoch(data.epoch.0 + 1);
@@ -96,7 +98,7 @@ impl Fleet {
         &self.dealers[usize::try_from(number).expect("a number") % self.dealers.len()]
     }
 
-    /// Asks a dealer. `None` if it is killed before it answers.
+    /// Calls a dealer. Returns `None` if the dealer is killed before it responds.
     pub async fn ask<T>(
         &self,
         number: u64,
@@ -121,12 +123,12 @@ impl Fleet {
         answer
     }
 
-    /// Some time has passed: the dealers look at their timers.
+    /// Wakes all dealers so that they check their timers.
     pub fn tick(&self) {
         self.dealers.iter().for_each(|slot| slot.tick.notify_one());
     }
 
-    /// Has a dealer look at its timers at each tick.
+    /// Runs a dealer's due timers on every tick.
     pub async fn keep_time(&self, number: u64) {
         loop {
             self.slot(number).tick.notified().await;
@@ -138,12 +140,12 @@ impl Fleet {
         }
     }
 
-    /// Lets the dealers race for a turn of the log.
+    /// Wakes the dealers so that they race to advance the signed log.
     pub fn tick_log(&self) {
         self.dealers.iter().for_each(|slot| slot.log_tick.notify_one());
     }
 
-    /// Has a dealer take a turn of the log at each of its ticks. It must never see a fork.
+    /// Makes a dealer advance the signed log on every log tick, and checks that it never sees a fork.
     pub async fn keep_log(&self, number: u64) {
         loop {
             self.slot(number).log_tick.notified().await;
@@ -152,15 +154,15 @@ impl Fleet {
         }
     }
 
-    /// Starts the log, and signs all that is stored. Nothing else may run meanwhile.
+    /// Starts the signed log and signs all stored records. No other task may run concurrently.
     pub async fn sign_log(&self) {
         let log = Arc::clone(self.start(0).log());
         let signed = async {
-            // Calls of the store fail now and then.
+            // Retry, because the scheduler makes some store calls fail.
             while let Err(error) = log.start().await.and(log.catch_up().await) {
                 assert!(matches!(error, LogError::Store(_)), "{error}");
             }
-            // As a standby does, sooner or later.
+            // Simulate the standby, which eventually confirms all writes.
             self.store.data().log.confirm();
         };
         let steps = async {
@@ -172,7 +174,8 @@ impl Fleet {
         tokio::select! { biased; () = signed => {}, () = steps => {} }
     }
 
-    /// All dealers are gone. A new one finds what they have left undone at the tables, and nothing fails any more.
+    /// Starts a new dealer that finishes the pending work at all tables, as if all other dealers had died. No faults
+    /// are injected into its calls.
     pub async fn take_over(&self) {
         let world = World::scripted(0, 1, Dice::new(self.seed, 99).below(u64::MAX));
         let store = Arc::clone(&self.store);
@@ -182,7 +185,7 @@ impl Fleet {
         while dealer.do_due().await > 0 {}
     }
 
-    /// Settles the hands that nobody settles, through one of the dealers.
+    /// Makes one of the dealers settle all overdue hands.
     pub async fn settle(&self, number: u64) {
         let settled = self.ask(number, async |dealer| dealer.settle_overdue(&mut IdleHands::default()).await).await;
         if let Some(Ok(round)) = settled {
@@ -192,7 +195,7 @@ impl Fleet {
     }
 }
 
-/// Whether the same request may succeed later.
+/// Returns whether a retry of the same request may succeed.
 pub const fn may_pass(error: &DealerError) -> bool {
     matches!(
         error,

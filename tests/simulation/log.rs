@@ -1,5 +1,5 @@
-//! The log in the simulation. Dealers race for its turns, are killed in them, and lose their database to a failover.
-//! No leaf is skipped or doubled, and no signature covers a leaf that is lost (promise 5).
+//! Simulates and checks the signed log. Dealers race to advance it, are killed while doing so, and see their database
+//! fail over. No leaf may be skipped or duplicated, and no signature may cover a lost leaf (promise 5).
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -74,7 +74,7 @@ impl LogStore for Connected {
     }
 }
 
-/// The leaves of all that is stored, in the order of their streams.
+/// Returns the leaves that the log must contain for the stored records, sorted by stream.
 fn expected_leaves(data: &Data) -> Vec<Vec<u8>> {
     let hands = data.ended.iter().map(|&hand| {
         let row = &data.hands[&hand];
@@ -93,7 +93,7 @@ fn expected_leaves(data: &Data) -> Vec<Vec<u8>> {
     leaves
 }
 
-/// Checks a log that has caught up.
+/// Checks the leaves and checkpoints of a log that has caught up with all records.
 pub fn check(data: &Data) {
     let mut by_stream = data.log.leaves.clone();
     by_stream.sort_by_key(|leaf| leaf[..2 + usize::from(leaf[1])].to_vec());

@@ -1,12 +1,13 @@
-//! A simulation of several dealers over one store. A seed decides who runs next and what goes wrong: a call is refused,
-//! an answer is lost after the commit, a read is answered late, a dealer is killed, the database restarts, its clock
-//! jumps, a request is repeated. After each step, the chips of each currency add up (promise 2). Each acknowledged
-//! request is carried out exactly once. At the end, an audit finds nothing wrong, the signed log is whole (promise 5),
-//! each hand is proved, and the tournament table has kept R42 to R45. At some tables the players cut (R46).
-//! The runs in `staff` add suspensions, pauses and outages of a tournament, and those in `catch_up` lose records.
+//! Simulates several dealers that share one store. A seed determines the schedule and the faults: refused calls,
+//! responses lost after the commit, delayed reads, killed dealers, database restarts, clock jumps and retried requests.
 //!
-//! `RAZZ_SIMULATION_SEED` is the first seed. `RAZZ_SIMULATION_ACTIONS` says how many records the dealers make in all
-//! runs together: with 1, there is one run.
+//! After each step, the chips of each currency must add up (promise 2), and each acknowledged request must take effect
+//! exactly once. At the end, the audit must have no findings, the signed log must be complete (promise 5), each hand's
+//! evidence must verify, and the tournament table must have followed R42 to R45. At some tables the players cut (R46).
+//! The runs in `staff` add suspensions, tournament pauses and outages, and the runs in `catch_up` lose records.
+//!
+//! `RAZZ_SIMULATION_SEED` sets the first seed. `RAZZ_SIMULATION_ACTIONS` sets the total number of records that the
+//! dealers write across all runs. Set it to 1 for a single run.
 
 mod caller;
 mod catch_up;
@@ -40,16 +41,16 @@ use caller::Caller;
 use fleet::{Fleet, STEP};
 use tables::TABLES;
 
-/// How many records a run makes. Then the next one begins, with the next seed.
+/// The number of records that one run writes. The next run uses the next seed.
 const RUN: u64 = 20_000;
 
-/// How many records all runs of a full sample make. `tests/run --long` makes a million.
+/// The total number of records in a full sample. `tests/run --long` raises it to a million.
 const ACTIONS: u64 = 250_000;
 
-/// The steps between two turns of the log.
+/// The number of steps between two attempts to advance the signed log.
 const LOG_STEPS: u64 = 400;
 
-/// How often nobody may have anything to do before the simulation is stuck.
+/// The number of consecutive idle steps after which the simulation is considered deadlocked.
 const PATIENCE: u32 = 10_000;
 
 fn number(name: &str) -> Option<u64> {
@@ -57,10 +58,10 @@ fn number(name: &str) -> Option<u64> {
     Some(text.parse().unwrap_or_else(|_| panic!("{name} is {text:?}, and must be a number")))
 }
 
-/// Each caller returns its currency, its deposits less its withdrawals, and the rare cases that it has met.
+/// The tasks of the callers. Each task returns its currency, its net deposits and the rare cases that it covered.
 type Callers = JoinSet<(Currency, i64, BTreeSet<&'static str>)>;
 
-/// Plays one run with a caller for each of the [`TABLES`].
+/// Runs one simulation with a caller for each of the [`TABLES`].
 fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
     simulate(seed, &|fleet, callers| {
         for (table, kind) in (1..).zip(TABLES) {
@@ -73,9 +74,10 @@ fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
     })
 }
 
-/// Runs until all callers end. Returns how many records there are, a hash over all of them, and the rare cases in them.
+/// Runs a simulation until all callers have finished. Returns the number of records, a hash of all records, and the
+/// rare cases that the run covered.
 fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, BTreeSet<&'static str>) {
-    // With real timers, a slow machine would take another way through the run.
+    // Pause the clock, because with real timers the run would depend on the speed of the machine.
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime");
     LocalSet::new().block_on(&runtime, async {
@@ -90,14 +92,14 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
             let fleet = Rc::clone(&fleet);
             clocks.spawn_local(async move { fleet.keep_time(number).await });
         }
-        // A third dealer is of an older version: it takes no turns.
+        // Only two dealers advance the signed log. A third, if present, simulates an older version that does not.
         for number in 0..2 {
             let fleet = Rc::clone(&fleet);
             clocks.spawn_local(async move { fleet.keep_log(number).await });
         }
         let (mut deposited, mut met, mut idle, mut steps) = (BTreeMap::new(), BTreeSet::new(), 0, 0_u64);
         while !callers.is_empty() {
-            // Everybody who can goes on, until they wait for the store.
+            // Let all runnable tasks continue until they block on the store.
             tokio::time::advance(STEP).await;
             while let Some(ended) = callers.try_join_next() {
                 let (currency, chips, cases) =
@@ -127,7 +129,7 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
         assert_eq!(fleet.store.data().deposited, deposited, "each deposit and withdrawal was carried out once");
         let audited = audit::reconcile(&*fleet.store, None, &mut |_| {}).await.expect("it can be read");
         let findings: Vec<_> = audited.findings.iter().map(ToString::to_string).collect();
-        // The clock may jump between a decision and its commit.
+        // Ignore findings about timestamps, because the clock may jump between a decision and its commit.
         let findings: Vec<_> = findings.iter().filter(|finding| !finding.contains("its time is")).collect();
         assert!(findings.is_empty(), "{findings:#?}");
         assert!(fleet.checker.compared.load(Ordering::Relaxed) > 0, "no table was caught up");
@@ -137,7 +139,7 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
     })
 }
 
-/// The evidence of each hand is proved, and no warning blames a timer.
+/// Checks that the evidence of each finished hand verifies, with no warning about a timer.
 fn verify_hands(fleet: &Fleet) {
     let (data, keys) = (fleet.store.data(), [forger::signer().verifier().clone()]);
     for id in &data.ended {
@@ -148,9 +150,9 @@ fn verify_hands(fleet: &Fleet) {
     }
 }
 
-/// What happens to the dealers and the database now and then.
+/// Advances the database clock, or occasionally injects a fault: a dealer restart, a database restart or a clock jump.
 fn disturb(fleet: &Fleet, dice: &mut Dice, dealers: u64) {
-    // A turn of the log is short, so it needs blows of its own.
+    // Advancing the log takes few steps, so inject extra faults while it is in progress.
     let is_in_turn = {
         let log = &fleet.store.data().log;
         log.leaves.len() as u64 > log.hashed.head.size
@@ -162,14 +164,14 @@ fn disturb(fleet: &Fleet, dice: &mut Dice, dealers: u64) {
         4 => fleet.restart_database(),
         5 => fleet.store.data().clock += 3_600_000_000,
         6 => fleet.store.data().clock -= 3_600_000_000,
-        // Dealers do not notice such a small step.
+        // These clock jumps are too small for the dealers to notice.
         7..10 => fleet.store.data().clock += 30_000,
         10..13 => fleet.store.data().clock -= 30_000,
         _ => fleet.store.data().clock += 150,
     }
 }
 
-/// A hash over the last records of all hands and tables.
+/// Returns a hash of the last record of every hand and table.
 fn fingerprint(fleet: &Fleet) -> Hash {
     let data = fleet.store.data();
     let stream = Stream::Table(razz_dealer::ledger::TableId([0; 16]));

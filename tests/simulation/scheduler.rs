@@ -1,4 +1,4 @@
-//! Decides who runs next, and what goes wrong. All of it follows from the seed.
+//! Decides which store call runs next and whether it fails. The seed determines every decision.
 
 #![deny(clippy::missing_trait_methods, reason = "a default method would hide that of the wrapped store")]
 
@@ -21,20 +21,20 @@ use tokio::sync::oneshot;
 use crate::catch_up::Checker;
 use crate::memory::MemoryStore;
 
-/// What happens to a call of the store.
+/// The outcome that the scheduler assigns to a store call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fate {
-    /// It works.
+    /// The call succeeds.
     Works,
-    /// The database is unreachable: nothing is done.
+    /// The database is unreachable, so the call has no effect.
     Refused,
-    /// The connection is lost after the commit, or a read is answered much later.
+    /// A write loses its connection after the commit, or a read gets a delayed response.
     AnswerLost,
     /// The connection is lost before the commit.
     Lost,
 }
 
-/// The calls that wait for their turn.
+/// Holds pending store calls, and releases them one at a time in a seeded random order.
 pub struct Scheduler(Mutex<State>);
 
 struct State {
@@ -51,14 +51,14 @@ impl Scheduler {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits for a turn.
+    /// Waits until the scheduler releases this call, and returns the call's outcome.
     async fn turn(&self) -> Fate {
         let (go, fate) = oneshot::channel();
         self.state().waiting.push(go);
         fate.await.unwrap_or(Fate::Lost)
     }
 
-    /// Lets one of the waiting calls go on. Says whether there was one.
+    /// Releases one waiting call at random. Returns `false` if no call was waiting.
     pub fn step(&self) -> bool {
         let mut state = self.state();
         if state.waiting.is_empty() {
@@ -72,13 +72,13 @@ impl Scheduler {
             4 => Fate::Lost,
             _ => Fate::Works,
         };
-        // The caller may have stopped waiting.
+        // Ignore a send error, because the caller may have stopped waiting.
         let _ = state.waiting.swap_remove(index).send(fate);
         true
     }
 }
 
-/// The store as one dealer sees it.
+/// One dealer's connection to the store. The scheduler orders its calls and injects faults into them.
 pub struct Connected {
     pub store: Arc<MemoryStore>,
     pub scheduler: Arc<Scheduler>,
@@ -86,7 +86,7 @@ pub struct Connected {
 }
 
 impl Connected {
-    /// Reads something when it is this call's turn. The answer may come late: then others have written meanwhile.
+    /// Runs a read when the scheduler releases it. The response may be delayed, and thus be stale when it arrives.
     pub async fn read<T>(&self, read: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
         match self.scheduler.turn().await {
             Fate::Works => read.await,
@@ -99,7 +99,7 @@ impl Connected {
         }
     }
 
-    /// Writes something when it is this call's turn.
+    /// Runs a write when the scheduler releases it.
     pub async fn write<T>(&self, write: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
         match self.scheduler.turn().await {
             Fate::Works => write.await,

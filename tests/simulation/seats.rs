@@ -1,4 +1,4 @@
-//! What the records of a run must say about levels, eliminations and closed tables (R42 to R45).
+//! Checks the levels, eliminations and table closures in the records of a run (R42 to R45).
 
 use std::collections::BTreeSet;
 
@@ -8,10 +8,10 @@ use razz_dealer::record::{HandRecord, TableRecord};
 
 use crate::memory::Data;
 
-/// A hand, a seat, and the stack with which its player began the hand.
+/// A hand number, a seat, and the stack with which the seat's player began that hand.
 type Elimination = (u64, Seat, Chips);
 
-/// All runs together must meet these. Otherwise they prove nothing about them.
+/// The rare cases that a full sample of runs must cover. Without them, the checks would pass vacuously.
 pub const CASES: [&str; 5] = ["closed", "eliminated", "idle", "moved", "out of chips"];
 
 fn case(event: &TableEvent) -> Option<&'static str> {
@@ -25,7 +25,7 @@ fn case(event: &TableEvent) -> Option<&'static str> {
     })
 }
 
-/// Checks all tables, after a dealer has done what was left to do. Returns the [`CASES`] that they have met.
+/// Checks all tables after a dealer has finished their pending work. Returns the [`CASES`] that occurred.
 pub fn check(data: &Data) -> BTreeSet<&'static str> {
     let mut met = BTreeSet::new();
     for (id, table) in &data.tables {
@@ -53,7 +53,7 @@ pub fn check(data: &Data) -> BTreeSet<&'static str> {
     met
 }
 
-/// Checks a hand of a tournament. Returns who must have lost the seat for it.
+/// Checks one tournament hand. Returns the eliminations that the hand must have caused.
 fn check_hand(data: &Data, table: TableId, records: &[TableRecord], number: u64) -> Vec<Elimination> {
     let hand = &data.hands[&data.numbers[&(table, number)]];
     let first = HandRecord::decode(&hand.records[0].record.bytes).expect("a record");
@@ -68,7 +68,7 @@ fn check_hand(data: &Data, table: TableId, records: &[TableRecord], number: u64)
     let level = level_at(state.settings.tournament.as_ref().expect("a schedule"), on_clock);
     assert_eq!(opening.level.map(|level| (level, opening.settings.stakes)), level, "R43 in hand {number}");
     assert!(hand.results.iter().all(|result| result.rake.is_zero()), "R45 in hand {number}");
-    // Chips that were added during the hand keep a player in. After it, they come too late.
+    // Chips added during the hand prevent the player's elimination. Chips added after the hand do not.
     let has_added = |seat: Seat| {
         let next = records[seq..].iter().find_map(|record| match record.event {
             TableEvent::ChipsAdded { seat: at, .. } if at == seat => Some(true),
@@ -82,7 +82,7 @@ fn check_hand(data: &Data, table: TableId, records: &[TableRecord], number: u64)
     out.map(|it| (number, it.seat, it.stack)).collect()
 }
 
-/// The number and the stakes of the level at this time. `None` before the start and in a break.
+/// Returns the number and stakes of the level at the given time, or `None` before the start and during a break.
 fn level_at(tournament: &Tournament, at: Micros) -> Option<(u32, Stakes)> {
     let mut begins = tournament.start().0;
     let begun = (1..).zip(tournament.levels()).take_while(|(_, level)| {

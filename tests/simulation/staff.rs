@@ -1,5 +1,6 @@
-//! Two members of staff open and end cases of the same players, who keep trying to play. Meanwhile a director pauses
-//! and resumes their tournament (R43). Each checks what an answer promises, whatever the others and the dealers do.
+//! Simulates suspensions and tournament pauses. Two staff members open and end cases for the same players, who keep
+//! trying to play, while a director pauses and resumes their tournament (R43). Each task checks that the guarantees of
+//! its responses hold, regardless of what the other tasks and the dealers do.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,9 +27,9 @@ const CASH: TableId = TableId([1; 16]);
 const CUP: [TableId; 2] = [TableId([2; 16]), TableId([3; 16])];
 const PLAYERS: [&str; 5] = ["ann", "bob", "cat", "dan", "eve"];
 
-/// How many records a run makes.
+/// The number of records that one run writes.
 const RECORDS: u64 = 1_500;
-/// The runs of a full sample. Together they must meet all the [`SITUATIONS`].
+/// The number of runs in a full sample. Together they must cover all [`SITUATIONS`].
 const RUNS: u64 = 8;
 const SITUATIONS: [&str; 6] = [
     "another case stays open",
@@ -69,13 +70,13 @@ impl Room {
         self.met.borrow_mut().extend(is_met.then_some(situation));
     }
 
-    /// Lets the others work for up to this long. Returns whether the run goes on.
+    /// Sleeps for a random time of up to `millis` while the other tasks run. Returns whether the run should continue.
     async fn wait(&self, millis: u64) -> bool {
         tokio::time::sleep(Duration::from_millis(self.below(millis))).await;
         self.fleet.store.data().records < RECORDS
     }
 
-    /// Calls any of the dealers until there is a clear answer.
+    /// Calls random dealers until one returns a success or a permanent error.
     async fn call<T>(&self, call: impl AsyncFn(Arc<Dealer>) -> Result<T, DealerError>) -> Result<T, DealerError> {
         loop {
             match Box::pin(self.fleet.ask(self.below(8), &call)).await {
@@ -107,7 +108,7 @@ impl Room {
             .any(|it| it.player == id(player) && !it.leaving && !it.sitting_out)
     }
 
-    /// Returns the event, or `None` after a refusal.
+    /// Sends a table command. Returns its event, or `None` if the command was rejected.
     async fn change(&self, table: TableId, command: TableCommand) -> Option<TableEvent> {
         let context = self.context();
         match self.call(async |dealer| dealer.change_table(table, command.clone(), &context).await).await {
@@ -137,7 +138,7 @@ impl Room {
         }
     }
 
-    /// Players sit down, sit in and move, whether they are suspended or not.
+    /// Makes random players take a seat, sit in and move between tables, even while they are suspended.
     async fn play(&self) {
         while self.wait(5).await {
             let (name, table) = (self.pick(&PLAYERS), self.pick(&[CASH, CUP[0], CUP[1]]));
@@ -161,7 +162,8 @@ impl Room {
         self.call(async |dealer| dealer.change_suspension(&player, request, false).await).await.expect("a record")
     }
 
-    /// Nobody else uses this case id, so each case must stay as this caller has left it.
+    /// Repeatedly opens and ends cases with this ID. No other task uses the ID, so each case must stay as this task
+    /// left it.
     async fn work_on(&self, case_id: &str) {
         let (mut kinds, mut done) = (BTreeMap::<&str, StaffKind>::new(), Vec::<StaffRecord>::new());
         while self.wait(60).await {
@@ -218,13 +220,14 @@ impl Room {
         }
     }
 
-    /// No dealer runs for a minute. However many of them notice it, the clock counts it once.
+    /// Simulates a minute in which no dealer runs, and checks that the tournament clock counts the outage once, however
+    /// many dealers notice it.
     async fn outage(&self) {
         let before = self.clock();
         self.fleet.store.data().clock += 60_000_000;
         self.run_jobs().await;
         let gap = self.fleet.store.data().clock - before.alive_at.expect("a heartbeat").0;
-        // Otherwise the simulation has also changed the database's time by an hour.
+        // Skip the check if the simulation has also moved the database clock by an hour.
         if (60_000_000..70_000_000).contains(&gap) {
             let counted = self.clock().stops.paused_ms - before.stops.paused_ms;
             assert!((59_000..70_000).contains(&counted), "an outage of a minute counts as {counted} ms");
@@ -243,7 +246,7 @@ impl Room {
         }
     }
 
-    /// A last suspension and a last pause are cut off, and never retried. The background jobs must finish them.
+    /// Interrupts a final suspension and a final pause, and never retries them. The background jobs must finish both.
     async fn abandon_requests(&self) {
         let player = id(PLAYERS[4]);
         let suspend = self.context().staff_request(Suspend, player.as_str(), "why", "last");
@@ -258,7 +261,7 @@ impl Room {
         );
         let is_pending = || !self.fleet.store.data().staff.pending.is_empty();
         self.note("unfinished suspension", is_pending());
-        // The search for pending suspensions leaves a failed call to its next round.
+        // Run several rounds, because the job for pending suspensions retries a failed call only in its next round.
         for _ in 0..10 {
             self.run_jobs().await;
         }

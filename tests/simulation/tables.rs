@@ -1,4 +1,4 @@
-//! The tables of a run: two cash tables in the default currency, one for play money, and one of a tournament.
+//! The tables of a run: two cash tables in the default currency, one play-money table and one tournament table.
 
 use std::sync::Arc;
 
@@ -8,11 +8,11 @@ use razz_dealer::engine::{
 };
 use razz_dealer::lab::players::Dice;
 
-/// What tells a table from the others.
+/// The properties that distinguish one simulated table from the others.
 #[derive(Clone, Copy)]
 pub struct Kind {
     currency: &'static str,
-    /// Its players. The same ones play in all currencies, and their requests have the same ids there.
+    /// The prefix of the players' IDs. Group `a` plays in every currency, and reuses the same request IDs in each.
     group: &'static str,
     is_tournament: bool,
 }
@@ -43,7 +43,7 @@ impl Kind {
             rules,
             settle_after_ms: if dice.chance(70) { 0 } else { 5 },
             open_decks: dice.chance(20),
-            // A turn takes a few milliseconds, so some players are late.
+            // A simulated turn takes a few milliseconds, so some players miss this limit.
             clock: if is_timed {
                 Clock { time_to_act_ms: 5, time_bank_ms: 20, reconnect_ms: 2 }
             } else {
@@ -67,7 +67,7 @@ fn stakes(ante: u64) -> Stakes {
     Stakes::new(chips(ante), chips(2 * ante), chips(10 * ante)).expect("stakes")
 }
 
-/// A schedule that starts soon. A level lasts for a few hands, and the last one soon takes a player's chips.
+/// Returns a schedule that starts soon. Each level lasts a few hands, and the last level quickly eliminates a player.
 pub fn schedule(now: Micros) -> Arc<Tournament> {
     let levels = [(Some(1), 100), (Some(2), 100), (None, 50), (Some(3), 100), (Some(5), 0)];
     let levels = levels.map(|(ante, length_ms)| Level { stakes: ante.map(stakes), length_ms });

@@ -1,4 +1,4 @@
-//! Changes to a table do not make the hands behind them slow.
+//! Checks that a large number of table changes does not slow down requests for an earlier hand.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ fn context(id: &str) -> RequestContext {
     RequestContext { request_id, actor: "platform".to_owned(), caller: String::new(), trace: String::new(), hand: None }
 }
 
-/// Each of them once made every repeat and every proof read all of them.
+/// A retry or a proof must not read the table records that were written after its hand was dealt.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn thirty_thousand_toggles_are_not_read_again() {
@@ -43,7 +43,7 @@ async fn thirty_thousand_toggles_are_not_read_again() {
         let toggled = TableCommand::SetSittingOut { player: players[0].1.clone(), sitting_out: toggle % 2 == 0 };
         dealer.change_table(TABLE, toggled, &context(&toggle.to_string())).await.expect("toggled");
     }
-    // One dealer has the table in memory, and the other has just started.
+    // The first dealer has the table cached, and the second has just started.
     for dealer in [&dealer, &start()] {
         let before = store.data().read;
         dealer.play(TABLE, &context("deal"), &deal, &Viewer::Public).await.expect("a repeat");

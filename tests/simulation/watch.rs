@@ -1,5 +1,5 @@
-//! How soon watchers get their updates. The clock is paused, so a busy machine cannot change the result.
-//! `tests/service/watch/` checks what the updates contain, on the real databases.
+//! Checks how soon watchers receive updates. The clock is paused, so a busy machine cannot affect the result.
+//! `tests/service/watch/` checks the contents of the updates on the real databases.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use crate::memory::MemoryStore;
 
-/// Sooner than a poll of the database or a heartbeat could wake a stream.
+/// A limit short enough that neither a database poll nor a heartbeat can have woken the stream.
 const AT_ONCE: Duration = Duration::from_millis(100);
 
 async fn seated(players: u8, spectator_delay_ms: u32) -> House {
@@ -22,7 +22,7 @@ async fn seated(players: u8, spectator_delay_ms: u32) -> House {
     house.feeding()
 }
 
-/// Checks that the stream reaches the present state of the table at once.
+/// Checks that the stream reaches the table's current state immediately.
 async fn assert_up_to_date(house: &House, watch: &mut TableWatch) {
     let now = house.table().await;
     let present = (now.tip, now.hand.map(|hand| hand.tip).unwrap_or_default());
@@ -61,7 +61,7 @@ async fn a_spectator_who_takes_a_seat_sees_the_deal_at_once() {
     assert_up_to_date(&house, &mut watch).await;
 }
 
-/// Proxies close idle connections.
+/// Heartbeats are needed because proxies close idle connections.
 #[tokio::test(start_paused = true)]
 async fn a_watcher_hears_from_a_silent_table_now_and_then() {
     let house = seated(2, 0).await;

@@ -1,4 +1,5 @@
-//! The players' cutting programs (R46). Most cuts are right. Some are wrong, late or sent twice, or race each other.
+//! Simulates the players' cutting programs (R46). Most cuts are valid, but some are wrong, late, duplicated or
+//! concurrent.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +9,7 @@ use razz_dealer::fairness::pledge_of;
 
 use super::{Answer, Caller, Step};
 
-/// All runs together must meet these.
+/// The rare cases that a full sample of runs must cover.
 pub const CASES: [&str; 8] = [
     "cut",
     "cut after a kill",
@@ -20,7 +21,7 @@ pub const CASES: [&str; 8] = [
     "wrong cut",
 ];
 
-/// What the programs at one table know.
+/// The state of the cutting programs at one table.
 #[derive(Default)]
 pub struct Cuts {
     pledged: BTreeMap<Pledge, Cut>,
@@ -35,7 +36,8 @@ impl Cuts {
         pledge_of(&cut)
     }
 
-    /// Any cut can be late, because the clock jumps. Returns whether it got the expected answer instead.
+    /// Checks that a cut had the expected result or was too late, which a clock jump can always cause. Returns whether
+    /// the result was the expected one.
     fn expect(&mut self, case: &'static str, answer: Answer, refusal: Option<Rejection>) -> bool {
         let why = answer.err().map(|error| match error {
             DealerError::Rejected { why, .. } => why,
@@ -48,7 +50,7 @@ impl Cuts {
 }
 
 impl Caller {
-    /// Any player pledges, at any point of a hand.
+    /// Sends a pledge for a random player. This can happen at any point in a hand.
     pub(super) async fn pledge(&mut self) {
         let player = self.dice.pick(&self.players.iter().collect::<Vec<_>>()).expect("players").1.clone();
         let pledge = self.cuts.draw();
@@ -62,7 +64,7 @@ impl Caller {
         Step::Hand(TableRequest::Cut { hand: hand.view.number, player, cut: self.cuts.pledged[pledge], next_pledge })
     }
 
-    /// One of the awaited programs does something.
+    /// Sends a cut for one of the seats that the hand is waiting for, sometimes with a fault or a race.
     pub(super) async fn cut(&mut self, seen: HandAnswer) {
         let mut awaited = seen.cut.as_ref().expect("a wait").awaited.clone();
         self.dice.shuffle(&mut awaited);
@@ -106,7 +108,7 @@ impl Caller {
         }
     }
 
-    /// Waits until a dealer has dealt without the missing cuts. The one with the timer may have been killed.
+    /// Waits until a dealer deals without the missing cuts. The dealer that held the timer may have been killed.
     async fn let_the_time_pass(&mut self, number: u64) {
         for _ in 0..100_000 {
             if !self.hand.as_ref().is_some_and(|hand| hand.view.number == number && hand.cut.is_some()) {

@@ -1,4 +1,5 @@
-//! A caller whose database can lose what it has acknowledged. It remembers nothing, and accepts any refusal.
+//! A caller for a database that can lose acknowledged records. It keeps no state between requests, and accepts any
+//! rejection.
 
 use razz_dealer::dealer::{DealerError, TableRequest};
 use razz_dealer::engine::{Status, TableCommand};
@@ -7,7 +8,7 @@ use super::{Caller, Step};
 use crate::tables::chips;
 
 impl Caller {
-    /// Sends about this many requests. Some change the table in the middle of a hand.
+    /// Sends roughly `requests` requests. Some of them change the table in the middle of a hand.
     pub async fn play_through_losses(&mut self, requests: u32) {
         self.create().await;
         for _ in 0..requests {

@@ -1,5 +1,5 @@
-//! A platform that plays one table. It calls any of the dealers, repeats whatever gets no clear answer, and checks that
-//! each request is carried out exactly once.
+//! A simulated platform that drives one table. It calls random dealers, retries after lost responses and temporary
+//! errors, and checks that each request takes effect exactly once.
 
 pub mod cuts;
 mod losses;
@@ -18,7 +18,7 @@ use support::low_cards;
 use crate::fleet::{Fleet, may_pass};
 use crate::tables::{Kind, chips, schedule};
 
-/// What a platform asks for. A deposit or withdrawal names the key of its wallet.
+/// A request from the platform. Deposits and withdrawals specify a wallet key.
 #[derive(Clone, Debug)]
 enum Step {
     Hand(TableRequest),
@@ -29,7 +29,7 @@ enum Step {
 
 type Answer = Result<Option<HandAnswer>, DealerError>;
 
-/// The caller of one table.
+/// The simulated platform for one table.
 pub struct Caller {
     fleet: Rc<Fleet>,
     table: TableId,
@@ -38,9 +38,9 @@ pub struct Caller {
     dice: Dice,
     hand: Option<HandAnswer>,
     requests: u64,
-    /// Some of the requests that were carried out, to repeat them later.
+    /// A sample of the successful requests, to be retried later.
     done: Vec<(String, Step)>,
-    /// Acknowledged deposits less withdrawals.
+    /// Acknowledged deposits minus acknowledged withdrawals.
     pub deposited: i64,
     pub cuts: cuts::Cuts,
 }
@@ -93,7 +93,7 @@ impl Caller {
         }
     }
 
-    /// Has the table close after the hand, and plays that hand to its end.
+    /// Asks the table to close after the current hand, and plays that hand to its end.
     async fn close(&mut self) {
         self.carry_out(Step::Table(TableCommand::CloseAfterHand)).await.expect("an open table");
         self.look().await;
@@ -106,7 +106,7 @@ impl Caller {
         player.wallet_key(&self.settings.currency)
     }
 
-    /// Some players give a name, and all of them the same.
+    /// Returns a command that seats the player. Some players get a display name, which is the same for all of them.
     fn take_seat(&mut self, seat: Option<Seat>, player: PlayerId, chips: Chips) -> TableCommand {
         match PlayerName::new("Jürgen").filter(|_| self.dice.chance(30)) {
             Some(name) => TableCommand::TakeSeatAs { seat, player, chips, name },
@@ -114,7 +114,7 @@ impl Caller {
         }
     }
 
-    /// Begins the levels anew.
+    /// Returns a request that restarts the tournament's levels.
     fn reschedule(&self) -> Step {
         let tournament = Some(schedule(Micros(self.fleet.store.data().clock)));
         Step::Table(TableCommand::ChangeSettings(TableSettings { tournament, ..self.settings.clone() }))
@@ -141,7 +141,7 @@ impl Caller {
         self.requests.to_string()
     }
 
-    /// The next thing that the table needs.
+    /// Sends the request that moves play forward: a cut, an action, a settlement or a deal.
     async fn go_on(&mut self) {
         let latest = self.hand.as_ref().map_or(0, |hand| hand.view.number);
         let step = match &self.hand {
@@ -160,24 +160,24 @@ impl Caller {
         match self.carry_out(Step::Hand(step)).await {
             Ok(_) => {}
             Err(DealerError::Rejected { why: Rejection::TooFewStacks { .. }, .. }) => self.refill().await,
-            // The clock was set back by an hour.
+            // The database clock was set back by an hour, so restart the levels instead of waiting.
             Err(DealerError::Rejected { why: Rejection::TournamentPaused { until }, .. })
                 if until.0 > self.fleet.store.data().clock + 1_000_000 =>
             {
                 self.carry_out(self.reschedule()).await.expect("new levels");
             }
-            // The dealer has acted for a player whose time was up, or a tournament has a break.
+            // The dealer timed a player out, or the tournament is on a break.
             Err(DealerError::HandChanged { .. } | DealerError::Rejected { .. }) if self.is_timed() => self.look().await,
             Err(error) => panic!("table {}: {error:?}", self.table),
         }
     }
 
-    /// Whether the dealer acts for players at this table. At the others, nobody leaves during a hand.
+    /// Returns whether the table has an action clock. At tables without one, no player leaves during a hand.
     fn is_timed(&self) -> bool {
         self.settings.hand.clock.is_on()
     }
 
-    /// Looks at the table until a dealer answers.
+    /// Fetches the table's latest hand, and retries until a dealer responds.
     async fn look(&mut self) {
         loop {
             let (table, number) = (self.table, self.dice.below(8));
@@ -194,7 +194,7 @@ impl Caller {
     fn act(&mut self, hand: &HandAnswer) -> TableRequest {
         let legal = &hand.view.legal;
         let offers: Vec<_> = legal.offers().map(|offer| offer.action).collect();
-        // The last offers cost more. A fold is rare, so that hands become long.
+        // Offers are ordered by cost. Fold rarely, so that hands last long.
         let action = match self.dice.below(10) {
             0 => self.dice.pick(&offers),
             1 => offers.last().copied(),
@@ -226,12 +226,12 @@ impl Caller {
             }
             let play = TableCommand::SetSittingOut { player, sitting_out: false };
             let plays = self.carry_out(Step::Table(play)).await;
-            // A player who was leaving, idle or eliminated may be gone by now.
+            // A player who was leaving, idle or eliminated may have lost their seat in the meantime.
             assert!(matches!(plays, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{plays:?}");
         }
     }
 
-    /// Something beside the play, which may be refused.
+    /// Sends a random request other than an action, such as a deposit or a seat change. The dealer may reject it.
     async fn change_something(&mut self) {
         let latest = self.hand.as_ref().map_or(0, |hand| hand.view.number);
         let (seat, player) =
@@ -260,7 +260,7 @@ impl Caller {
         }
     }
 
-    /// Sends an old request again, as a client does that got no answer. Nothing may change.
+    /// Retries an earlier request, as a client does after a lost response, and checks that nothing changes.
     async fn repeat(&mut self) {
         let count = self.done.len() as u64;
         let Some((id, step)) = self.done.get(usize::try_from(self.dice.below(count)).expect("an index")).cloned()
@@ -271,11 +271,11 @@ impl Caller {
         let answer = self.send(&id, &step).await;
         answer.unwrap_or_else(|error| panic!("{step:?} was carried out before, and a repeat gets {error:?}"));
         self.cuts.met.extend(matches!(step, Step::Hand(TableRequest::Cut { .. })).then_some("repeated cut"));
-        // Only the dealers themselves may have settled the hand meanwhile, or acted for players.
+        // The dealers may have settled the hand or timed players out meanwhile, but nothing else may add a record.
         assert!(self.records() <= records + 1 || self.is_timed(), "the repeat of {step:?} has changed something");
     }
 
-    /// The records of this table and its latest hand.
+    /// Returns the number of records of this table and its latest hand.
     fn records(&self) -> usize {
         let data = self.fleet.store.data();
         let table = &data.tables[&self.table];
@@ -283,7 +283,7 @@ impl Caller {
         table.records.len() + hand.map_or(0, |hand| hand.records.len())
     }
 
-    /// Two callers act for the same player at once. One of them succeeds.
+    /// Sends two concurrent actions for the same player, and checks that only one succeeds.
     async fn compete(&mut self) {
         let Some(hand) = self.hand.clone().filter(|hand| hand.view.legal.seat.is_some()) else { return };
         let steps = [self.act(&hand), self.act(&hand)].map(Step::Hand);
@@ -292,7 +292,7 @@ impl Caller {
         assert!(winners == 1 || is_late, "{winners} of two actions on the same state succeed");
     }
 
-    /// Sends two requests at once.
+    /// Sends two requests concurrently.
     async fn race(&mut self, steps: [Step; 2]) -> [Answer; 2] {
         let ids = [self.next_id(), self.next_id()];
         let mut other = Dice::new(self.requests, 3);
@@ -308,7 +308,7 @@ impl Caller {
         answers
     }
 
-    /// Sends a request until there is a clear answer.
+    /// Sends a new request, retries it until the result is definite, and checks the result against the store.
     async fn carry_out(&mut self, step: Step) -> Answer {
         let id = self.next_id();
         let answer = self.send(&id, &step).await;
@@ -333,7 +333,7 @@ impl Caller {
         answer
     }
 
-    /// Remembers the latest state of the hand.
+    /// Saves the hand in the response, unless a newer state is already known.
     fn take(&mut self, answer: Answer) {
         let position = |hand: &HandAnswer| (hand.view.number, hand.tip.seq);
         if let Ok(Some(hand)) = answer
@@ -344,7 +344,7 @@ impl Caller {
         }
     }
 
-    /// An acknowledged request has a record, and a refused one has none. The store checks that none is there twice.
+    /// Checks that a request has a record if and only if it was acknowledged. The store itself checks for duplicates.
     fn check(&self, id: &str, step: &Step, answer: &Answer) {
         let data = self.fleet.store.data();
         let key = RequestKey { actor: "platform".to_owned(), id: id.to_owned() };
@@ -372,13 +372,13 @@ impl Caller {
                 .get(player)
                 .is_some_and(|wallet| wallet.records.iter().any(|stored| stored.stored.request.as_ref() == Some(&key))),
         };
-        // If everything is already as requested, there is nothing to record.
+        // A settlement or void that has already taken effect succeeds without a new record.
         let may_be_nothing = matches!(step, Step::Hand(TableRequest::Settle { .. } | TableRequest::Void { .. }));
         assert!(is_recorded == answer.is_ok() || may_be_nothing && answer.is_ok(), "{id}: {step:?} got {answer:?}");
     }
 }
 
-/// Sends a request to any of the dealers, again and again, until there is a clear answer.
+/// Sends a request to random dealers until one returns a success or a permanent error.
 async fn send(fleet: &Fleet, table: TableId, dice: &mut Dice, context: RequestContext, step: &Step) -> Answer {
     loop {
         let ask = async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| match step.clone() {

@@ -1,4 +1,5 @@
-//! R38 and R40 when thousands of clocks run out at once. A long queue is no outage, as long as it moves.
+//! Tests of R38 and R40 when thousands of clocks expire at the same time. A long timer queue does not count as an
+//! outage while it makes progress.
 
 use razz_dealer::engine::{Action, TableCommand};
 use razz_dealer::ledger::TableId;
@@ -6,14 +7,15 @@ use razz_dealer::ledger::TableId;
 use super::room::{Room, player, settings};
 use super::{order, with_clock};
 
-/// With a millisecond for each table, the last one waits four seconds.
+/// Each table takes a millisecond, so the last one waits four seconds in the queue.
 const TABLES: usize = 4_000;
 
 fn tables() -> impl Iterator<Item = TableId> {
     (0..TABLES as u128).map(|number| TableId(number.to_be_bytes()))
 }
 
-/// All clocks have run out at once, and the dealer is halfway through them. The room's table is the last in the queue.
+/// Returns a room in which all clocks expired together and the dealer has processed half of them. The room's current
+/// table is the last in the queue.
 async fn halfway() -> Room {
     let mut room = Room::new(settings(), 1, 0).await;
     room.store.data().skips_totals = true;
@@ -32,7 +34,7 @@ async fn halfway() -> Room {
     room
 }
 
-/// Lets the dealer read about this many tables, if there are as many in the queue.
+/// Lets the dealer read about `count` tables, or fewer if the queue runs out.
 async fn serve(room: &Room, count: usize) {
     let end = room.store.data().positions + count as u64;
     for _ in (0..count).take_while(|_| room.store.data().positions < end) {
@@ -40,7 +42,7 @@ async fn serve(room: &Room, count: usize) {
     }
 }
 
-/// Serves the rest of the queue. Returns how many players were timed out, and how many got their time again.
+/// Processes the rest of the queue. Returns the number of time-outs and the number of clock restarts.
 async fn finish(mut room: Room) -> [usize; 2] {
     serve(&room, TABLES).await;
     let mut events = Vec::new();
@@ -55,7 +57,7 @@ async fn finish(mut room: Room) -> [usize; 2] {
 #[ignore = "needs an optimised build: tests/run"]
 async fn r38_a_long_queue_gives_nobody_their_time_again() {
     let mut room = halfway().await;
-    // This sets the timer of a waiting table again.
+    // Seating a player sets the timer of a table that is still in the queue.
     room.sit(3).await;
     assert_eq!(finish(room).await, [TABLES, 0]);
 }
@@ -77,11 +79,11 @@ async fn r40_a_queue_that_stalls_times_nobody_else_out() {
     room.pause(1_000);
     let [timed_out, restarted] = finish(room).await;
     assert_eq!(timed_out + restarted, TABLES);
-    // The tables are served in groups, so the stall comes a little after the middle.
+    // The dealer processes tables in batches, so the stall begins slightly after the middle of the queue.
     assert!((TABLES / 2..TABLES / 2 + 200).contains(&timed_out), "{timed_out} players were timed out");
 }
 
-/// Another dealer moves the deadline to just after the end of the queue. The database stalls at that moment.
+/// Another dealer moves the deadline to just after the queue ends, and the database stalls at that moment.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn r40_time_in_the_queue_does_not_excuse_a_later_stall() {

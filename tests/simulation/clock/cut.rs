@@ -1,4 +1,5 @@
-//! R46: a hand waits for `cut_time` and no longer, whatever happens to the programs, the dealers and the clock.
+//! Tests that a hand waits no longer than `cut_time` for its cuts (R46), even if cutting programs, dealers or the clock
+//! fail.
 
 use razz_dealer::audit::reconcile;
 use razz_dealer::dealer::DealerError;
@@ -6,14 +7,14 @@ use razz_dealer::engine::{Cut, Rejection, TableSettings};
 
 use super::room::{Room, settings};
 
-/// Five seconds to cut, and a minute to act.
+/// Returns settings with five seconds to cut and a minute to act.
 pub fn with_cuts() -> TableSettings {
     let mut settings = TableSettings { cut_time_ms: 5_000, seat_count: Cut::MAX_SEATS, ..settings() };
     settings.hand.clock.time_to_act_ms = 60_000;
     settings
 }
 
-/// A hand of three that waits for the cuts of seats 1 and 2.
+/// Returns a room with a three-player hand that is waiting for the cuts of seats 1 and 2.
 async fn opened(dealers: usize) -> Room {
     let mut room = Room::new(with_cuts(), dealers, 3).await;
     room.pledge(1, 1).await;
@@ -89,7 +90,7 @@ async fn the_wait_of_a_killed_dealer_ends_within_seconds() {
 #[tokio::test]
 async fn long_turns_after_a_cut_are_not_loaded_again_but_are_taken_over() {
     let mut room = opened(2).await;
-    // The other dealer loads the hand once, and learns that the deck is cut.
+    // The second dealer loads the hand once, and learns that the deck has been cut.
     room.wait(15_000).await;
     let reads = |room: &Room| {
         let data = room.store.data();
@@ -107,7 +108,7 @@ async fn long_turns_after_a_cut_are_not_loaded_again_but_are_taken_over() {
     assert!(matches!(&room.told(1)[told..], [one] if one.ends_with("restarted")), "{:?}", room.told(1));
 }
 
-/// The audit must not blame the dealer for it either.
+/// The audit must also report no findings after the clock is set back.
 #[tokio::test]
 async fn a_clock_that_is_set_back_holds_no_hand_up() {
     for (step_ms, cuts) in [(500, false), (500, true), (3_600_000, false), (3_600_000, true)] {

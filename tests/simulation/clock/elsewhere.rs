@@ -1,6 +1,6 @@
-//! R38, R42 and R45: one dealer plays a hand, and another one changes its table.
+//! Tests of R38, R42 and R45 in which one dealer plays a hand while a second dealer changes the table.
 //!
-//! Nothing here reads the table at the first dealer, because that would tell it of the change.
+//! These tests avoid reading the table through the first dealer, because a read would reveal the change to it.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use razz_dealer::engine::{Action, Currency, Level, Micros, TableCommand, TableSe
 use super::room::{Room, player};
 use super::{order, with_clock};
 
-/// A tournament hand at the first of two dealers, and its players in the order of their turns.
+/// Deals a tournament hand through the first of two dealers. Returns the room, the hand and the seats in turn order.
 async fn dealt() -> (Room, HandAnswer, [u8; 3]) {
     let settings = with_clock(30_000, 20_000);
     let levels = vec![Level { stakes: Some(settings.hand.stakes), length_ms: 0 }];
@@ -26,7 +26,7 @@ async fn change_elsewhere(room: &mut Room, command: TableCommand) {
     room.dealer(1).change_table(room.table, command, &context).await.expect("changed");
 }
 
-/// Fires timers after each action, but runs no takeover.
+/// Plays the actions through the first dealer. Fires due timers after each action, but runs no takeover.
 async fn play(room: &mut Room, mut seen: HandAnswer, actions: &[Action]) {
     for action in actions {
         seen = room.act(0, &seen, *action).await.expect("it is legal");
@@ -111,7 +111,7 @@ const WHOLE_HAND: [Action; 3] = [Action::BringIn, Action::Fold, Action::Fold];
 
 #[tokio::test]
 async fn r45_seats_are_free_as_soon_as_the_hand_is_over() {
-    // Three players leave, and the table closes.
+    // Closing the table causes four events: three players leave, and then the table closes.
     for (command, chores) in
         [(TableCommand::LeaveAfterPlay { player: player(1) }, 1), (TableCommand::CloseAfterHand, 4)]
     {

@@ -1,4 +1,5 @@
-//! R40: nobody can stop the clock, and nobody is timed out for what they cannot help.
+//! Tests that the action clock is fair (R40): no caller can stop it, and no player is timed out because of a fault
+//! outside their control.
 
 use std::sync::Arc;
 
@@ -26,7 +27,7 @@ async fn repeated_calls_do_not_stop_the_clock() {
     assert_eq!(room.told(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
 
-/// The dealer has more commands than it accepts from others.
+/// The dealer's limit on concurrent commands is zero, so it rejects all external commands.
 #[tokio::test]
 async fn a_crowd_does_not_stop_the_clock() {
     let mut room = Room::new(settings(), 1, 3).await;
@@ -53,7 +54,7 @@ async fn an_action_that_could_not_be_stored_is_no_missed_turn() {
         dealer.do_due().await
     };
     let release = async {
-        // By now, the time-out waits behind the action.
+        // At this point, the time-out is queued behind the action.
         tokio::task::yield_now().await;
         released.notify_one();
     };
@@ -78,7 +79,7 @@ async fn small_steps_of_the_clock_cost_nobody_anything() {
     assert_eq!(room.told(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
 
-/// Two players have chips, but one of them sits out.
+/// No hand can be dealt, because one of the two players with chips is sitting out.
 #[tokio::test]
 async fn a_table_where_nothing_can_be_done_costs_nearly_nothing() {
     let mut room = Room::new(TableSettings { deal_after_ms: Some(0), ..settings() }, 2, 1).await;
@@ -95,7 +96,7 @@ async fn a_table_where_nothing_can_be_done_costs_nearly_nothing() {
     assert!(read <= 12, "two dealers have looked {read} times");
 }
 
-/// The time-out has waited for another command at the table.
+/// The time-out is delayed by another command at the same table.
 #[tokio::test]
 async fn a_time_out_that_comes_late_still_uses_the_time_bank() {
     let mut room = Room::new(with_clock(10_000, 0), 1, 3).await;
@@ -111,7 +112,7 @@ async fn a_time_out_that_comes_late_still_uses_the_time_bank() {
         dealer.do_due().await
     };
     let release = async {
-        // By now, the time-out waits behind the change.
+        // At this point, the time-out is queued behind the table change.
         tokio::task::yield_now().await;
         store.data().clock += 500_000;
         released.notify_one();
@@ -121,7 +122,7 @@ async fn a_time_out_that_comes_late_still_uses_the_time_bank() {
     assert_eq!(room.told(1)[..2], [format!("{first} used 10000"), format!("{first} timed out")]);
 }
 
-/// Its clock was ahead when it was started, and was set back since.
+/// The database's clock was an hour ahead when it started, and was corrected afterwards.
 #[tokio::test]
 async fn a_server_that_was_started_in_the_future_is_no_outage() {
     let mut room = Room::new(settings(), 1, 3).await;
@@ -133,7 +134,7 @@ async fn a_server_that_was_started_in_the_future_is_no_outage() {
     assert_eq!(room.told(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
 
-/// The dealer that takes the action has not heard of the lost connection.
+/// The dealer that handles the action does not know about the disconnect.
 #[tokio::test]
 async fn a_lost_connection_at_another_dealer_costs_neither_the_timer_nor_the_time_bank() {
     for thinks_ms in [1_000, 19_000] {

@@ -1,11 +1,11 @@
-//! Cash tables that look after themselves: `sit_out_limit`, and closing after the hand.
+//! Tests of the automatic changes at cash tables: freeing seats after `sit_out_limit`, and closing after the hand.
 
 use razz_dealer::engine::{Clock, LeaveCause, Rake, Seat, TableCommand, TableEvent, TableSettings};
 use razz_dealer::ledger::TableId;
 
 use super::room::{Room, chips, player, settings};
 
-/// A minute to come back, and no clock.
+/// Returns settings with a one-minute sit-out limit and no action clock.
 fn limited() -> TableSettings {
     let mut settings = TableSettings { sit_out_limit_ms: 60_000, ..settings() };
     settings.hand.clock = Clock::default();
@@ -16,7 +16,7 @@ fn sits_out(seat: u8, sitting_out: bool) -> TableCommand {
     TableCommand::SetSittingOut { player: player(seat), sitting_out }
 }
 
-/// Who has left without asking, and why.
+/// Returns the seats that the dealer freed automatically, each with the cause.
 fn freed(room: &Room) -> Vec<(u8, LeaveCause)> {
     let left = |event| match event {
         TableEvent::SeatLeft { seat, cause, .. } => Some((seat.number(), cause)),
@@ -34,7 +34,8 @@ async fn play_out(room: &mut Room) {
 #[tokio::test]
 async fn the_limit_runs_from_when_a_player_sits_out_at_a_table_with_a_limit() {
     let unlimited = || TableCommand::ChangeSettings(settings());
-    // What happens half a minute after player 1 sat out, and how many seconds after that they lose the seat.
+    // Each case lists the commands to send 30 seconds after player 1 sits out, and how many seconds after those
+    // commands the player loses the seat.
     let cases = [
         (vec![], 30),
         (vec![sits_out(1, true)], 30),
@@ -84,7 +85,7 @@ async fn a_player_without_chips_loses_the_seat_unless_they_add_some_whichever_de
                 break;
             }
         }
-        // The dealer that has paid the hand dies before it notices.
+        // The dealer that settled the hand dies before it notices the empty stack.
         room.dealers.swap_remove(0);
         room.wait(50_000).await;
         if adds_chips {
@@ -111,7 +112,7 @@ async fn a_table_closes_after_the_hand_and_keeps_no_chip_whichever_dealer_lives(
         if dies {
             room.dealers.swap_remove(0);
         }
-        // The other dealer has looked at the table already, and looks again after ten seconds.
+        // The surviving dealer has already checked the table, and checks it again only after ten seconds.
         room.wait(if dies { 12_000 } else { 0 }).await;
         assert_eq!(freed(&room), [1, 2, 3].map(|seat| (seat, LeaveCause::Closed)));
         let rake = TableEvent::RakeCollected { chips: chips(1) };

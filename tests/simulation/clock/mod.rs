@@ -1,5 +1,5 @@
-//! R38 and R40: players act in time, or the dealer acts for them. Each turn is timed out once, whichever dealers live
-//! and whatever happens to them.
+//! Tests of the action clock (R38 and R40). If a player does not act in time, the dealer acts for them. Each turn times
+//! out at most once, regardless of which dealers are running and which faults they suffer.
 
 mod backlog;
 pub mod cut;
@@ -23,7 +23,7 @@ pub fn with_clock(time_bank_ms: u32, reconnect_ms: u32) -> TableSettings {
     settings
 }
 
-/// The first player to act, and the ones after that.
+/// Returns the three seats in turn order, starting with the player to act.
 async fn order(room: &Room) -> [u8; 3] {
     let first = room.hand().await.view.legal.seat.expect("somebody's turn").number();
     [first, first % 3 + 1, (first + 1) % 3 + 1]
@@ -40,7 +40,7 @@ async fn a_player_is_timed_out_when_the_time_is_up_and_not_before() {
     room.wait(1).await;
     let mut told = vec![format!("{first} timed out"), format!("{first} brings in")];
     assert_eq!(room.told(1), told);
-    // The next player has all their time.
+    // The next player gets their full time.
     room.wait(14_999).await;
     assert_eq!(room.told(1), told);
     room.wait(1).await;
@@ -54,7 +54,7 @@ async fn an_action_in_the_last_millisecond_counts_and_nobody_else_pays_for_it() 
     let seen = room.deal().await;
     let [first, second, _] = order(&room).await;
     room.wait(14_999).await;
-    // The other dealer has the action, so the timer of the first one does not know of it.
+    // The second dealer handles the action, so the first dealer's timer is stale.
     room.act(1, &seen, Action::BringIn).await.expect("in time");
     room.wait(14_998).await;
     assert_eq!(room.told(1), [format!("{first} brings in")]);
@@ -69,7 +69,7 @@ async fn a_late_action_finds_that_the_dealer_has_acted() {
     room.wait(15_000).await;
     let late = room.act(1, &seen, Action::Complete).await;
     assert!(matches!(late, Err(DealerError::HandChanged { latest: 2, .. })), "{late:?}");
-    // Until the dealer has acted, the player is in time, whatever the clock says.
+    // An action is accepted after the deadline, as long as no dealer has timed the player out.
     let seen = room.hand().await;
     room.pause(15_500);
     room.act(1, &seen, Action::Call).await.expect("nobody was faster");
@@ -82,7 +82,7 @@ async fn two_dealers_time_a_player_out_once() {
     let mut room = Room::new(settings(), 3, 3).await;
     room.deal().await;
     let [first, second, _] = order(&room).await;
-    // Each of them has changed the table, so each has a timer.
+    // Change the table through the other two dealers, so that all three have a timer.
     for dealer in 1..=2 {
         let (context, connected) = (room.context(), dealer == 2);
         let change = TableCommand::SetConnected { player: player(second), connected };
@@ -106,7 +106,7 @@ async fn after_a_pause_of_the_process_the_clock_begins_anew() {
     room.wait(0).await;
     assert_eq!(room.told(1), [format!("{first} restarted")]);
     room.wait(14_000).await;
-    // Who has seen the hand before that can still act.
+    // An action based on the view from before the clock restart is still accepted.
     room.act(0, &seen, Action::BringIn).await.expect("nobody has acted");
     assert_eq!(room.told(1), [format!("{first} restarted"), format!("{first} brings in")]);
 }
@@ -166,7 +166,7 @@ async fn after_an_outage_of_the_database_the_clock_begins_anew() {
     room.wait(2_000).await;
     assert_eq!(room.told(1), [format!("{first} restarted")]);
     room.act(0, &seen, Action::BringIn).await.expect("nobody has acted");
-    // An outage costs nobody their time bank.
+    // An outage does not use up the player's time bank.
     let seen = room.hand().await;
     room.store.data().is_down = true;
     room.wait(20_000).await;
@@ -185,7 +185,7 @@ async fn the_time_bank_lasts_for_the_whole_stay() {
     assert_eq!((clock.left.as_secs(), clock.bank.as_secs()), (6, 6));
     room.go_on().await;
     assert_eq!(room.told(1), [format!("{first} used 4000"), format!("{first} brings in")]);
-    // The others fold at once, and the next hand begins.
+    // The other players fold immediately, and the next hand begins.
     while room.hand().await.view.legal.seat.is_some() {
         let seen = room.hand().await;
         room.act(0, &seen, Action::Fold).await.expect("a fold");
@@ -199,7 +199,7 @@ async fn the_time_bank_lasts_for_the_whole_stay() {
     let before = room.told(2).len();
     room.wait(21_000).await;
     assert_eq!(room.told(2)[before..before + 2], [format!("{first} used 6000"), format!("{first} timed out")]);
-    // Who comes back has a full time bank.
+    // A player who leaves and sits down again gets a full time bank.
     while room.hand().await.view.legal.seat.is_some() {
         room.go_on().await;
     }
@@ -220,7 +220,7 @@ async fn a_lost_connection_gives_more_time() {
     let connect = |connected| TableCommand::SetConnected { player: player(first), connected };
     room.wait(10_000).await;
     let context = room.context();
-    // The other dealer is told, and both know it.
+    // Report the disconnect to the second dealer. Both dealers must take it into account.
     room.dealer(1).change_table(room::TABLE, connect(false), &context).await.expect("changed");
     room.wait(10_000).await;
     assert!(room.told(1).is_empty());
@@ -249,7 +249,7 @@ async fn who_misses_two_turns_in_a_row_sits_out_and_delays_nobody() {
     room.wait(15_000).await;
     let seat = razz_dealer::engine::Seat::new(first).expect("a seat");
     assert_eq!(room.done_by_dealer(), [TableEvent::FoundAbsent { seat, hand: 1 }]);
-    // From now on the dealer acts for them at once.
+    // The dealer acts immediately for the absent player for the rest of the hand.
     while room.hand().await.view.legal.seat.is_some() {
         assert_ne!(room.hand().await.view.legal.seat, Some(seat));
         room.go_on().await;
@@ -261,7 +261,7 @@ async fn who_misses_two_turns_in_a_row_sits_out_and_delays_nobody() {
     }
     room.change(TableCommand::SetSittingOut { player: player(first), sitting_out: false }).await;
     assert_eq!(room.deal().await.view.seats.len(), 3);
-    // They begin anew: one missed turn does not sit them out again.
+    // Sitting in resets the count, so a single missed turn does not sit the player out again.
     while room.hand().await.view.legal.seat.expect("a turn") != seat {
         room.go_on().await;
     }

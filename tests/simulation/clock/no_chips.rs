@@ -1,4 +1,4 @@
-//! The end of a hand writes no record of its table. Other dealers must still find a player who is left without chips.
+//! Tests that other dealers find a player who has run out of chips, although the end of a hand writes no table record.
 
 use std::sync::Arc;
 

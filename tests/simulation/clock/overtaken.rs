@@ -1,4 +1,5 @@
-//! A timer fires, and its command waits for the table. The command before it takes the reason away.
+//! Tests of timers that fire while another command holds the table's lock, and that are obsolete once that command
+//! commits.
 
 use std::sync::Arc;
 
@@ -8,7 +9,7 @@ use tokio::sync::Notify;
 use super::room::{Room, TABLE, player, settings};
 use super::{order, with_clock};
 
-/// Commits a change while the timer that is due after `millis` waits behind it.
+/// Commits a table change while a timer, which is due after `millis`, waits for the table's lock.
 async fn overtake(room: &mut Room, millis: i64, change: TableCommand) {
     let (context, dealer, released) = (room.context(), room.dealer(0), Arc::new(Notify::new()));
     room.store.data().delayed = Some(Arc::clone(&released));
@@ -41,7 +42,7 @@ async fn a_player_who_comes_back_has_their_time() {
     }
 }
 
-/// If the timer is late, it would restart the clock.
+/// Also covers a timer that fires late, which would otherwise restart the clock.
 #[tokio::test]
 async fn a_player_who_loses_the_connection_has_the_reconnect_time() {
     for late in [0, 500] {

@@ -1,4 +1,5 @@
-//! A table with a clock, dealers that can be killed or paused, and a time that the test sets.
+//! The fixture of the clock tests: a table with an action clock, dealers that can be killed or paused, and manually
+//! controlled time.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ pub fn chips(units: i64) -> Chips {
     Chips::new(units).expect("chips")
 }
 
-/// 15 seconds to act, and no more.
+/// Returns settings with 15 seconds to act, and no time bank or reconnect time.
 pub fn settings() -> TableSettings {
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
     let clock = Clock { time_to_act_ms: 15_000, ..Clock::default() };
@@ -32,23 +33,23 @@ pub fn player(seat: u8) -> PlayerId {
     PlayerId::new(&format!("p{seat}")).expect("an id")
 }
 
-/// The cut of this seat for this hand.
+/// Returns the fixed cut that a seat uses in a hand.
 const fn cut_for(seat: u8, hand: u8) -> Cut {
     Cut([10 * hand + seat; 32])
 }
 
-/// The table, and all that can go wrong there.
+/// A table and its dealers on an in-memory store, with controls for time and faults.
 pub struct Room {
     pub store: Arc<MemoryStore>,
     pub table: TableId,
-    /// Each of them looks at its timers, unless it is paused.
+    /// The dealers, whose timers run in `wait`. `None` is a dealer that was killed.
     pub dealers: Vec<Option<Arc<Dealer>>>,
     idle: Vec<IdleHands>,
     requests: u32,
 }
 
 impl Room {
-    /// Players with 1000 chips sit down at the first seats.
+    /// Creates a room with one table, and seats `players` players with 1000 chips each in the first seats.
     pub async fn new(settings: TableSettings, dealers: usize, players: u8) -> Room {
         let store = Arc::new(MemoryStore::default());
         store.data().clock = 1_750_000_000 * SECOND;
@@ -61,7 +62,7 @@ impl Room {
         room
     }
 
-    /// Adds a table. The other methods use it from now on.
+    /// Creates a table, and makes it the current table for the other methods.
     pub async fn open_table(&mut self, table: TableId, settings: TableSettings, players: u8) {
         self.table = table;
         let context = self.context();
@@ -71,7 +72,7 @@ impl Room {
         }
     }
 
-    /// One more dealer, with nothing in memory.
+    /// Starts an additional dealer with an empty cache.
     pub fn start(&mut self) {
         let (store, seed) = (Arc::clone(&self.store), 40 + self.dealers.len() as u64);
         let dealer = Dealer::new(store, World::scripted(0, 1, seed), SealingKey::new([1; 32]), Decks::OsEntropy);
@@ -114,13 +115,13 @@ impl Room {
         self.dealer(0).play(self.table, &context, &deal, &Viewer::Public).await.expect("a hand")
     }
 
-    /// The latest hand.
+    /// Returns the latest hand at the current table.
     pub async fn hand(&self) -> HandAnswer {
         let dealer = self.dealers.iter().flatten().next().expect("a dealer that lives");
         dealer.table(self.table, &Viewer::Public).await.expect("a table").hand.expect("a hand")
     }
 
-    /// Somebody acts on what they see, through one of the dealers.
+    /// Sends an action through the given dealer, for the player whose turn it is in `seen`.
     pub async fn act(&mut self, dealer: usize, seen: &HandAnswer, action: Action) -> Result<HandAnswer, DealerError> {
         let seat = seen.view.legal.seat.expect("somebody's turn");
         let (player, context) = (player(seat.number()), self.context());
@@ -129,7 +130,7 @@ impl Room {
         self.dealer(dealer).play(self.table, &context, &act, &Viewer::Public).await
     }
 
-    /// Checks or calls for the player to act.
+    /// Makes a passive move for the player to act: a check, bring-in, call or muck.
     pub async fn go_on(&mut self) -> HandAnswer {
         let seen = self.hand().await;
         let mild = [Action::Check, Action::BringIn, Action::Call, Action::Muck];
@@ -137,7 +138,7 @@ impl Room {
         self.act(0, &seen, action).await.expect("it is legal")
     }
 
-    /// Everybody folds who may, until the play is over.
+    /// Makes one passive move, and then folds every player until play ends.
     pub async fn fold_out(&mut self) {
         let mut seen = self.go_on().await;
         while seen.view.legal.seat.is_some() {
@@ -149,33 +150,33 @@ impl Room {
         self.change(TableCommand::PledgeCut { player: player(seat), pledge: pledge_of(&cut_for(seat, hand)) }).await;
     }
 
-    /// A player cuts through one of the dealers, and pledges for the next hand.
+    /// Sends a player's cut through the given dealer, together with their pledge for the next hand.
     pub async fn cut(&mut self, dealer: usize, seat: u8, hand: u8) -> Result<HandAnswer, DealerError> {
         let (context, next_pledge) = (self.context(), Some(pledge_of(&cut_for(seat, hand + 1))));
         let cut = TableRequest::Cut { hand: hand.into(), player: player(seat), cut: cut_for(seat, hand), next_pledge };
         self.dealer(dealer).play(self.table, &context, &cut, &Viewer::Public).await
     }
 
-    /// Time passes, in milliseconds. Dealers that are not paused look at their timers all the time.
+    /// Advances time by `millis`, and runs the timers and background jobs of all live dealers every 500 ms.
     pub async fn wait(&mut self, millis: i64) {
         for step in 0..=millis / 500 {
             self.pause((millis - step * 500).min(500));
             for (dealer, idle) in self.dealers.iter().zip(&mut self.idle) {
                 let Some(dealer) = dealer else { continue };
                 while dealer.do_due().await > 0 {}
-                // An outage of the database fails here too.
+                // Ignore errors, because these jobs also fail during a simulated database outage.
                 let _ = dealer.settle_overdue(idle).await;
                 let _ = dealer.take_over_tables().await;
             }
         }
     }
 
-    /// Time passes while all dealers are paused.
+    /// Advances time by `millis` without running any dealer, as if they were all paused.
     pub fn pause(&self, millis: i64) {
         self.store.data().clock += millis * 1_000;
     }
 
-    /// The records of a hand: who acted, and the events that are about the clock or an action.
+    /// Returns a hand's clock, action and cut events as short strings, such as `1 timed out`.
     pub fn told(&self, hand: u64) -> Vec<String> {
         let data = self.store.data();
         let records = &data.hands[&data.numbers[&(self.table, hand)]].records;
@@ -183,7 +184,7 @@ impl Room {
         records.skip(1).flat_map(|record| record.events).filter_map(|event| tell(&event)).collect()
     }
 
-    /// What the dealers did at the table by themselves.
+    /// Returns the table events that the dealers caused automatically.
     pub fn done_by_dealer(&self) -> Vec<TableEvent> {
         let data = self.store.data();
         let records = data.tables[&self.table].records.iter();

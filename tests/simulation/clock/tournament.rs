@@ -1,4 +1,4 @@
-//! Tournament tables on a clock that the test sets (R42 to R45).
+//! Tests of tournament tables with manually controlled time (R42 to R45).
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use razz_dealer::ledger::TableId;
 
 use super::room::{Room, chips, player, settings};
 
-/// A level with this ante, or a break if it is 0.
+/// Returns a level with the given ante, or a break if the ante is 0.
 fn level(ante: i64, seconds: u32) -> Level {
     let stakes = (ante > 0).then(|| Stakes::new(chips(ante), chips(2 * ante), chips(10 * ante)).expect("stakes"));
     Level { stakes, length_ms: seconds * 1000 }
@@ -21,7 +21,7 @@ fn cup() -> Currency {
     Currency::new("cup").expect("a currency")
 }
 
-/// Opens a table whose tournament starts in ten seconds. Players with these stacks sit down.
+/// Opens a table whose tournament starts in ten seconds, and seats players with the given stacks.
 async fn open(room: &mut Room, id: u8, levels: &[Level], deal_after_ms: Option<u32>, stacks: &[i64]) {
     let start = Micros(room.store.data().clock + 10_000_000);
     let tournament = Some(Arc::new(Tournament::new(start, levels.to_vec()).expect("a schedule")));
@@ -45,7 +45,7 @@ async fn table(room: &Room) -> TableAnswer {
     dealer.table(room.table, &Viewer::Public).await.expect("a table")
 }
 
-/// The number of the latest hand, and its ante.
+/// Returns the number and the ante of the latest hand.
 async fn dealt(room: &Room) -> Option<(u64, i64)> {
     table(room).await.hand.map(|hand| (hand.view.number, hand.view.stakes.ante().units()))
 }
@@ -84,7 +84,8 @@ async fn r43_a_hand_keeps_its_level_and_the_next_one_has_the_new_level() {
 #[tokio::test]
 async fn r43_no_hand_is_dealt_in_a_break() {
     let levels = [level(1, 5), level(0, 30), level(0, 30), level(3, 0)];
-    // The pause after the first hand ends before the break, or in it. The dealer gets to the deal only in the break.
+    // The delay after the first hand ends before or during the break. Either way, the dealer runs only during the
+    // break.
     for pause_ms in [1_000, 8_000] {
         let mut room = tournament(&levels, Some(pause_ms), &[1_000, 1_000]).await;
         room.wait(10_000).await;
@@ -113,7 +114,7 @@ async fn r43_a_dealer_that_starts_some_levels_later_deals_at_the_level_of_that_t
     assert_eq!(dealt(&room).await, Some((2, 3)));
 }
 
-/// What must be recorded if the short stacks, 30 and 20, both go out in the first hand.
+/// Returns the events expected when both short stacks, of 30 and 20 chips, are eliminated in the first hand.
 fn both_out() -> Vec<TableEvent> {
     let out = |(seat, stack)| TableEvent::SeatLeft {
         seat: Seat::new(seat).expect("a seat"),
@@ -124,7 +125,7 @@ fn both_out() -> Vec<TableEvent> {
     [(2, 30), (3, 20)].map(out).to_vec()
 }
 
-/// Deals first hands at new tables, where the ante is all that two players have, until both lose.
+/// Plays the first hand at new tables, where the ante puts two players all-in, until both lose the same hand.
 async fn two_lose(large_stacks: usize) -> Room {
     let mut room = Room::new(settings(), 1, 0).await;
     for id in 2..100 {
@@ -204,7 +205,7 @@ async fn r45_a_player_who_is_moved_plays_the_hand_to_its_end() {
     room.wait(10_000).await;
     let seat = room.hand().await.view.legal.seat.expect("somebody's turn");
     room.change(TableCommand::LeaveAfterPlay { player: player(seat.number()) }).await;
-    // To come back does not end the move.
+    // Sitting out and back in does not cancel the move.
     sit_out(&mut room, seat.number(), true).await;
     let context = RequestContext { actor: format!("player:{}", player(seat.number())), ..room.context() };
     let sit_in = TableCommand::SetSittingOut { player: player(seat.number()), sitting_out: false };

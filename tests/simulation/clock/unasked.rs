@@ -1,10 +1,11 @@
-//! What a table does without a request: it deals hands, and lets players go.
+//! Tests of what a dealer does without a request: dealing and settling hands, and freeing the seats of players who
+//! leave.
 
 use razz_dealer::engine::{Action, Clock, Seat, TableCommand, TableEvent, TableSettings};
 
 use super::room::{Room, player, settings};
 
-/// Without a clock for the players, and with a pause of 3 seconds between hands.
+/// Returns settings that deal automatically 3 seconds after each hand, with no action clock.
 fn dealt_alone() -> TableSettings {
     let mut settings = TableSettings { deal_after_ms: Some(3_000), ..settings() };
     settings.hand.clock = Clock::default();
@@ -15,12 +16,12 @@ fn hands(room: &Room) -> u64 {
     room.store.data().tables[&super::room::TABLE].hands
 }
 
-/// All but one fold.
+/// Folds all players but one, through the first dealer.
 async fn fold(room: &mut Room) {
     fold_through(room, 0).await;
 }
 
-/// The same, through this dealer.
+/// Folds all players but one, through the given dealer.
 async fn fold_through(room: &mut Room, dealer: usize) {
     while room.hand().await.view.legal.seat.is_some() {
         let seen = room.hand().await;
@@ -45,7 +46,7 @@ async fn hands_are_dealt_after_a_pause() {
     assert_eq!(hands(&room), 2);
     room.wait(60_000).await;
     assert_eq!(hands(&room), 2, "without a clock, players may think for ever");
-    // The dealer dies in the pause.
+    // The dealer dies between two hands.
     fold(&mut room).await;
     room.dealers[0] = None;
     room.wait(4_000).await;
@@ -65,7 +66,7 @@ async fn without_a_pause_hands_are_dealt_at_once() {
     }
 }
 
-/// The dealer dies before it has freed the seat of a player who leaves, and the table is closed.
+/// The table is closed, and the dealer dies before it frees the seat of a player who is leaving.
 #[tokio::test]
 async fn who_leaves_a_closed_table_gets_their_chips() {
     let mut settings = settings();
@@ -121,7 +122,7 @@ async fn who_leaves_after_the_hand_is_folded_and_gone_when_it_is_over() {
     }
 }
 
-/// The first dealer still has the timer of a long turn. The other one has ended the hand, and dies.
+/// The first dealer still holds the timer of a long turn, when the second dealer ends the hand and dies.
 #[tokio::test]
 async fn an_old_timer_does_not_keep_a_dealer_from_taking_over() {
     let mut settings = TableSettings { deal_after_ms: Some(3_000), ..settings() };
@@ -135,7 +136,7 @@ async fn an_old_timer_does_not_keep_a_dealer_from_taking_over() {
     assert_eq!(hands(&room), 2);
 }
 
-/// The dealer dies before it has settled the hand.
+/// The dealer dies before it settles the hand.
 #[tokio::test]
 async fn a_hand_that_is_played_out_does_not_wait_for_the_time_of_a_long_turn() {
     let mut settings = settings();
@@ -150,7 +151,7 @@ async fn a_hand_that_is_played_out_does_not_wait_for_the_time_of_a_long_turn() {
     assert!(room.hand().await.ended_at.is_some());
 }
 
-/// `recover` settles what it lists as due, although the players have more time for a turn than a hand waits for Settle.
+/// `recover` settles the hands that it lists as due, even if the time to act is longer than the wait for `Settle`.
 #[tokio::test]
 async fn what_is_due_is_settled_when_somebody_asks_for_it() {
     let mut settings = settings();

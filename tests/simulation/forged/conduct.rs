@@ -1,4 +1,5 @@
-//! Records that add up, but blame the wrong actor, come too early, or break a rule of their table.
+//! Tests of forged records whose chips add up, but that name the wrong actor, are too early, or break a rule of their
+//! table.
 
 use std::sync::Arc;
 
@@ -9,24 +10,24 @@ use self::Rig::{Actor, Hand, Settings, Table, Wallet};
 use super::{Forgery, Original};
 use crate::clock::room::chips;
 
-/// A change to the history. A function returns `None` if it does not apply to a record.
+/// A forged change to the history. A variant's function returns `None` for records to which it does not apply.
 enum Rig {
-    /// The first such record of a hand. It also gets the time of the record before.
+    /// Changes the first matching hand record. The function also receives the time of the previous record.
     Hand(fn(&mut HandRecord, Micros) -> Option<()>),
-    /// The first such record of a table.
+    /// Changes the first matching table record.
     Table(fn(&mut TableRecord) -> Option<()>),
-    /// The first such record of a wallet.
+    /// Changes the first matching wallet record.
     Wallet(fn(&mut WalletRecord) -> Option<()>),
-    /// The first record with this event or transfer gets this actor.
+    /// Finds the first record with the named event or transfer, and replaces its actor with the second string.
     Actor(&'static str, &'static str),
-    /// The settings in all records of all tables.
+    /// Changes the settings in all records of all tables.
     Settings(fn(&mut TableSettings)),
 }
 
 const WARNING: &str = "if the clock is set back (a warning)";
 const SECOND: i64 = 1_000_000;
 
-/// A player's first check becomes a time-out, a millisecond into the turn.
+/// Turns a player's check into a time-out, one millisecond into the turn.
 fn time_out(record: &mut HandRecord, before: Micros, away: bool) -> Option<()> {
     let Event::Checked { seat } = record.events[0] else { return None };
     record.events.insert(0, Event::TimedOut { seat, away });
@@ -34,7 +35,7 @@ fn time_out(record: &mut HandRecord, before: Micros, away: bool) -> Option<()> {
     Some(())
 }
 
-/// A change of a tournament's settings becomes a pause.
+/// Turns a change of a tournament's settings into a pause.
 fn pause(record: &mut TableRecord, actor: &str, stops_in_outage: bool) -> Option<()> {
     let schedule = record.state.settings.tournament.as_mut().filter(|_| record.event.name() == "SettingsChanged")?;
     let stops = Stops { version: 1, pause_time: Some(record.origin.at), paused_ms: 0 };
@@ -43,14 +44,15 @@ fn pause(record: &mut TableRecord, actor: &str, stops_in_outage: bool) -> Option
     Some(())
 }
 
-/// The manual lists the root for hands without cards, so the test of all fields cannot insist on this.
+/// Changes the deck root. The test in `fields.rs` cannot require this to be detected, because the manual lists the root
+/// as an exception for hands without cards.
 fn other_root(record: &mut HandRecord) -> Option<()> {
     let Event::HandOpened(opening) = &mut record.events[0] else { return None };
     Arc::make_mut(opening).bond.root[0] ^= 1;
     Some(())
 }
 
-/// Moves a record back in time.
+/// Moves a record back in time by `micros`, if the condition holds.
 fn sooner(origin: &mut Origin, micros: i64, is_it: bool) -> Option<()> {
     is_it.then(|| origin.at.0 -= micros)
 }
@@ -59,7 +61,8 @@ fn times_out(record: &HandRecord, number: u8) -> bool {
     record.events.iter().any(|it| matches!(it, Event::TimedOut { seat, away: false } if seat.number() == number))
 }
 
-/// The rig, a part of the first finding or else warning, and the answer of the verifiers for the hand. Empty for none.
+/// Each case has a forged change, a substring of the first finding (or else the first warning), and the verifiers'
+/// verdict on the hand. An empty string means that none is expected.
 const CASES: &[(Rig, &str, &str)] = &[
     (Hand(|it, _| other_root(it)), "the proof of the cards does not hold", "ROOT_MISMATCH"),
     (Hand(|it, at| time_out(it, at, false)), "timed out after 1 ms, but had 25 s", "PROVED early time-out"),
@@ -79,9 +82,9 @@ const CASES: &[(Rig, &str, &str)] = &[
     ),
     (Hand(|it, _| sooner(&mut it.origin, 30 * SECOND, it.start.is_none())), WARNING, "PROVED time runs backwards"),
     (Table(|it| sooner(&mut it.origin, 900 * SECOND, it.event.name() == "DeckOpened")), WARNING, ""),
-    // The deal after it would be older.
+    // This makes the next deal older than the table record that it follows.
     (Table(|it| sooner(&mut it.origin, -2 * SECOND, it.event.name() == "SettingsChanged")), WARNING, ""),
-    // It would be older than the deal before it.
+    // This makes the table record older than the deal that it follows.
     (Table(|it| sooner(&mut it.origin, 2 * SECOND, it.event.name() == "LeavesAfterHand")), WARNING, ""),
     (
         Hand(|it, _| {
@@ -184,7 +187,7 @@ impl Rig {
         }
     }
 
-    /// Rewrites the history. Returns the stream that it has changed.
+    /// Rewrites the history with this change. Returns the stream that was changed.
     fn forge(&self, house: &Forgery) -> Stream {
         let (mut changed, mut before) = (None, Micros(0));
         house.rewrite(|original| {
@@ -198,7 +201,8 @@ impl Rig {
 }
 
 impl Forgery {
-    /// Says how the first finding or warning, and the answer of the verifiers, differ from these.
+    /// Compares the first finding or warning and the verifiers' verdict with the expected ones, and describes any
+    /// difference.
     pub(super) async fn mismatch(&self, stream: &Stream, finding: &str, answer: &str) -> Option<String> {
         let verified = self.verify(stream);
         let verified = verified.map(|(word, warnings)| [vec![word], warnings].concat().join(" ")).unwrap_or_default();
@@ -221,7 +225,7 @@ async fn a_record_must_fit_its_actor_its_time_and_its_table() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Version 0.1.0 wrote this if the player came back while the time-out waited for the table.
+/// Version 0.1.0 wrote such a record if the player returned while the time-out was waiting for the table's lock.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn an_early_time_out_of_a_player_who_was_away_is_only_a_warning() {

@@ -1,4 +1,4 @@
-//! R46: a house that forges pledges, cuts, or the end of the wait.
+//! Tests that forged pledges, forged cuts and a forged end of the wait for cuts are detected (R46).
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use razz_dealer::record::{HandRecord, Stream};
 use super::Forgery;
 use super::history::{FULL, PARTIAL, VOIDED};
 
-/// A change to the records of a hand.
+/// A forged change to the records of a hand.
 type Rig = fn(&mut Vec<HandRecord>);
 
 fn opening(records: &mut [HandRecord]) -> &mut Opening {
@@ -21,7 +21,7 @@ fn pledge(records: &mut [HandRecord], index: usize, byte: Option<u8>) {
     opening(records).dealt_in[index].cut_pledge = byte.map(|byte| Pledge::new([byte; 32]));
 }
 
-/// Changes the cut, or drops the pledge that came with it.
+/// Changes the cut if `is_cut` is set, and otherwise removes the pledge for the next hand.
 fn spoil(event: &mut Event, is_cut: bool) {
     let Event::CutMade { cut, next_pledge, .. } = event else { panic!("no cut") };
     if is_cut {
@@ -31,7 +31,7 @@ fn spoil(event: &mut Event, is_cut: bool) {
     }
 }
 
-/// Swaps two positions that are never dealt, so that only the formula can tell.
+/// Swaps two positions that are never dealt, so that only recomputing the order from the cuts can detect the change.
 fn reorder(event: &mut Event) {
     let Event::DeckCut { positions } = event else { panic!("no positions") };
     let mut order = *positions.order();
@@ -39,14 +39,14 @@ fn reorder(event: &mut Event) {
     *positions = Positions::new(order);
 }
 
-/// The record after this one becomes a part of it.
+/// Merges the record after `index` into the record at `index`.
 fn join(records: &mut Vec<HandRecord>, index: usize) {
     let next = records.remove(index + 1);
     records[index].events.extend(next.events);
     records[index].proof = next.proof;
 }
 
-/// The dealer deals after the last cut, in a record of its own.
+/// Moves the deal that follows the last cut into a separate record, with the dealer as its actor.
 fn deal_later(records: &mut Vec<HandRecord>) {
     let mut deal = records[2].clone();
     deal.events = records[2].events.split_off(1);
@@ -55,7 +55,7 @@ fn deal_later(records: &mut Vec<HandRecord>) {
     records.insert(3, deal);
 }
 
-/// The cut is older than the opening, and the deal follows it after this time.
+/// Dates the cut before the hand's opening, and the deal `wait_us` after the cut.
 fn set_back(records: &mut [HandRecord], wait_us: i64) {
     records[1].origin.at.0 = records[0].origin.at.0 - 500_000;
     records[2].origin.at.0 = records[1].origin.at.0 + wait_us;
@@ -64,9 +64,9 @@ fn set_back(records: &mut [HandRecord], wait_us: i64) {
 const PLEDGE: &str = "a cut_pledge of HandOpened";
 const POSITIONS: &str = "the positions do not follow from the cuts";
 
-/// The table, the hand, the rig, a part of the first finding, and the answer of the verifiers.
+/// Each case has a table, a hand number, a forged change, a substring of the first finding, and the verifiers' verdict.
 const CASES: &[(TableId, u64, Rig, &str, &str)] = &[
-    // A pledge is left out, replaced or invented. Only receipts show that to a verifier.
+    // A pledge is omitted, replaced or invented. A verifier can detect that only with the player's receipts.
     (VOIDED, 2, |it| pledge(it, 2, None), PLEDGE, "PROVED"),
     (VOIDED, 1, |it| pledge(it, 1, Some(9)), PLEDGE, "PROVED"),
     (VOIDED, 1, |it| pledge(it, 2, Some(9)), PLEDGE, "PROVED"),
@@ -81,18 +81,18 @@ const CASES: &[(TableId, u64, Rig, &str, &str)] = &[
     (FULL, 1, |it| it[0].origin.trace.push('x'), POSITIONS, "WRONG_CUT"),
     (PARTIAL, 1, |it| drop(it.remove(1)), POSITIONS, "WRONG_CUT"),
     (PARTIAL, 1, |it| it.swap(1, 2), POSITIONS, "WRONG_CUT"),
-    // The last cut has no DeckCut.
+    // The last cut is not followed by a `DeckCut` event.
     (VOIDED, 1, |it| pledge(it, 1, None), "record 3: it is not the effect of a command", "AGAINST_RULES"),
     (FULL, 1, |it| drop(it[2].events.remove(1)), "AntePosted", "WRONG_CUT"),
     (FULL, 1, deal_later, "command", "AGAINST_RULES"),
-    // One command hides in the record of another.
+    // Two commands are merged into one record.
     (FULL, 1, |it| join(it, 1), "seat 2 cuts, but that needs a record of its own", "AGAINST_RULES"),
     (PARTIAL, 1, |it| join(it, 1), "the deck is cut, but that needs a record of its own", "AGAINST_RULES"),
-    // The cut came after 1 s, and the deal after 5 s.
+    // In the original history, the cut is at 1 s and the deal at 5 s.
     (PARTIAL, 1, |it| it[2].origin.at.0 -= 10_000, "", "PROVED"),
     (PARTIAL, 1, |it| it[2].origin.at.0 -= 10_001, "after 4.989 s, but cut_time is 5 s", "PROVED cuts not awaited"),
     (PARTIAL, 1, |it| it[2].origin.at = it[1].origin.at, "after 1 s, but cut_time", "PROVED cuts not awaited"),
-    // The clock was set back before the cut. Then the wait counts from that.
+    // If the clock was set back before the cut, the wait is measured from the cut.
     (PARTIAL, 1, |it| set_back(it, 5_000_000), "", "PROVED"),
     (PARTIAL, 1, |it| set_back(it, 4_000_000), "after 4 s, but cut_time", "PROVED cuts not awaited"),
     (FULL, 1, |it| it[2].origin.actor = "player:p2".into(), "", "PROVED"),
@@ -102,7 +102,7 @@ const CASES: &[(TableId, u64, Rig, &str, &str)] = &[
     (PARTIAL, 1, |it| it[2].origin.actor = "player:p1".into(), "asked for the end of the wait", "WRONG_ACTOR"),
 ];
 
-/// A house whose history has this change. It may add or remove records.
+/// Builds a history in which one hand has the given change. The change may add or remove records.
 async fn forge(table: TableId, number: u64, rig: Rig) -> (Forgery, Stream) {
     let mut house = Forgery::of(Box::pin(super::history::only_cuts()).await).await;
     let id = house.store.data().numbers[&(table, number)];
@@ -111,7 +111,7 @@ async fn forge(table: TableId, number: u64, rig: Rig) -> (Forgery, Stream) {
         let rows = &mut data.hands.get_mut(&id).expect("a hand").records;
         let mut records = rows.iter().map(|it| HandRecord::decode(&it.record.bytes).expect("a record")).collect();
         rig(&mut records);
-        // The next hand is linked again by the old hash of the last record.
+        // Give all rows the old hash of the last record, which `rewrite` needs to relink the next hand.
         let last = rows.last().expect("records").clone();
         *rows = vec![last; records.len()];
         for ((row, record), seq) in rows.iter_mut().zip(records).zip(1..) {

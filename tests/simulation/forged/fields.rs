@@ -1,7 +1,8 @@
-//! No signed field is unchecked by accident. Each field of the descriptors is changed, in each kind of record that has
-//! it. The changes that pass must be those that the manual lists, each with its reason.
+//! Checks that no signed field is left unchecked by accident. The test changes every field in the descriptors, in each
+//! kind of record that has it. The manual must list each change that goes undetected, with the reason.
 //!
-//! With `RAZZ_FORGE_ALL`, each change is made in every record of the history, and nothing may be listed in vain.
+//! With `RAZZ_FORGE_ALL`, the test makes each change in every record of the history, and also fails if the manual lists
+//! a field whose changes are all detected.
 
 use std::collections::BTreeSet;
 
@@ -17,9 +18,9 @@ const MANUAL: &str = "docs/audit/evidence-format.md";
 
 /// A message with one changed field.
 struct Change {
-    /// As in `Wager.to`.
+    /// The qualified name of the changed field, such as `Wager.to`.
     field: String,
-    /// The way to the field, and which of its changes this is.
+    /// The path to the field, with a suffix that identifies this change among the field's changes.
     path: String,
     message: DynamicMessage,
 }
@@ -28,7 +29,7 @@ fn name(field: &FieldDescriptor) -> String {
     format!("{}.{}", field.parent_message().name(), field.name())
 }
 
-/// The values next to this one.
+/// Returns values that differ minimally from `value`.
 fn neighbours(value: &Value) -> Vec<Value> {
     match value {
         Value::Bool(it) => vec![Value::Bool(!it)],
@@ -46,7 +47,7 @@ fn neighbours(value: &Value) -> Vec<Value> {
     }
 }
 
-/// All changes of one field, at any depth.
+/// Returns all single-field changes of a message, including those in nested messages.
 fn changes(message: &DynamicMessage) -> Vec<Change> {
     let mut all = Vec::new();
     for field in message.descriptor().fields() {
@@ -82,7 +83,7 @@ fn changes(message: &DynamicMessage) -> Vec<Change> {
     all
 }
 
-/// The message of a record, and what happens in it. `None` if it cannot be read.
+/// Returns a record's message name and its kind of event or transfer, or `None` if the record cannot be decoded.
 fn kind_of(stream: &Stream, bytes: &[u8]) -> Option<(&'static str, String)> {
     Some(match stream {
         Stream::Hand(_) => ("HandRecord", HandRecord::decode(bytes).ok()?.events.first()?.name().to_owned()),
@@ -93,7 +94,7 @@ fn kind_of(stream: &Stream, bytes: &[u8]) -> Option<(&'static str, String)> {
     })
 }
 
-/// The bytes of a change. A careful forger gives them the format that they need.
+/// Encodes a changed message with the first record format in which it can be decoded, as a careful forger would.
 fn bytes_of(stream: &Stream, change: &Change) -> Vec<u8> {
     let with_format = |format| {
         let mut message = change.message.clone();
@@ -104,13 +105,13 @@ fn bytes_of(stream: &Stream, change: &Change) -> Vec<u8> {
     tries.find(|bytes| kind_of(stream, bytes).is_some()).unwrap_or_else(|| change.message.encode_to_vec())
 }
 
-/// The fields in the first column of the table under this heading.
+/// Returns the fields in the first column of the manual's table under `heading`.
 fn listed(heading: &str) -> BTreeSet<String> {
     let manual = std::fs::read_to_string(support::root().join(MANUAL)).expect("the manual");
     let section = manual.split("\n## ").find(|section| section.starts_with(heading)).expect("the heading");
     let mut fields = BTreeSet::new();
     for cell in section.lines().filter_map(|row| row.split('|').nth(1)) {
-        // A name without a message has that of the name before.
+        // An unqualified field name belongs to the same message as the previous name.
         let mut message = "";
         for name in cell.split('`').skip(1).step_by(2) {
             let field;
@@ -134,7 +135,7 @@ async fn a_changed_field_is_found_unless_the_manual_says_why_not() {
         let (message, kind) = kind_of(stream, &record.bytes).expect("a record");
         let message = pool.get_message_by_name(&format!("{PACKAGE}.{message}")).expect("a message");
         let message = DynamicMessage::decode(message, &record.bytes[..]).expect("a record");
-        // Otherwise every change would be found, but for the wrong reason.
+        // Check that re-encoding alone passes. Otherwise every change would be detected for the wrong reason.
         house.rewrite(|it| (it.record == *record).then(|| message.encode_to_vec()));
         let report = house.reconcile().await;
         assert_eq!((report.records.findings, report.warnings), (vec![], vec![]));

@@ -1,4 +1,4 @@
-//! An honest history of a real dealer, with every kind of record. All its hands have ended.
+//! Uses a real dealer to build an honest history that has every kind of record. All hands in the history have ended.
 
 use std::sync::Arc;
 
@@ -20,11 +20,11 @@ use crate::clock::room::{Room, TABLE, chips, player, settings};
 use crate::clock::with_clock;
 use crate::memory::MemoryStore;
 
-/// Two hands that are voided while they wait for cuts.
+/// The table with two hands that are voided while they wait for cuts.
 pub const VOIDED: TableId = TableId([4; 16]);
-/// One hand with both pledged cuts.
+/// The table with one hand in which both pledged cuts arrive.
 pub const FULL: TableId = TableId([5; 16]);
-/// One hand without the cut of seat 2.
+/// The table with one hand in which seat 2 does not cut.
 pub const PARTIAL: TableId = TableId([6; 16]);
 
 pub async fn play() -> Arc<MemoryStore> {
@@ -53,8 +53,8 @@ pub async fn only_cuts() -> Arc<MemoryStore> {
     room.store
 }
 
-/// The positions of a cut deck depend on the hash of all that came before at its table. They would give away any
-/// change there, and hide a missing check. So each such hand has its own table, and the first table cuts no deck.
+/// Plays the hands with cuts at separate tables. The positions of a cut deck depend on the hash of all earlier records
+/// at its table, so they would reveal any change there and hide a missing check. The main table therefore has no cuts.
 async fn cut_decks(room: &mut Room) {
     for table in [VOIDED, FULL, PARTIAL] {
         room.open_table(table, with_cuts(), if table == VOIDED { 3 } else { 2 }).await;
@@ -97,7 +97,7 @@ async fn change_seats(room: &mut Room) {
     }
 }
 
-/// From fourth street on, nobody acts. Seat 2 has no connection, and seat 4 never comes back.
+/// Plays a hand in which no player acts from fourth street on. Seat 2 is disconnected, and seat 4 never sits in again.
 async fn miss_turns(room: &mut Room) {
     room.deal().await;
     room.pause(60_000);
@@ -123,7 +123,7 @@ async fn void(room: &mut Room, hand: u64) {
     room.dealer(0).play(room.table, &context, &void, &Viewer::Public).await.expect("voided");
 }
 
-/// Its deck is scripted. After a bet on fourth street, the two others leave.
+/// Plays a hand with a scripted deck, in which the two other players leave after a bet on fourth street.
 async fn leave_in_a_hand(room: &mut Room) {
     let script = Decks::Scripted(Arc::new(|_, hand| Some(support::world::deck(1, hand))));
     let store = Arc::clone(&room.store);
@@ -140,7 +140,7 @@ async fn leave_in_a_hand(room: &mut Room) {
     room.wait(10_000).await;
 }
 
-/// The dealer deals by itself until the antes have ruined a player: at a cash table, and in a tournament.
+/// Lets the dealer deal automatically until a player has lost all their chips, at a cash table and in a tournament.
 async fn lose_all_chips(room: &mut Room) {
     let stakes = Stakes::new(chips(600), chips(700), chips(2_000)).expect("stakes");
     let levels = [(Some(stakes), 3_600_000), (None, 1_000), (Some(stakes), 0)];

@@ -1,4 +1,5 @@
-//! A house that changes a record of its history, hashes everything again, and signs it.
+//! Tests that audits and verifiers detect a dishonest house that changes a record, recomputes all hashes and signs the
+//! result.
 
 mod conduct;
 mod cuts;
@@ -19,7 +20,7 @@ use support::{forger, verifiers};
 
 use crate::memory::MemoryStore;
 
-/// A record of the true history.
+/// A record of the original, unforged history.
 struct Original {
     stream: Stream,
     record: Sealed,
@@ -27,9 +28,9 @@ struct Original {
 
 struct Forgery {
     store: Arc<MemoryStore>,
-    /// Each comes after those whose hashes it depends on.
+    /// The original records, ordered so that each follows the records whose hashes it depends on.
     originals: Vec<Original>,
-    /// What an audit of the true history leaves, for each size of the log.
+    /// The marks that an audit of the original history saves, indexed by the size of the log.
     marks: Vec<Marks>,
 }
 
@@ -61,8 +62,8 @@ impl Forgery {
         }
     }
 
-    /// Stores the true history, but with other bytes for those records that `change` returns any for. All hashes and
-    /// all copies beside the records are made to fit, so that only the contents of the records can give it away.
+    /// Stores the original history, but replaces each record for which `change` returns new bytes. Updates all hashes
+    /// and derived columns to match, so that only the contents of the records can reveal the forgery.
     fn rewrite(&self, mut change: impl FnMut(&Original) -> Option<Vec<u8>>) {
         let (data, mut tip, mut new_hashes) = (&mut *self.store.data(), Tip::default(), BTreeMap::new());
         for original @ Original { stream, record } in &self.originals {
@@ -86,7 +87,7 @@ impl Forgery {
                     let wallet = data.wallets.get_mut(key).expect("a wallet");
                     let copied = WalletRecord::decode(&sealed.bytes).or_else(|_| WalletRecord::decode(&record.bytes));
                     (wallet.tip, wallet.records[index].transfer) = (tip, copied.expect("a record").transfer);
-                    // A database has no column for it.
+                    // The real databases have no column for the reference.
                     wallet.records[index].transfer.reference = None;
                     &mut wallet.records[index].stored
                 }
@@ -97,7 +98,7 @@ impl Forgery {
         }
     }
 
-    /// The first word and the warnings of the verifiers. `None` if the stream is no hand.
+    /// Runs the verifiers on a hand, and returns their verdict and warnings. Returns `None` for other streams.
     fn verify(&self, stream: &Stream) -> Option<(&'static str, Vec<&'static str>)> {
         let Stream::Hand(id) = stream else { return None };
         let records = self.store.data().hands[id].records.iter().map(|stored| stored.record.bytes.clone()).collect();
@@ -106,14 +107,14 @@ impl Forgery {
     }
 }
 
-/// What all kinds of records have in common.
+/// The field that hand, table and wallet records have in common.
 #[derive(Message)]
 struct AnyRecord {
     #[prost(message, optional, tag = "2")]
     origin: Option<pb::Origin>,
 }
 
-/// The first record of a hand, with the new hashes of what it continues.
+/// Returns the first record of a hand, with its links to the table and the previous hand updated to the new hashes.
 fn relinked(bytes: &[u8], new_hashes: &BTreeMap<Vec<u8>, Hash>) -> Vec<u8> {
     let mut record = pb::HandRecord::decode(bytes).expect("a record");
     for hash in record.start.iter_mut().flat_map(|start| [&mut start.table_hash, &mut start.previous_hand_hash]) {

@@ -1,4 +1,5 @@
-//! Each forgery is also audited from the marks just before it. So a check that a mark forgets fails here.
+//! Audits each forgery both in full and incrementally, from the marks just before the forged record. The tests
+//! therefore fail if the marks lack state that a check needs.
 
 use razz_dealer::audit::{Extent, Marks, Report, Scope, Witness, check_since};
 use razz_dealer::evidence::{Leaf, Subject};
@@ -7,7 +8,7 @@ use super::Forgery;
 use crate::memory::AuditedLog;
 
 impl Forgery {
-    /// The leaves of the records as they are now, in the order of the true history.
+    /// Returns the leaves of the current, possibly forged records, in the order of the original history.
     fn leaves(&self) -> Vec<Vec<u8>> {
         let data = self.store.data();
         let forged = |bytes: &Vec<u8>| {
@@ -23,7 +24,7 @@ impl Forgery {
         data.log.queue.iter().map(forged).collect()
     }
 
-    /// An audit of a log whose head covers the first `hashed` leaves.
+    /// Runs an audit against a log whose head covers the first `hashed` leaves.
     async fn audit(&self, hashed: usize, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
         let log = AuditedLog::new(self.leaves(), hashed);
         self.store.data().audited_log = log;
@@ -31,7 +32,7 @@ impl Forgery {
         (report, marks.expect("a whole audit"))
     }
 
-    /// Audits the true history once for each leaf.
+    /// Audits the original history at each size of the log, and saves the resulting marks.
     pub(super) async fn mark_each_leaf(&mut self) {
         for hashed in 0..=self.leaves().len() {
             let (report, marks) = self.audit(hashed, self.marks.last().unwrap_or(&Marks::default()), Extent::New).await;
@@ -40,7 +41,8 @@ impl Forgery {
         }
     }
 
-    /// What a full audit finds. If the forgery is old, that includes the rewritten log. If it is new, a night finds it.
+    /// Returns the report of a full audit, which must detect the rewritten log if its marks cover the forged record.
+    /// Also checks that an incremental audit from just before the forged record reaches the same verdict.
     pub(super) async fn reconcile(&self) -> Report {
         let (leaves, honest) = (self.leaves(), self.store.data().log.queue.clone());
         let (all, same) = (leaves.len(), leaves.iter().zip(&honest).take_while(|(one, other)| one == other).count());

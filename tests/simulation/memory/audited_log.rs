@@ -1,4 +1,4 @@
-//! The log as an audit reads it. There are no columns beside the records, and no queue.
+//! A read-only signed log for audits. It has no derived columns and no queue.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -16,7 +16,7 @@ use super::{MemoryStore, page};
 
 type Read<T> = Result<T, StoreError>;
 
-/// A test writes it as a whole.
+/// A complete log, which a test builds in one step.
 #[derive(Default)]
 pub struct AuditedLog {
     leaves: Vec<StoredLeaf>,

@@ -1,4 +1,4 @@
-//! What is stored in memory, and how a command changes it: as a whole, or not at all.
+//! The data of the in-memory store, and the code that applies each commit to it atomically.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use super::AuditedLog;
 use super::log::LogRows;
 use super::staff::StaffRows;
 
-/// A table.
+/// The stored state of a table.
 #[derive(Clone, Default)]
 pub struct TableRow {
     pub records: Vec<StoredRecord>,
@@ -37,7 +37,7 @@ pub struct TableRow {
     pub guests: Option<Vec<PlayerId>>,
 }
 
-/// A hand.
+/// The stored state of a hand.
 pub struct HandRow {
     pub table: TableId,
     pub number: u64,
@@ -47,56 +47,57 @@ pub struct HandRow {
     pub results: Vec<PlayerResult>,
 }
 
-/// A wallet.
+/// The stored state of a wallet.
 #[derive(Default)]
 pub struct WalletRow {
     pub currency: Currency,
     pub tip: Tip,
     pub balance: i64,
     pub records: Vec<StoredTransfer>,
-    /// The record of each deposit and withdrawal.
+    /// The record of each deposit and withdrawal, by idempotency key.
     pub requests: BTreeMap<RequestKey, Sealed>,
 }
 
-/// All that is stored.
+/// The contents of the in-memory store, together with its counters and fault switches.
 #[derive(Default)]
 pub struct Data {
     pub epoch: Epoch,
-    /// Nobody can reach it.
+    /// Whether the database is unreachable.
     pub is_down: bool,
     /// The clock of the database, in microseconds since 1970.
     pub clock: i64,
     pub tables: BTreeMap<TableId, TableRow>,
     pub hands: BTreeMap<HandId, HandRow>,
     pub numbers: BTreeMap<(TableId, u64), HandId>,
-    /// The hands that are over, in the order in which they have ended.
+    /// The finished hands, in the order in which they ended.
     pub ended: Vec<HandId>,
-    /// By their keys.
+    /// The wallets, by wallet key.
     pub wallets: BTreeMap<PlayerId, WalletRow>,
-    /// The keys that decks were sealed with before, and whether they are retired.
+    /// The IDs of previous deck sealing keys, and whether each key is retired.
     pub old_keys: BTreeMap<Vec<u8>, bool>,
     pub log: LogRows,
     pub staff: StaffRows,
     pub audited_log: AuditedLog,
-    /// Deposits less withdrawals.
+    /// Deposits minus withdrawals, for each currency.
     pub deposited: BTreeMap<Currency, i64>,
-    /// Commits do not call [`Data::check_totals`]. A test with thousands of tables calls it once after its set-up.
+    /// Whether commits skip [`Data::check_totals`]. A test with thousands of tables calls it once after its set-up
+    /// instead.
     pub skips_totals: bool,
-    /// How many records there are.
+    /// The number of stored records.
     pub records: u64,
-    /// How many records were read by dealers.
+    /// The number of records that dealers have read.
     pub read: u64,
-    /// How often dealers have asked where a table stands.
+    /// The number of times that dealers have read a table's position.
     pub positions: u64,
-    /// How long such a read takes, for slow tables.
+    /// The simulated duration of a position read, for each table that is slow.
     pub position_millis: BTreeMap<TableId, i64>,
-    /// The next command waits for this, and is then refused because the database is too busy.
+    /// If set, the next commit waits for this notification, and then fails with `StoreError::Busy`.
     pub held: Option<Arc<Notify>>,
-    /// The next command waits for this, and is then carried out.
+    /// If set, the next commit waits for this notification, and then proceeds normally.
     pub delayed: Option<Arc<Notify>>,
-    /// The requests that led to records of hands. Each is there once.
+    /// The hand, actor and request ID of each hand record, used to detect duplicates.
     pub requests: BTreeSet<(HandId, String, String)>,
-    /// All commits with their times. Only runs with [`Data::fail_over`] keep them.
+    /// All commits with their times. Only runs that use [`Data::fail_over`] keep this journal.
     pub journal: Option<Vec<(i64, Commit)>>,
 }
 
@@ -107,7 +108,7 @@ impl Data {
         if self.is_down { Err(StoreError::Unreachable("the simulation".to_owned())) } else { Ok(()) }
     }
 
-    /// Carries out a command.
+    /// Applies a commit, or returns an error and changes nothing.
     pub fn commit(&mut self, epoch: Epoch, commit: &Commit) -> Done {
         self.check_reachable()?;
         let is_new_table = matches!(commit, Commit::Table(change) if change.record.seq == Seq(1));
@@ -138,7 +139,7 @@ impl Data {
         Ok(())
     }
 
-    /// A standby takes over that lacks the last commits.
+    /// Fails over to a standby that lacks the last `lost` commits.
     pub fn fail_over(&mut self, lost: usize) {
         let (journal, epoch) = (self.journal.take().expect("a journal"), Epoch(self.epoch.0 + 1));
         let mut standby = Data { epoch, journal: Some(Vec::new()), ..Data::default() };
@@ -149,7 +150,7 @@ impl Data {
         *self = Data { clock: self.clock, ..standby };
     }
 
-    /// Promise 2: the chips of each currency add up. This reads all tables and wallets.
+    /// Checks that the chips of each currency add up (promise 2). This reads all tables and wallets.
     pub fn check_totals(&self, after: &impl std::fmt::Debug) {
         let tables = self.tables.values().map(|table| &table.currency);
         for currency in self.deposited.keys().chain(tables).collect::<BTreeSet<_>>() {
@@ -158,7 +159,7 @@ impl Data {
         }
     }
 
-    /// Remembers the request of a hand's record, and checks that it was not carried out before.
+    /// Saves the request key of a hand record, and checks that the request has not been executed before.
     fn remember(&mut self, hand: HandId, record: &Sealed) {
         let HandRecord { origin, .. } = HandRecord::decode(&record.bytes).expect("a record can be read");
         let name = format!("{} of {}", origin.request_id, origin.actor);
@@ -169,7 +170,7 @@ impl Data {
         StoredRecord { record: record.clone(), stored_at: Micros(self.clock), request: request.cloned() }
     }
 
-    /// The hand, if this is its next record.
+    /// Returns the hand's row if `record` is its next record, and a conflict otherwise.
     fn next_of(&mut self, hand: HandId, record: &Sealed) -> Result<&mut HandRow, StoreError> {
         let row = self.hands.get_mut(&hand).ok_or(StoreError::Conflict)?;
         let tip = row.records.last().map_or(Tip::default(), |last| last.record.tip());
@@ -180,7 +181,7 @@ impl Data {
         Ok(row)
     }
 
-    /// A time-out hits the player whose time is up, and not the next one, who has just begun to think.
+    /// Checks that a time-out applies to a player who is away or out of time, not to one whose turn has just begun.
     fn check_time(&self, hand: HandId, record: &Sealed) {
         let of = |record: &Sealed| HandRecord::decode(&record.bytes).expect("a record can be read");
         let now = of(record);
@@ -196,7 +197,7 @@ impl Data {
             let sits_out = |it: &Occupant| it.sitting_out && state.settings.tournament.is_some();
             let is_away = |it: &Occupant| it.leaving && !it.plays_on || it.absent_in == row.number || sits_out(it);
             is_absent |= state.seats[seat].as_ref().is_none_or(is_away);
-            // A player can come back between the dealer's decision and its commit.
+            // Also check the previous state, because a player can return between the dealer's decision and its commit.
             match event {
                 TableEvent::SatOut { seat: at, .. } | TableEvent::LeavesAfterPlay { seat: at, .. } if at == seat => {}
                 _ => break,
@@ -237,7 +238,7 @@ impl Data {
         assert!(before.is_none(), "hand {} was dealt twice", deal.hand);
         self.numbers.insert((table, number), deal.hand);
         self.remember(deal.hand, &deal.record);
-        // Nobody else can know the new hand yet.
+        // Ending the hand cannot conflict, because no other dealer knows the new hand yet.
         deal.end.as_ref().map_or(Ok(()), |end| self.end(end))
     }
 
@@ -352,7 +353,7 @@ impl Data {
         *chips = Chips::new(chips.units() - gain).expect("nobody takes more than there is");
     }
 
-    /// The chips of one currency.
+    /// Returns the chip totals of one currency.
     pub fn total(&self, currency: &Currency) -> Total {
         let wallets = self.wallets.values().filter(|wallet| wallet.currency == *currency);
         let tables = self.tables.values().filter(|table| table.currency == *currency);
@@ -363,7 +364,7 @@ impl Data {
         }
     }
 
-    /// The keys that decks are sealed with.
+    /// Returns the IDs of the keys that seal the stored decks.
     pub fn keys(&self) -> BTreeSet<&[u8]> {
         self.hands.values().map(|hand| &hand.deck.key_id[..]).collect()
     }

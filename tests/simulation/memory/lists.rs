@@ -1,4 +1,4 @@
-//! The lobby, and the lists of transfers.
+//! The list queries of the in-memory store: the lobby, transfers and hands.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -72,7 +72,7 @@ pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: 
     page(found.into_iter().cloned(), limit)
 }
 
-/// Whether a hand matches, apart from its time.
+/// Returns whether a hand matches the query, ignoring the query's time range.
 fn listed(data: &Data, query: &HandQuery, id: HandId, hand: &HandRow) -> bool {
     let plays = |player: &PlayerId| {
         let is_open = data.tables[&hand.table].latest.is_some_and(|latest| latest.id == id && latest.is_open);
@@ -91,7 +91,7 @@ pub fn hands(data: &Data, query: &HandQuery, after: Option<HandId>, limit: u32) 
     page(found.map(|(id, _)| *id).rev(), limit)
 }
 
-/// The ends after one number and up to another.
+/// Returns the matching hand ends whose numbers are above `numbers.start` and at most `numbers.end`.
 pub fn ends(data: &Data, query: &HandQuery, numbers: Range<u64>, limit: u32) -> Vec<HandEnd> {
     let (first, end) = query.ids(None);
     let all = (1..).zip(&data.ended).map(|(number, hand)| HandEnd { number, hand: *hand });

@@ -1,4 +1,5 @@
-//! The log in memory. A failover loses all that was not confirmed, and those leaves come again in another order.
+//! The in-memory signed log. A failover discards all unconfirmed writes, and requeues their leaves in a different
+//! order.
 
 use std::collections::BTreeMap;
 
@@ -14,22 +15,22 @@ pub struct Hashed {
     pub subtrees: BTreeMap<(u32, u64), TreeHash>,
 }
 
-/// The tables of the log.
+/// The in-memory equivalent of the signed log's SQL tables.
 #[derive(Default)]
 pub struct LogRows {
     pub queue: Vec<Vec<u8>>,
     pub leaves: Vec<Vec<u8>>,
     pub hashed: Hashed,
-    /// How many leaves the standby has for sure.
+    /// The number of leaves that the standby has confirmed.
     confirmed_leaves: usize,
-    /// What it has of the rest.
+    /// The head, checkpoint and subtrees that the standby has confirmed.
     confirmed: Hashed,
-    /// Each checkpoint that was ever stored, also those that a failover has lost.
+    /// Every checkpoint that was ever stored, including those lost in a failover.
     pub signed: Vec<String>,
 }
 
 impl LogRows {
-    /// What the triggers do.
+    /// Queues a leaf, as the triggers do in the real databases.
     pub fn enqueue(&mut self, subject: Subject, hash: Hash) {
         self.queue.push(Leaf { subject, hash }.encode());
     }
@@ -62,7 +63,7 @@ impl LogRows {
     pub fn fail_over(&mut self) {
         self.hashed.clone_from(&self.confirmed);
         self.queue.splice(..0, self.leaves.drain(self.confirmed_leaves..));
-        // Only each stream keeps its order.
+        // Sorting reorders the leaves across streams, but keeps the order within each stream.
         self.queue.sort_unstable();
     }
 }

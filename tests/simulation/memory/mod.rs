@@ -1,5 +1,5 @@
-//! A store in memory. It keeps the same rules as the databases, and stops the simulation when a dealer breaks one that
-//! they would refuse as damage. Nothing of it outlives the process.
+//! An in-memory store for the simulation. It enforces the same rules as the databases, and panics if a dealer writes
+//! something that they would reject as corrupt. Nothing is persisted.
 
 mod audited_log;
 mod data;
@@ -25,12 +25,12 @@ pub use audited_log::AuditedLog;
 pub use data::Data;
 use data::{HandRow, TableRow};
 
-/// A store in memory.
+/// An in-memory implementation of `Store`.
 #[derive(Default)]
 pub struct MemoryStore(Mutex<Data>);
 
 impl MemoryStore {
-    /// All that is stored.
+    /// Locks and returns the stored data.
     pub fn data(&self) -> MutexGuard<'_, Data> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -65,7 +65,7 @@ fn open_hand((id, table): (&TableId, &TableRow), data: &Data) -> Option<OpenHand
     Some(OpenHand { table: *id, hand: latest.id, number: hand.number, seq, idle: idle(data, hand) })
 }
 
-/// A page of what comes after a key.
+/// Collects the first `limit` rows.
 fn page<T>(rows: impl Iterator<Item = T>, limit: u32) -> Vec<T> {
     rows.take(limit as usize).collect()
 }

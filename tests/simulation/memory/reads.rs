@@ -1,4 +1,4 @@
-//! What audits and the key commands need.
+//! Implements the in-memory store's queries for audits, key commands and hand lists.
 
 use std::collections::BTreeMap;
 

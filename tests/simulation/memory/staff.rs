@@ -1,4 +1,4 @@
-//! Staff records and tournament clocks. Like all calls of a dealer to its store, these wait for the scheduler.
+//! In-memory staff records and tournament clocks. Like a dealer's other store calls, these go through the scheduler.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ pub struct StaffRows {
     pub records: Vec<StaffRecord>,
     pub pending: BTreeMap<String, PlayerId>,
     pending_count: u64,
-    /// Each clock, and the version that all its tables have.
+    /// Each tournament's clock, and the version that has been copied to all its tables.
     pub clocks: BTreeMap<TournamentKey, (TournamentClock, u32)>,
 }
 
@@ -27,7 +27,7 @@ impl StaffRows {
         self.pending.insert(format!("pending {}", self.pending_count), player);
     }
 
-    /// The newest record of each case of a player, newest first.
+    /// Returns the newest record of each of a player's cases, newest first.
     pub fn cases(&self, player: &str) -> impl Iterator<Item = &StaffRecord> {
         let mut seen = BTreeSet::new();
         self.records.iter().rev().filter(move |record| {
@@ -54,7 +54,8 @@ impl StaffRows {
 }
 
 impl Data {
-    /// Refuses a commit that a suspension forbids. Returns the suspended player whom it moves in a tournament.
+    /// Rejects a commit that a suspension forbids. If the commit moves a suspended player within a tournament, returns
+    /// that player.
     pub(super) fn admit(&self, commit: &Commit) -> Result<Option<PlayerId>, StoreError> {
         let Some(guarded) = Guarded::of(commit) else { return Ok(None) };
         let Some(newest) = self.staff.cases(guarded.player.as_str()).next() else { return Ok(None) };
