@@ -1,4 +1,4 @@
-//! Hands as other programs read them.
+//! Tests of the export formats that other programs read.
 
 mod phh;
 mod pokerstars;

@@ -1,4 +1,4 @@
-//! Hands that are written as PHH can be played again by the engine, and hide what the viewer may not see.
+//! Checks that the engine can replay a hand exported as PHH, and that the export hides what the viewer may not see.
 
 use std::fmt::Write;
 
@@ -8,15 +8,15 @@ use razz_dealer::ledger::results;
 use support::phh::{SHOWDOWN, changed, read};
 use support::played::{SEED, hands, random, randoms, recorded};
 
-/// The lines that must be the same when the hand is played again by other players at another time.
+/// Returns the lines that must stay the same when other players replay the hand at another time.
 fn lasting(text: &str) -> Vec<&str> {
     let other = ["hand =", "table =", "players =", "year =", "month =", "day =", "time ="];
     let lines = text.lines().filter(|line| !other.iter().any(|start| line.starts_with(start)));
-    // Who acts again has not run out of time.
+    // Strip comments such as "time is up", because no player times out in the replay.
     lines.map(|line| line.split(" #").next().unwrap_or_default().trim_end_matches("',")).collect()
 }
 
-/// Also writes some of the hands to `target/tmp/random.phhs`. `tests/clients/python/read_phh.py` reads that file.
+/// Writes some of the hands to `target/tmp/random.phhs`, which `tests/clients/python/read_phh.py` reads.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn random_hands_are_the_same_when_they_are_played_again() {
@@ -59,7 +59,7 @@ fn hidden_cards_are_question_marks() {
     assert!(random(SEED, 0, true).is_none_or(|played| !phh::write(&played.ended).expect("settled").contains("??")));
 }
 
-/// R37: of each pot's rake in proportion to what the player put into that pot, odd units in seat order.
+/// R37: each pot's rake is attributed to the players in proportion to what they put into that pot.
 #[test]
 fn each_player_has_a_part_of_the_rake_of_each_pot() {
     let three_pots = include_str!("../../fuzz/inputs/histories/r37-rake-over-three-pots.phh");

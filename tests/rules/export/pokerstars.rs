@@ -1,4 +1,4 @@
-//! The text of `PokerStars`: as trackers know it, and with amounts that add up.
+//! Checks that the `PokerStars` export has the format that trackers expect, and that its amounts add up.
 
 use std::collections::BTreeMap;
 
@@ -64,7 +64,7 @@ fn a_hand_reads_as_trackers_expect() {
     assert_eq!(pokerstars::write(&played.seen_by(&viewer)).expect("it was settled"), EXPECTED);
 }
 
-/// `$1.05` in cents.
+/// Converts an amount such as `$1.05` to cents.
 fn cents(text: &str) -> i64 {
     let text = text.trim_matches(['(', ')', '.']).strip_prefix('$').expect("dollars");
     let (whole, cents) = text.split_once('.').unwrap_or((text, "00"));
@@ -72,7 +72,7 @@ fn cents(text: &str) -> i64 {
     whole.parse::<i64>().expect("a number") * 100 + cents.parse::<i64>().expect("a number")
 }
 
-/// What each player gained, the total pot and the rake, as a tracker computes them.
+/// Computes each player's net gain, the total pot and the rake from the text, as a tracker would.
 fn computed(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
     let (mut gains, mut bets) = (BTreeMap::<String, i64>::new(), BTreeMap::<String, i64>::new());
     let (mut pot, mut rake) = (0, 0);
@@ -111,12 +111,12 @@ fn amounts_always_add_up() {
         for result in results(hand) {
             assert_eq!(gains.get(result.player.as_str()).copied().unwrap_or_default(), result.gain(), "{text}");
         }
-        // Of several pots, the summary tells each without its rake.
+        // If there are several pots, the summary lists each one net of rake.
         let summary = text.lines().find(|line| line.starts_with("Total pot")).expect("a summary");
         let parts = summary.split("pot").skip(2).map(|part| part.split(' ').nth(1).expect("an amount"));
         let parts: i64 = parts.map(cents).sum();
         assert!(parts == 0 || parts == pot - rake, "{summary}");
-        // Trackers may read only here who has won what.
+        // A tracker may read the winnings from the summary's seat lines alone, so those must add up too.
         let seats = text.lines().skip_while(|line| !line.starts_with("Total pot"));
         let won = seats.filter_map(|line| line.split_once("won (").or_else(|| line.split_once("collected (")));
         let won: i64 = won.map(|(_, rest)| cents(rest.split(')').next().expect("an amount"))).sum();

@@ -1,10 +1,10 @@
-//! Hands at a table whose settings, players and actions are chosen by the input.
+//! A fuzz target that plays hands. The input chooses the table's settings, the players and their actions.
 
 use razz_dealer::lab::players::Dice;
 
 use super::super::laws::Game;
 
-/// Plays up to three hands, and checks the laws.
+/// Plays up to three hands, and checks the engine's invariants.
 pub fn commands(data: &[u8]) {
     let mut dice = Dice::scripted(data);
     let (decks, thorough) = (dice.below(1 << 16), dice.chance(10));

@@ -1,5 +1,5 @@
-//! Fuzz targets for the engine and the records. Each takes any bytes, and fails if something breaks a promise.
-//! `tests/fuzz` runs them with inputs that it makes up. Here they run with the stored ones.
+//! Fuzz targets for the engine and the records. Each accepts arbitrary bytes, and panics if a guarantee is violated.
+//! `tests/fuzz` runs them on generated inputs. The tests here run them on the stored inputs.
 
 mod commands;
 mod records;
@@ -7,14 +7,14 @@ mod records;
 pub use commands::commands;
 pub use records::records;
 
-/// The rules, pots and chips are those of a second implementation, whatever the players do.
+/// Whatever the players do, the rules, pots and chips must match those of a second implementation.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn stored_commands() {
     support::fuzz::run_stored("commands", commands);
 }
 
-/// Records that were changed are found. Reading them never fails in another way.
+/// A damaged record must be rejected with an error, and must never cause a panic.
 #[test]
 fn stored_records() {
     support::fuzz::run_stored("records", records);

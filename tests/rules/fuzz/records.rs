@@ -1,4 +1,4 @@
-//! Records as they may come from a damaged or forged database.
+//! A fuzz target for records from a damaged or forged database.
 
 use razz_dealer::engine::{Hand, PlayerId};
 use razz_dealer::history;
@@ -9,8 +9,8 @@ use support::fuzz::split;
 
 use super::super::laws::chips_in_play;
 
-/// Reads the input as the records of a hand, of a table and of a wallet. The hashes are right, as a forger would make
-/// them.
+/// Reads the input as the records of a hand, of a table and of a wallet. The records get valid hashes, as a forger
+/// would give them.
 pub fn records(data: &[u8]) {
     let records = split(data);
     for bytes in &records {
@@ -35,7 +35,7 @@ pub fn records(data: &[u8]) {
     let _ = chained(&Stream::Wallet(player), &records).iter().try_for_each(|record| wallet.take(record).map(drop));
 }
 
-/// What can be read is written and read again without a change.
+/// Checks that a record which decodes is unchanged after it is encoded and decoded again.
 fn read_again<T: PartialEq + std::fmt::Debug, E: PartialEq + std::fmt::Debug>(
     bytes: &[u8],
     read: impl Fn(&[u8]) -> Result<T, E>,
@@ -56,7 +56,7 @@ fn chained(stream: &Stream, records: &[&[u8]]) -> Vec<Sealed> {
     records.iter().map(next).collect()
 }
 
-/// Promise 2, for every hand that can be replayed.
+/// Checks that no chip was created or lost in a replayed hand (promise 2).
 fn assert_whole(hand: &Hand) {
     let (brought, there) = chips_in_play(hand);
     assert_eq!(brought, there, "chips were made or lost");

@@ -1,4 +1,5 @@
-//! The independent verifier in Python and `razz-dealer verify`: the same verdicts, names and exit codes.
+//! Checks that the independent Python verifier and `razz-dealer verify` give the same verdicts, error names and exit
+//! codes.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -19,7 +20,7 @@ use super::tamper::{below, tamper};
 use super::{OF, clients, text, vectors, word};
 use crate::run;
 
-/// Runs the verifier in Python: its exit code, and all that it prints.
+/// Runs the Python verifier, and returns its exit code and its combined output.
 fn python(args: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new("python3");
     command.arg("-BS").arg(support::root().join("docs/examples/verify_proof.py")).args(args);
@@ -38,7 +39,7 @@ fn python_agrees(vectors: &Path) {
 #[ignore = "needs Python: tests/run"]
 fn the_verifier_in_python_agrees_on_the_vectors() {
     python_agrees(&clients().join("vectors.json"));
-    // And it would say so if it did not: one digit of a leaf, and one verdict.
+    // Corrupt one leaf and one verdict, to check that the verifier would report a disagreement.
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("wrong.json");
     let mut wrong = vectors();
@@ -61,7 +62,7 @@ fn random_hand(rng: &mut ChaCha20Rng, scripted: bool) -> Bound {
     Bound::drawn(of, Seed::new(seed))
 }
 
-/// Fresh decks at every run: what both verifiers say of their proofs and of tampered ones is the same.
+/// Uses new random decks on every run. Both verifiers must agree on the genuine proofs and on the tampered ones.
 #[test]
 #[ignore = "needs Python: tests/run"]
 fn the_verifier_in_python_agrees_on_fresh_decks() {
@@ -97,7 +98,8 @@ fn the_verifier_in_python_agrees_on_fresh_decks() {
     python_agrees(&path);
 }
 
-/// The exit code and the first word of both commands, which must be the same.
+/// Runs both verifiers, and checks that the exit code and the first word of the output match. Returns the exit code and
+/// the output of `razz-dealer verify`.
 fn both(args: &[&str]) -> (Option<i32>, String) {
     let ours = run(&[&["verify"], args].concat());
     let (code, printed) = python(args);
@@ -109,7 +111,7 @@ fn both(args: &[&str]) -> (Option<i32>, String) {
     (code, ours.out + &ours.err)
 }
 
-/// Anybody can write a file whose proof fits its own root.
+/// Anyone can write a file whose proof matches the root in that same file.
 #[test]
 #[ignore = "needs Python: tests/run"]
 fn a_file_alone_proves_nothing_about_the_real_hand() {
@@ -144,7 +146,8 @@ fn both_commands_end_alike() {
     ends(&hand.hand(&[1, 4, 51]).to_string(), &[], 0, &format!("position 4: {}", text(&card, "card")));
     ends(&hand.opened().to_string(), &[], 0, "which the house chose");
     ends(&card.to_string(), &["--root", &root], 0, &root);
-    // As JSON clients show it, with and without its end, and as people copy it.
+    // Accept the root in base64 as JSON clients show it, with or without padding, and in other forms that people may
+    // paste.
     let base64 = STANDARD.encode(hand.commitment.root().0);
     for spelled in
         [&base64, base64.trim_end_matches('='), &base64.replace('+', "-").replace('/', "_"), &root.to_uppercase()]
@@ -152,7 +155,7 @@ fn both_commands_end_alike() {
         ends(&card.to_string(), &["--root", spelled], 0, &root);
         ends(&card.to_string(), &["--root", &spelled[1..]], 2, "");
     }
-    // A file is not believed against a root that is known.
+    // A root given on the command line overrides the root in the file.
     let mut foreign = card.clone();
     foreign["root"] = json!("00".repeat(32));
     ends(&foreign.to_string(), &[], 1, "ROOT_MISMATCH");

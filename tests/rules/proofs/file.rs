@@ -1,4 +1,4 @@
-//! Writes proof files, as `docs/audit/proof-formats.md` lays them down.
+//! Builds proof files in the format that `docs/audit/proof-formats.md` specifies.
 
 use razz_dealer::engine::Deck;
 use razz_dealer::fairness::{CardProof, Commitment, HandRef, Multiproof, Revealed, SaltsKey, Seed, order};
@@ -18,7 +18,7 @@ pub fn exactly<const N: usize>(text: &str) -> [u8; N] {
     bytes(text).try_into().expect("as many bytes")
 }
 
-/// A hand whose deck is bound.
+/// A hand's deck, with its commitment and secrets.
 pub struct Bound {
     pub of: HandRef,
     pub deck: Deck,

@@ -1,5 +1,5 @@
-//! Promise 4: the deal can be proved. The commitment is the one that `docs/audit/proof-formats.md` lays down, every
-//! proof of it holds, a changed one is refused by name, and an independent verifier in Python says the same of each.
+//! Tests that the deal can be proved (promise 4). The commitment follows `docs/audit/proof-formats.md`, every genuine
+//! proof verifies, a tampered proof is rejected with a named error, and an independent Python verifier agrees on each.
 
 mod both;
 mod file;
@@ -42,7 +42,7 @@ fn text<'a>(value: &'a Value, name: &str) -> &'a str {
     value[name].as_str().expect("a text")
 }
 
-/// The verdict in one word.
+/// Returns the verdict on `proof` as one word: `PROVED`, `UNREADABLE` or the name of an error.
 fn word(proof: &Value) -> &'static str {
     word_of(&proof.to_string())
 }
@@ -66,7 +66,7 @@ fn bound(hand: &Value) -> Bound {
     Bound::drawn(of, Seed::new(exactly(text(hand, "seed"))))
 }
 
-/// The vectors were computed by a program in Python that shares nothing with this crate.
+/// The vectors were computed by a Python program that shares no code with this crate.
 #[test]
 fn every_value_of_the_vectors_is_frozen() {
     let vectors = vectors();
@@ -94,7 +94,7 @@ fn every_proof_of_the_vectors_is_made_here_too() {
     for vector in list(&vectors, "proofs").iter().filter(|vector| vector["expect"] == "PROVED") {
         let proof = &vector["proof"];
         let of_root = |hand: &&Bound| hand.commitment.root().to_string() == text(proof, "root");
-        // A deck that has a card twice cannot be bound here.
+        // Skip the proofs of a deck with a duplicate card, because this crate cannot commit to such a deck.
         let Some(hand) = hands.iter().find(of_root) else { continue };
         let position = |value: &Value| u8::try_from(value["position"].as_u64().expect("a position")).expect("small");
         let same = match text(proof, "kind") {
@@ -116,7 +116,7 @@ fn every_vector_is_judged_by_its_name() {
         met.insert(text(vector, "expect"));
     }
     let spec = specification();
-    // The sealed cards have names and vectors of their own.
+    // Skip the section on sealed cards, which has separate verdict names and vectors.
     let (_, spec) = spec.split_once("## Write your own verifier").expect("the specification");
     let (begin, rest) = spec.split_once("### Cards sealed to a player").expect("the section");
     let spec = begin.to_owned() + rest.split_once("\n### ").map_or("", |(_, rest)| rest);
@@ -125,7 +125,7 @@ fn every_vector_is_judged_by_its_name() {
     told.insert("PROVED");
     told.insert("UNREADABLE");
     assert_eq!(met, told, "each name of the specification is in a vector, and no other");
-    // As many as there are kinds of error, and the two that are none.
+    // There is one verdict for each kind of error, plus `PROVED` and `UNREADABLE`.
     assert_eq!(met.len(), 11 + 2);
 }
 
@@ -184,13 +184,14 @@ fn what_cannot_be_proved_is_not_made() {
     for (positions, error) in refused {
         assert_eq!(commitment.multiproof(positions), Err(error));
     }
-    // What everybody can compute is in no proof: with these four cards the padding gives their side of the tree.
+    // A proof omits the nodes that anyone can compute. For the last four cards, the padding supplies the rest of their
+    // side of the tree.
     let nodes = |positions: &[u8]| commitment.multiproof(positions).expect("positions").nodes.len();
     assert_eq!((nodes(&[48, 49, 50, 51]), nodes(&[0])), (2, 7));
 }
 
-/// A leaf is another one in another hand and under other salts: who has not the salt cannot try the
-/// cards, and nothing of one hand can be shown for another.
+/// A leaf depends on both the hand and the salts. An attacker without the salt therefore cannot guess the card by
+/// trial, and a proof for one hand is not valid for another.
 #[test]
 fn no_leaf_is_met_twice() {
     let deck = order(&Seed::new([1; 32]));
@@ -205,7 +206,7 @@ fn no_leaf_is_met_twice() {
     assert_eq!((met.len(), salts.len()), (3 * 52, 2 * 52));
 }
 
-/// No two hashes or keys of the house begin alike: each tag and label is used once, and none is the start of another.
+/// Checks domain separation of hashes and keys: each tag or label is used once, and none is a prefix of another.
 #[test]
 fn every_tag_has_one_use() {
     let mut tags = labels_in(&support::root().join("src"));
@@ -234,14 +235,14 @@ fn nothing_hidden_is_printed() {
     let printed = format!("{:?}", hand.commitment.multiproof(&all).expect("positions"));
     assert_eq!(printed.matches("hidden").count(), 52);
     assert!(!printed.contains("salt") && !printed.contains("card:"), "{printed}");
-    // Nor is a card in what a refusal says.
+    // The error for a rejected proof does not reveal a card either.
     let mut changed = hand.opened();
     changed["order"].as_array_mut().expect("a list").swap(0, 51);
     let Ok(Verdict::Refused(error)) = judge(&changed.to_string(), None) else { panic!("it must be refused") };
     assert_eq!(error.to_string(), "the seed gives another order: the first difference is at position 0");
 }
 
-/// Every label of a hash or a key in the Rust files under this folder.
+/// Returns every hash or key label in the Rust files under `folder`.
 fn labels_in(folder: &std::path::Path) -> Vec<String> {
     let mut labels = Vec::new();
     for entry in fs::read_dir(folder).expect("a folder") {

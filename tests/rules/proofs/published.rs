@@ -1,5 +1,5 @@
-//! Nothing that is published before a reveal determines a card: whatever an outsider may guess a salt to be, no leaf
-//! comes out of public data alone; and no two hashes share a label.
+//! Checks that the data published before a reveal does not determine any card. No salt guessed from public data
+//! reproduces a leaf, and no two hashes share a label.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ fn leaf(position: u8, salt: &[u8], card: Card) -> [u8; 32] {
     hash.chain_update([position]).chain_update(salt).chain_update([card.index()]).finalize().into()
 }
 
-/// Every label and tag in the source of the shuffle.
+/// Returns every label and tag in `src/fairness`.
 fn labels() -> Vec<String> {
     super::labels_in(&support::root().join("src/fairness"))
 }
@@ -41,13 +41,13 @@ fn no_leaf_can_be_made_from_what_is_published() {
         let commitment = Commitment::new(OF, &deck, &SaltsKey::of(&seed));
         let leaves: Vec<[u8; 32]> = commitment.leaves().to_vec();
         let hidden: Vec<u8> = (0..52).filter(|position| !REVEALED.contains(position)).collect();
-        // Everything that the record or an answer contains before the other cards are revealed.
+        // Collect everything that the record or a response contains before the other cards are revealed.
         let proof = commitment.multiproof(&REVEALED).expect("a proof");
         let mut public: Vec<Vec<u8>> = vec![vec![], vec![0; 16], vec![0xff; 16], OF.0.to_vec()];
         public.push(commitment.root().0.to_vec());
         public.extend(proof.cards.iter().map(|shown| shown.salt.to_vec()));
         public.extend(proof.nodes.iter().map(|node| node.to_vec()));
-        // Everything that the hashes and labels in use can derive from it.
+        // Guess every salt that the hashes and labels in use can derive from the public values.
         let mut guesses: BTreeSet<[u8; 16]> = BTreeSet::new();
         for one in &public {
             for label in labels().iter().map(String::as_bytes).chain([&b""[..]]) {
@@ -70,7 +70,7 @@ fn no_leaf_can_be_made_from_what_is_published() {
                 assert!(!made, "position {position} is known from what is published");
             }
         }
-        // None of it is the key from which all salts are derived.
+        // No public value is, or yields, the key from which all salts are derived.
         for one in public.iter().filter(|one| one.len() == 32) {
             for label in labels().iter().map(String::as_bytes).chain([&b""[..]]) {
                 let mut derived = [0; 32];
@@ -81,13 +81,13 @@ fn no_leaf_can_be_made_from_what_is_published() {
                 }
             }
         }
-        // Proof that the test can fail: the true salt does give the leaf.
+        // As a control, check that the real salt does reproduce the leaf.
         let shown = commitment.reveal(0).expect("a card");
         assert_eq!(leaf(0, &shown.salt, shown.card), leaves[0]);
     }
 }
 
-/// The same cards under other salts have nothing in common but the padding.
+/// Two commitments to the same deck with different salts share only the padding leaves.
 #[test]
 fn the_same_deck_twice_looks_like_two() {
     let deck = order(&Seed::new([1; 32]));

@@ -1,4 +1,4 @@
-//! Files in which a value is spelled in another way, or that are no JSON: both verifiers read the same ones.
+//! Checks that both verifiers accept the same files when a value is written in an unusual way or the JSON is invalid.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -18,14 +18,14 @@ use super::{text, word_of};
 const READ: bool = true;
 const UNREADABLE: bool = false;
 
-/// A card's proof with a part of its text exchanged, and whether that is a proof file.
+/// Edits to a card proof: the old text, the new text, and whether the result is a readable proof file.
 const CARD: &[(&str, &str, bool)] = &[
-    // Between values there may be anything that JSON allows there, and fields have no order.
+    // Any JSON whitespace is allowed between values, and the order of fields does not matter.
     (r#","kind":"card""#, " , \r\n\t\"kind\" : \"card\"", READ),
     (r#"{"card":"#, "\n {\"card\":", READ),
     (r#","kind":"card","#, ",", UNREADABLE),
     (r#"{"card":"#, r#"{"kind":"card","card":"#, UNREADABLE),
-    // A field that stands twice, with the same value or another, first or last.
+    // A duplicate field, with the same value or a different one, placed first or last.
     (r#""position":10"#, r#""position":10,"position":10"#, UNREADABLE),
     (r#""position":10"#, r#""position":11,"position":10"#, UNREADABLE),
     (r#""position":10"#, r#""position":NaN,"position":10"#, UNREADABLE),
@@ -51,13 +51,13 @@ const CARD: &[(&str, &str, bool)] = &[
     (r#""position":10"#, r#""position":null"#, UNREADABLE),
     (r#""position":10"#, r#""position":true"#, UNREADABLE),
     (r#""position":10"#, r#""position":[10]"#, UNREADABLE),
-    // Ids.
+    // Hand IDs.
     ("abababab-abab-abab-abab-abababababab", "ABABABAB-ABAB-ABAB-ABAB-ABABABABABAB", UNREADABLE),
     ("abababab-abab-abab-abab-abababababab", "{abababab-abab-abab-abab-abababababab}", UNREADABLE),
     ("abababab-abab-abab-abab-abababababab", "urn:uuid:abababab-abab-abab-abab-abababababab", UNREADABLE),
     ("abababab-abab-abab-abab-abababababab", "abababababababababababababababab", UNREADABLE),
     ("abababab-abab-abab-abab-abababababab", " abababab-abab-abab-abab-abababababab", UNREADABLE),
-    // Bytes. The salt begins with its own digits, so that more of them are too many.
+    // Hex strings. These edits prepend to the existing digits, which makes the value too long.
     (r#""salt":""#, r#""salt":" "#, UNREADABLE),
     (r#""salt":""#, r#""salt":"0x"#, UNREADABLE),
     (r#""salt":""#, r#""salt":"00"#, UNREADABLE),
@@ -69,14 +69,14 @@ const CARD: &[(&str, &str, bool)] = &[
     (r#"{"card":"Th""#, r#"{"card":"T♥""#, UNREADABLE),
     (r#"{"card":"Th""#, r#"{"card":"10h""#, UNREADABLE),
     (r#"{"card":"Th""#, r#"{"card":"Td""#, READ),
-    // Texts with escapes, in values and in names; half a character, and one that is cut.
+    // Escapes in values and in field names, lone surrogates, and raw control characters.
     (r#""kind":"card""#, r#""kind":"c\u0061rd""#, UNREADABLE),
     (r#""kind":"card""#, r#""k\u0069nd":"card""#, UNREADABLE),
     (r#""kind":"card""#, r#""kind":"card","\ud800":1"#, UNREADABLE),
     (r#""kind":"card""#, r#""kind":"\ud800","kind":"card""#, UNREADABLE),
     (r#""kind":"card""#, "\"kind\":\"card\n\"", UNREADABLE),
     (r#""kind":"card""#, "\"kind\":\"card\0\"", UNREADABLE),
-    // What some readers take for JSON.
+    // Syntax that some lenient parsers accept as JSON.
     (r#""kind":"card""#, r"'kind':'card'", UNREADABLE),
     (r#""kind":"card""#, r#"kind:"card""#, UNREADABLE),
     (r#""kind":"card","#, r#""kind":"card",,"#, UNREADABLE),
@@ -89,7 +89,7 @@ const CARD: &[(&str, &str, bool)] = &[
     (r#"{"card":"#, r#"[{"card":"#, UNREADABLE),
 ];
 
-/// The same for the inner objects.
+/// Edits like those in `CARD`, applied to the nested objects of a proof of several cards.
 const HAND: &[(&str, &str, bool)] = &[
     (r#""position":10"#, r#""position" : 10"#, READ),
     (r#""position":10"#, r#""position":10,"position":10"#, UNREADABLE),
@@ -98,7 +98,7 @@ const HAND: &[(&str, &str, bool)] = &[
     (r#""position":10"#, r#""position":10,"seat":1"#, UNREADABLE),
 ];
 
-/// Says what the verifier in Python makes of each file.
+/// A Python script that prints the Python verifier's verdict on each file.
 const EACH: &str = "
 import sys
 from verify_proof import Unreadable, outcome, parse
@@ -111,7 +111,7 @@ for path in sys.argv[1:]:
         print('UNREADABLE')
 ";
 
-/// What both verifiers say of each of these files; they must say the same.
+/// Returns the verdict on each file, after checking that both verifiers agree on it.
 fn verdicts(files: &[Vec<u8>]) -> Vec<String> {
     let folder = tempfile::tempdir().expect("a folder");
     let mut command = Command::new("python3");
@@ -136,7 +136,7 @@ fn start(file: &[u8]) -> String {
     String::from_utf8_lossy(&file[..file.len().min(1000)]).into_owned()
 }
 
-/// The proof of a card and of several.
+/// Returns a proof of one card and a proof of several cards.
 fn proofs() -> [String; 2] {
     let hand = Bound::drawn(HandRef([0xab; 16]), Seed::new([8; 32]));
     [hand.card(10).to_string(), hand.hand(&[4, 10]).to_string()]
@@ -175,7 +175,7 @@ fn both_verifiers_read_the_same_files() {
     }
 }
 
-/// What may come into a file, or in the place of a byte of it.
+/// Byte sequences to insert into a file, or to replace some of its bytes with.
 const SCRAPS: &[&[u8]] = &[
     b"\"",
     b"\\",
@@ -214,7 +214,7 @@ const SCRAPS: &[&[u8]] = &[
     b"\"kind\":\"card\",",
 ];
 
-/// Fresh files at every run, most of them broken: whatever is not in the table above.
+/// Mutates files at random on every run, to cover cases that the tables above miss. Most of the files are invalid.
 #[test]
 #[ignore = "needs Python: tests/run"]
 fn both_verifiers_say_the_same_of_scribbled_files() {
@@ -223,7 +223,7 @@ fn both_verifiers_say_the_same_of_scribbled_files() {
     let proofs = proofs();
     let scribbled = |_| {
         let mut file = proofs[below(&mut rng, 2)].clone().into_bytes();
-        // Half of them near the start, where numbers and names are.
+        // Make half of the edits near the start of the file, where the numbers and field names are.
         let reach = if below(&mut rng, 2) == 0 { 120 } else { file.len() };
         let at = below(&mut rng, reach);
         let until = at + below(&mut rng, 3).min(file.len() - at);

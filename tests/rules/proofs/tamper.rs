@@ -5,12 +5,12 @@ use chacha20::rand_core::Rng;
 use razz_dealer::engine::Card;
 use serde_json::Value;
 
-/// A random number below `choices`. It is close enough to uniform for these tests.
+/// Returns a random number below `choices`. The distribution is close enough to uniform for these tests.
 pub fn below(rng: &mut ChaCha20Rng, choices: usize) -> usize {
     usize::try_from(rng.next_u32()).expect("fits") % choices
 }
 
-/// Changes one text, number or list of a proof, and returns its path.
+/// Changes one string, number or array in a proof, and returns its JSON pointer.
 pub fn tamper(rng: &mut ChaCha20Rng, proof: &mut Value) -> String {
     let mut places = Vec::new();
     collect(proof, "", &mut places);
@@ -29,7 +29,7 @@ pub fn tamper(rng: &mut ChaCha20Rng, proof: &mut Value) -> String {
     place
 }
 
-/// Collects the paths of everything that can be changed: texts, numbers, and lists that are not empty.
+/// Collects the JSON pointers of all values that can be changed: strings, numbers and non-empty arrays.
 fn collect(value: &Value, place: &str, places: &mut Vec<String>) {
     match value {
         Value::Object(fields) => {

@@ -1,4 +1,4 @@
-//! The rule of quick losses: at each of its limits, and with simulated players.
+//! Tests the quick-loss rule at each of its thresholds, and with simulated players.
 
 mod rooms;
 mod tiny_stakes;
@@ -13,17 +13,17 @@ use razz_dealer::reports::quick_losses::{Finder, QuickLoss};
 use razz_dealer::store::reports::SeatChange;
 use rooms::{listed, newcomer};
 
-/// What Ann does.
+/// One step in a scenario for the player Ann.
 #[derive(Clone, Copy)]
 enum Step {
     Sit(i64),
     Add(i64),
     Leave,
-    /// The table from here on. At first it is 0.
+    /// Selects the table for the following steps. The initial table is 0.
     Table(u8),
-    /// The small bet from here on. At first it is 10.
+    /// Sets the small bet for the following steps. The initial small bet is 10.
     Stakes(i64),
-    /// In each of so many hands, so many chips to this player.
+    /// Ann plays the given number of hands, and in each loses the given chips to the named player.
     Lose(usize, i64, &'static str),
 }
 
@@ -41,7 +41,8 @@ fn find(steps: &[Step]) -> Vec<QuickLoss> {
     find_numbered((0..).zip(steps.iter().copied()))
 }
 
-/// The number of a step is its time, and each byte of the ids of its hands.
+/// Finds the quick losses in numbered steps. A step's number is used as its timestamp and as every byte of its hand
+/// IDs.
 fn find_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<QuickLoss> {
     let (mut finder, mut table, mut small_bet) = (Finder::default(), TableId([0; 16]), 10);
     for (index, step) in steps {

@@ -1,4 +1,4 @@
-//! Looks for quick losses among simulated players. The benchmark `cheaters` uses this too.
+//! Searches for quick losses among simulated players. The `cheaters` benchmark also uses this module.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,15 +10,16 @@ use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::quick_losses::{Finder, QuickLoss};
 use razz_dealer::store::reports::SeatChange;
 
-/// One buy-in at one table.
+/// Returns a newcomer who buys in once at one table.
 pub const fn newcomer(manner: Manner, seats: usize) -> Newcomer {
     Newcomer { manner, seats, accomplices: 1, tables: &[20], buy_ins: 1, buy_in_bets: 150, cheating: 1.0 }
 }
 
-/// All players sit down before a hand with the number 1. A stack that grows between two hands is a further buy-in.
+/// Finds the quick losses in `hands`. All players take their seats before each hand numbered 1. A stack that grows
+/// between two hands counts as another buy-in.
 pub fn examine(hands: impl IntoIterator<Item = (Hand, Vec<Event>)>) -> Vec<QuickLoss> {
     let (mut finder, mut stacks) = (Finder::default(), BTreeMap::new());
-    // Nobody plays at two tables at once, so one id serves for all.
+    // No player sits at two tables at once, so all tables can share one ID.
     let table = TableId([0; 16]);
     for (at, (hand, events)) in (0..).map(Micros).zip(hands) {
         for (dealt, (_, after)) in hand.opening().dealt_in.iter().zip(hand.stacks()) {
@@ -33,7 +34,7 @@ pub fn examine(hands: impl IntoIterator<Item = (Hand, Vec<Event>)>) -> Vec<Quick
     finder.finish().losses
 }
 
-/// With how many of these seeds the newcomer is listed. A dump counts only if an accomplice is named too.
+/// Counts the seeds for which the newcomer is flagged. A dump counts only if an accomplice is also named.
 pub fn listed(newcomer: &Newcomer, seeds: Range<u64>) -> usize {
     let is_honest = matches!(newcomer.manner, Manner::Novice | Manner::NeverFolds | Manner::Chaser(_));
     let counts = |found: &QuickLoss| {

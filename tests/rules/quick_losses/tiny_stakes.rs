@@ -1,4 +1,4 @@
-//! Play at tiny stakes changes neither the verdict on a large loss nor any of its figures.
+//! Checks that play at tiny stakes changes neither the verdict on a large loss nor any of its figures.
 
 use chacha20::ChaCha8Rng;
 use rand::seq::IndexedRandom;
@@ -7,14 +7,14 @@ use rand::{RngExt, SeedableRng};
 use super::Step::{self, Add, Leave, Lose, Sit, Stakes, Table};
 use super::find_numbered;
 
-/// The lowest small bet of the large play. A listed loss there has more chips than any at tiny stakes.
+/// The lowest small bet in high-stakes play. A loss flagged at these stakes is larger than any loss at tiny stakes.
 const LARGE: i64 = 2000;
 
 fn pick<T: Copy>(values: &[T], random: &mut ChaCha8Rng) -> T {
     *values.choose(random).expect("a value")
 }
 
-/// A session at table 0 that is close to the limits of the rule. Each item has the stakes and one step.
+/// Generates a session at table 0 that is close to the rule's thresholds. Each item is a small bet and a step.
 fn large_play(random: &mut ChaCha8Rng) -> Vec<(i64, Step)> {
     let stakes = pick(&[[LARGE; 2], [LARGE, 2 * LARGE], [LARGE, 10 * LARGE]], random);
     let mut steps = vec![(LARGE, Sit(LARGE * random.random_range(100..250)))];
@@ -31,7 +31,7 @@ fn large_play(random: &mut ChaCha8Rng) -> Vec<(i64, Step)> {
     steps
 }
 
-/// Wins or losses at tiny stakes, at the same table or at another one with any buy-in.
+/// Generates wins or losses at tiny stakes, either at the same table or at another table with any buy-in.
 fn tiny_play(random: &mut ChaCha8Rng) -> [Step; 4] {
     let (table, small_bet) = (random.random_range(0..3), pick(&[2, 20, LARGE / 10 - 1], random));
     let (hands, to) = (pick(&[0, 1, 3, 20, 150], random), pick(&["b", "stranger"], random));
@@ -59,7 +59,7 @@ fn play_at_tiny_stakes_changes_no_verdict_on_a_large_loss() {
         let (expected, mut found) = (find_numbered(alone), find_numbered(mixed));
         listed += expected.len();
         if expected.is_empty() {
-            // The tiny play may meet the rule by itself.
+            // The play at tiny stakes may be flagged on its own, so ignore small losses.
             found.retain(|found| found.loss.chips >= i128::from(50 * LARGE));
         }
         assert_eq!(found, expected, "seed {seed}");

@@ -1,4 +1,5 @@
-//! The chain of a stream, as `record.proto` defines it. A record that was changed, removed, added or moved is found.
+//! Tests the hash chain of a stream, as `record.proto` defines it. A changed, removed, added or moved record is
+//! detected.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +29,7 @@ fn stored_bytes_and_hashes_never_change() {
 #[test]
 fn the_hash_hangs_on_every_byte_and_on_the_place() {
     let (previous, seq, bytes) = (Hash([7; 32]), Seq(300), golden::action().encode());
-    // The three ids have the same bytes.
+    // The three IDs have the same bytes, so only the kind of stream differs.
     let hand = Stream::Hand(HandId([b'x'; 16]));
     let streams =
         [&hand, &Stream::Table(razz_dealer::ledger::TableId([b'x'; 16])), &Stream::Wallet(player(&"x".repeat(16)))];
@@ -52,12 +53,12 @@ fn the_hash_hangs_on_every_byte_and_on_the_place() {
     hashes.extend((0..64).map(|bit| chain(previous, &hand, Seq(seq.0 ^ (1 << bit)), &bytes)));
     let different: BTreeSet<[u8; 32]> = hashes.iter().map(|hash| hash.0).collect();
     assert_eq!(different.len(), hashes.len());
-    // Where the id ends is in the hash too: both have the bytes "ab", seven zeros, and a one.
+    // The hash also covers where the ID ends. Both inputs concatenate to the bytes "ab", seven zeros and a one.
     let wallet = |id: &str, seq: u64, bytes: &[u8]| chain(previous, &Stream::Wallet(player(id)), Seq(seq), bytes);
     assert_ne!(wallet("a", u64::from(b'b') << 56, &[1]), wallet("ab", 1, &[]));
 }
 
-/// Replays a whole stream, or finds the first record that is wrong.
+/// Replays a whole stream, and returns an error for the first invalid record.
 fn replay(life: &Life, stream: &Stream, records: &[Sealed]) -> Result<(), Wrong> {
     match stream {
         Stream::Hand(id) => PlayedHand::replay(*id, records).map(|_| ()),
@@ -65,7 +66,7 @@ fn replay(life: &Life, stream: &Stream, records: &[Sealed]) -> Result<(), Wrong>
             let (mut table, _) = PlayedTable::begin(*id, &records[0])?;
             let mut hands = life.hands.iter().peekable();
             for record in &records[1..] {
-                // The hands that begin with this record of the table.
+                // Apply the hand, if any, that was dealt at the table's current tip.
                 let begins =
                     |(_, hand): &&(HandId, Vec<HandRecord>)| hand[0].start.expect("a start").table_tip == table.tip;
                 if let Some((id, hand)) = hands.next_if(begins) {
@@ -115,7 +116,7 @@ fn a_record_follows_only_from_those_before_it() {
             let mut changed = whole.clone();
             changed[place].bytes[10] ^= 1;
             assert_eq!(wrong(&stream, &changed), seq, "changed in {stream}");
-            // A forger computes the hash again. Then the next record does not follow.
+            // A forger can recompute the changed record's hash, but then the next record's hash does not match.
             let mut changed = whole.clone();
             let before = place.checked_sub(1).map_or(Tip::default(), |before| whole[before].tip());
             changed[place] = Sealed::next(&stream, before, whole[place + 1].bytes.clone());

@@ -1,4 +1,5 @@
-//! The records of a cut, in format 5. Their bytes were worked out from the protos, by a few lines of Python.
+//! Tests the records of a cut, in format 5. The expected bytes were computed from the protos with a short Python
+//! script.
 
 use std::sync::Arc;
 
@@ -69,7 +70,7 @@ fn pledged(mut record: TableRecord) -> Record {
     Record::Table(Box::new(record))
 }
 
-/// The golden records, each with one thing of format 5.
+/// Returns variants of the golden records, each with one addition from format 5.
 pub fn of_format_5() -> Vec<Record> {
     vec![
         opening(),

@@ -1,5 +1,5 @@
-//! Each field and event of format 4 or 5 is enough to make a record of that format, so that no older dealer misreads
-//! it. Without them, the golden records keep their bytes.
+//! Checks that any field or event added in format 4 or 5 raises a record to that format, so that no older dealer
+//! misreads it. Without these additions, the golden records keep their bytes.
 
 use std::sync::Arc;
 
@@ -80,7 +80,7 @@ fn transfer(edit: fn(&mut Transfer)) -> Record {
     Record::Wallet(record)
 }
 
-/// The golden records, each with one thing of format 4.
+/// Returns variants of the golden records, each with one addition from format 4.
 pub fn of_format_4() -> Vec<Record> {
     vec![
         opening(|opening| opening.currency = cup()),
@@ -97,7 +97,7 @@ pub fn of_format_4() -> Vec<Record> {
         }),
         occupant(|occupant| occupant.name = Some(name())),
         occupant(|occupant| (occupant.leaving, occupant.plays_on) = (true, true)),
-        // The time 0 is a time too.
+        // A timestamp of 0 still counts as set.
         occupant(|occupant| occupant.sat_out_at = Some(Micros(0))),
         occupant(|occupant| occupant.ran_out_at = Some(Micros(0))),
         event(TableEvent::LeavesAfterPlay { seat: seat(1), removed: false }),
@@ -112,7 +112,7 @@ pub fn of_format_4() -> Vec<Record> {
     ]
 }
 
-/// All kinds of records begin with their format: field 1, in one byte.
+/// Returns a record's format number. Every kind of record begins with it, as a one-byte value in field 1.
 fn format(bytes: &[u8]) -> u8 {
     assert_eq!(bytes[0], 8);
     bytes[1]
@@ -168,7 +168,7 @@ fn an_addition_out_of_its_range_is_named() {
         (refused(|state| levels(state).truncate(2)), "tournament.levels"),
         (refused(|state| levels(state)[0].length_ms = 0), "tournament.levels"),
         (refused(|state| state.occupants[0].display_name = "a\nb".into()), "occupants.display_name"),
-        // The key of a wallet in a seat would move chips across currencies.
+        // A wallet key used as a seat's player ID would move chips across currencies.
         (refused(|state| state.occupants[0].player_id = "ann cup".into()), "occupants.player_id"),
     ] {
         assert!(said.contains(&format!("{field} must be")), "said {said:?}, not {field:?}");

@@ -1,5 +1,5 @@
-//! Records whose bytes and hashes were worked out from `record.proto`, by `protoc --encode` and a few lines of Python.
-//! They share nothing with this crate.
+//! Golden records. Their bytes and hashes were computed from `record.proto` with `protoc --encode` and a short Python
+//! script, independently of this crate.
 
 use std::sync::Arc;
 
@@ -16,11 +16,11 @@ use razz_dealer::record::{
 use super::Record;
 use super::lives::{TABLE, chips, player, seat};
 
-/// What must never change.
+/// The expected encoding and hashes of a golden record, which must never change.
 pub struct Frozen {
     /// The bytes to store.
     pub bytes: &'static str,
-    /// The hash of the record if it is the first one, and if it is record 258 and the hash before is 32 times 0x11.
+    /// The record's hash as the first of its stream, and as record 258 after a hash of 32 bytes of 0x11.
     pub hashes: [&'static str; 2],
 }
 
@@ -39,7 +39,7 @@ const OPENING: Frozen = Frozen {
     ],
 };
 
-/// A record of a hand that ends its play.
+/// A hand record that ends the play of the hand.
 const ACTION: Frozen = Frozen {
     bytes: "0801123c088080f9c0c1c48203120a706c6174666f726d2d311a03722d312220000102030405060708090a0b0c0d0e0f1011\
         12131415161718191a1b1c1d1e1f1a080a060803101118311a04120208011a08220608021064180122105a5a5a5a5a5a5a5a\
@@ -52,7 +52,7 @@ const ACTION: Frozen = Frozen {
     ],
 };
 
-/// A record of a table.
+/// A table record in which a player leaves.
 const DEPARTURE: Frozen = Frozen {
     bytes: "0801123c088080f9c0c1c48203120a706c6174666f726d2d311a03722d312220000102030405060708090a0b0c0d0e0f1011\
         12131415161718191a1b1c1d1e1f1a0c2a0a08031203626f6218f40322ad010a4c0a095ac3bc7269636820311006186420e8\
@@ -66,7 +66,7 @@ const DEPARTURE: Frozen = Frozen {
     ],
 };
 
-/// A record of a wallet.
+/// A wallet record of a buy-in.
 const BUY_IN: Frozen = Frozen {
     bytes: "0801124b08fbffffffffffffffff0112066465616c65721a03722d312220000102030405060708090a0b0c0d0e0f10111213\
         1415161718191a1b1c1d1e1f2a0f30302d306166372d623761642d30311a250a076c75636a612d3710f4032a170a10018f00\
@@ -79,7 +79,7 @@ const BUY_IN: Frozen = Frozen {
 
 pub const HAND: HandId = HandId([0x01, 0x97, 0, 1, 2, 3, 0x70, 4, 0x80, 5, 6, 7, 8, 9, 10, 12]);
 
-/// All of them, each with its stream.
+/// Returns all golden records, each with its stream and its expected bytes and hashes.
 pub fn all() -> [(Record, Stream, Frozen); 4] {
     [
         (Record::Hand(opening()), Stream::Hand(HAND), OPENING),

@@ -1,4 +1,4 @@
-//! Records as real play makes them: tables from their first record to their last, played at random from a seed.
+//! Generates realistic records by playing a table from its creation to its closing, at random from a seed.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use razz_dealer::record::{
 
 pub const TABLE: TableId = TableId([0x01, 0x8f, 0, 1, 2, 3, 0x70, 4, 0x80, 5, 6, 7, 8, 9, 10, 11]);
 
-/// `SplitMix64`. The same seed always gives the same numbers.
+/// A `SplitMix64` generator. The same seed always gives the same numbers.
 pub struct Dice(pub u64);
 
 impl Dice {
@@ -49,7 +49,7 @@ pub fn player(text: &str) -> PlayerId {
     PlayerId::new(text).expect("a player id")
 }
 
-/// All tables are made and changed at this time.
+/// The timestamp of every table's creation and of all its changes.
 const AT: Micros = Micros(-5);
 
 pub fn settings(dice: &mut Dice) -> TableSettings {
@@ -81,7 +81,7 @@ fn of_hands(dice: &mut Dice) -> Settings {
     }
 }
 
-/// The life of a table, as its records and those of its hands say it.
+/// A table, together with all of its records and those of its hands.
 pub struct Life {
     table: Table,
     /// The records of the table.
@@ -97,7 +97,7 @@ fn origin(request_id: &str) -> Origin {
 }
 
 impl Life {
-    /// A new table.
+    /// Creates a table and writes its first record.
     pub fn new(settings: TableSettings) -> Life {
         let (table, tip) = (Table::new(settings, AT), Tip::default());
         let mut life = Life { table, records: Vec::new(), hands: Vec::new(), tip, last_hand: Hash::default() };
@@ -105,7 +105,7 @@ impl Life {
         life
     }
 
-    /// Eight players sit down, two hands are played at random, all leave, and the table is closed.
+    /// Seats eight players, plays two hands at random, has all players leave, and closes the table.
     pub fn whole(seed: u64) -> Life {
         let dice = &mut Dice(seed);
         let mut life = Life::new(settings(dice));
@@ -138,7 +138,7 @@ impl Life {
         life
     }
 
-    /// Carries out a command to the table.
+    /// Applies a command to the table, and records its event.
     pub fn change(&mut self, command: &TableCommand) {
         let event = self.table.decide(command, AT).expect("accepted").expect("an event");
         self.table.apply(&event, AT).expect("an event that the engine made");
@@ -152,7 +152,7 @@ impl Life {
         self.records.push(record);
     }
 
-    /// Deals the next hand. The players must act.
+    /// Deals the next hand, and stops before the first action.
     pub fn deal(&mut self, deck: &Deck, origin: DeckOrigin) {
         let number = self.table.next_number();
         let events = self.table.deal(number, deck, DeckBond { origin, root: [0x5a; 32] }).expect("enough stacks");
@@ -176,7 +176,7 @@ impl Life {
         self.hands.last_mut().expect("a hand").1.push(record);
     }
 
-    /// Now and then a player uses the time bank, or gets their time again.
+    /// Occasionally restarts the player's clock, and charges their time bank while it has time left.
     fn watch_clock(&mut self, dice: &mut Dice, seat: Seat, events: &mut Vec<Event>) {
         let clock = self.table.hand().opening().settings.clock;
         if clock.is_on() && dice.below(9) == 0 {
@@ -197,7 +197,7 @@ impl Life {
         }
         while let Some(seat) = self.table.hand().waits_for() {
             let offers: Vec<_> = self.table.hand().legal().offers().collect();
-            // The patient stay in to the end, so that the deck runs out and a common card comes (R27).
+            // If no player folds, the deck runs out and a common card is dealt (R27).
             let offer = offers[if patient { 1 } else { dice.below(offers.len()) }];
             let act = Command::Act { seat, action: offer.action, to: Some(offer.to) };
             let command = if !patient && dice.below(6) == 0 { Command::TimeOut } else { act };
@@ -219,7 +219,7 @@ impl Life {
     }
 }
 
-/// Chains records to a whole stream.
+/// Chains encoded records into a stream.
 pub fn sealed(stream: &Stream, records: impl IntoIterator<Item = Vec<u8>>) -> Vec<Sealed> {
     let next = |tip: &mut Tip, bytes| {
         let sealed = Sealed::next(stream, *tip, bytes);
@@ -229,7 +229,7 @@ pub fn sealed(stream: &Stream, records: impl IntoIterator<Item = Vec<u8>>) -> Ve
     records.into_iter().scan(Tip::default(), next).collect()
 }
 
-/// The life of a wallet, with a transfer of every kind.
+/// Returns the records of a wallet with one transfer of every kind.
 pub fn wallet() -> Vec<WalletRecord> {
     let (table, seat) = (TABLE, seat(8));
     let kinds = [

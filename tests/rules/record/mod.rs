@@ -1,5 +1,5 @@
-//! Promise 5 in bytes: what is written is read back as it was, nothing else is taken for a record, and each record is
-//! bound to all before it.
+//! Tests the encoding of records (promise 5). A record is read back exactly as it was written, no other bytes decode to
+//! it, and each record is chained to all earlier ones.
 
 mod chain;
 mod cut;
@@ -35,7 +35,7 @@ impl Record {
         }
     }
 
-    /// Reads these bytes as a record of the same kind.
+    /// Decodes `bytes` as a record of the same kind as `self`.
     fn read(&self, bytes: &[u8]) -> Result<Record, RecordError> {
         match self {
             Record::Hand(_) => HandRecord::decode(bytes).map(Record::Hand),
@@ -45,7 +45,7 @@ impl Record {
     }
 }
 
-/// All records of the life of a table and its hands.
+/// Returns all records of one random table and of its hands, from creation to closing.
 fn life(seed: u64) -> Vec<Record> {
     let life = Life::whole(seed);
     let hands = life.hands.into_iter().flat_map(|(_, records)| records);
@@ -60,8 +60,8 @@ fn golden() -> impl Iterator<Item = Record> {
     golden::all().into_iter().map(|(record, ..)| record)
 }
 
-/// The names of the events in the proto. No wildcard: a new event does not compile until it is named here, and does not
-/// pass until a record holds it.
+/// Returns the proto names of the record's events. The match has no wildcard, so a new event fails to compile until it
+/// is named here, and fails the test until a record contains it.
 fn names(record: &Record) -> Vec<&'static str> {
     match record {
         Record::Hand(record) => record.events.iter().map(Event::name).collect(),
@@ -76,10 +76,10 @@ fn names(record: &Record) -> Vec<&'static str> {
     }
 }
 
-/// The events of a hand and of a table, and the transfers.
+/// The number of kinds of hand events, table events and transfers.
 const EVENTS: usize = 23 + 17 + 5;
 
-/// The kinds that the bytes name.
+/// Returns the kind of each event or transfer, as it appears in the encoded protobuf message.
 fn written(record: &Record) -> Vec<String> {
     let bytes = record.encode();
     match record {
@@ -107,7 +107,8 @@ fn every_event_is_read_back_as_it_was_written() {
         let (names, written) = (names(&record), written(&record));
         assert_eq!(names.len(), written.len());
         for (name, kind) in names.into_iter().zip(written) {
-            // Under its own name too: a swap in both directions would be read back unnoticed.
+            // Check the encoded name too. A round trip would not notice two events that are swapped in both the encoder
+            // and the decoder.
             assert!(kind.starts_with(&format!("{name}(")), "{kind} for {name}");
             seen.insert(name);
         }
@@ -118,7 +119,7 @@ fn every_event_is_read_back_as_it_was_written() {
 #[test]
 fn a_down_card_leaves_no_trace_in_the_bytes() {
     let deck = Dice(9).deck();
-    // Two decks that differ in nothing but which of two players has which card down.
+    // The two decks differ only in that two players' down cards are swapped.
     let mut order = *deck.order();
     order.swap(0, 3);
     let bytes = [deck, Deck::new(order).expect("each card once")].map(|deck| {
@@ -150,7 +151,8 @@ fn changed_bytes_are_never_taken_for_the_same_record() {
     }
 }
 
-/// Bytes changed, taken out, put in and cut off anywhere in real records: read as what they say or refused, never more.
+/// Changes, inserts and truncates bytes of real records. The result must either be rejected or encode back to exactly
+/// the same bytes.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn records_with_changed_bytes_are_read_without_a_panic() {
@@ -193,7 +195,7 @@ fn random_bytes_are_refused_without_a_panic() {
         for _ in 0..25_000 {
             let length = dice.below(80);
             let noise: Vec<u8> = (0..length).map(|_| dice.roll().to_le_bytes()[0]).collect();
-            // The format number before it, so that some of the noise gets past the first check.
+            // Prefix the format number, so that some of the noise gets past the first check.
             assert!(record.read(&[&[8, 1], noise.as_slice()].concat()).is_err());
             let from = dice.below(bytes.len());
             let mixed = [&bytes[..from], noise.as_slice()].concat();

@@ -1,4 +1,4 @@
-//! Bytes that are not a valid record, and the errors they get.
+//! Checks the errors for bytes that are not a valid record.
 
 use prost::Message;
 use razz_dealer::pb::record as pb;
@@ -15,7 +15,7 @@ fn field<T: std::fmt::Debug>(read: Result<T, RecordError>) -> String {
     }
 }
 
-/// The error for the golden action after this edit.
+/// Applies `edit` to the golden action record, and returns the decoding error.
 fn action(edit: impl FnOnce(&mut pb::HandRecord)) -> String {
     let mut message = pb::HandRecord::decode(golden::action().encode().as_slice()).expect("a record");
     edit(&mut message);
@@ -26,7 +26,7 @@ fn event(kind: Kind) -> String {
     action(|message| message.events[1].kind = Some(kind))
 }
 
-/// The error for the golden first record of a hand after this edit.
+/// Applies `edit` to the golden first record of a hand, and returns the decoding error.
 fn start(edit: impl FnOnce(&mut pb::HandRecord)) -> String {
     let mut message = pb::HandRecord::decode(golden::opening().encode().as_slice()).expect("a record");
     edit(&mut message);
@@ -40,7 +40,7 @@ fn opening(edit: impl FnOnce(&mut pb::HandOpened)) -> String {
     })
 }
 
-/// The error for the golden record of a table after this edit.
+/// Applies `edit` to the golden table record, and returns the decoding error.
 fn table(edit: impl FnOnce(&mut pb::TableRecord)) -> String {
     let mut message = pb::TableRecord::decode(golden::departure().encode().as_slice()).expect("a record");
     edit(&mut message);
@@ -63,7 +63,7 @@ fn settings(edit: fn(&mut pb::TableSettings)) -> String {
     table(|message| edit(message.state.as_mut().and_then(|state| state.settings.as_mut()).expect("settings")))
 }
 
-/// The error for the golden record of a wallet after this edit.
+/// Applies `edit` to the golden wallet record, and returns the decoding error.
 fn wallet(edit: impl FnOnce(&mut pb::WalletRecord)) -> String {
     let mut message = pb::WalletRecord::decode(golden::buy_in().encode().as_slice()).expect("a record");
     edit(&mut message);
@@ -120,7 +120,7 @@ fn a_field_of_a_hand_out_of_its_range_is_named() {
     ]);
 }
 
-/// The first record of a hand links it to its table and to the hand before. No other record does.
+/// The first record of a hand links the hand to its table and to the previous hand. No other record has these links.
 #[test]
 fn the_start_of_a_hand_is_in_its_first_record() {
     let link = |edit: fn(&mut pb::HandStart)| start(|message| edit(message.start.as_mut().expect("a start")));
@@ -132,7 +132,7 @@ fn the_start_of_a_hand_is_in_its_first_record() {
         (link(|start| start.table_id.truncate(15)), "start.table_id must be 16 bytes"),
         (link(|start| start.table_hash.clear()), "start.table_hash must be 32 bytes"),
         (link(|start| start.previous_hand_hash.truncate(31)), "start.previous_hand_hash must be 32 bytes"),
-        // Equal records have equal bytes, so the first hand has one way to say that there is none before.
+        // Equal records must have equal bytes, so "no previous hand" has only one encoding.
         (link(|start| start.previous_hand_hash = vec![0; 32]), "start.previous_hand_hash must be empty"),
     ]);
 }
@@ -231,7 +231,7 @@ fn a_field_of_a_wallet_out_of_its_range_is_named() {
     ]);
 }
 
-/// Invalid opened decks in a settlement.
+/// A settlement that opens the deck must contain a valid seed or script.
 #[test]
 fn a_deck_that_is_none_is_named() {
     use pb::deck_secret::{From, Script};
@@ -248,7 +248,7 @@ fn a_deck_that_is_none_is_named() {
     ]);
 }
 
-/// The settings of a hand and those of a table are read in the same way.
+/// Hand records and table records must report the same error for the same invalid setting.
 #[test]
 fn settings_out_of_their_range_are_refused() {
     let settings = |edit: &dyn Fn(&mut pb::Settings)| {
@@ -297,7 +297,7 @@ fn settings_out_of_their_range_are_refused() {
 
 #[test]
 fn a_newer_format_is_named_before_anything_else() {
-    // All kinds have the format in the same place.
+    // Every kind of record has its format number in the same field.
     let newer = pb::HandRecord { format: FORMAT + 1, ..pb::HandRecord::default() }.encode_to_vec();
     let none = pb::HandRecord::default().encode_to_vec();
     for (record, ..) in golden::all() {

@@ -1,11 +1,11 @@
-//! Shuffles that are biased on purpose. Each must be rejected by the tests that are made for its kind of bias.
+//! Deliberately biased shuffles. Each must be rejected by the tests that are designed for its kind of bias.
 
 use razz_dealer::lab::players::Dice;
 use razz_dealer::lab::shuffles::{Cards, cards, numbered_seed};
 
 use super::{SHUFFLES, fair, names_of_findings, report, unshuffled};
 
-/// Examines a biased shuffle. The tests named in `by` must reject it.
+/// Checks that a biased shuffle fails the report, and that every test named in `by` rejects it.
 fn rejected(deal: impl Fn(u64) -> Cards + Sync, by: &[&str]) {
     let report = report(SHUFFLES, deal);
     let found = names_of_findings(&report);
@@ -13,8 +13,7 @@ fn rejected(deal: impl Fn(u64) -> Cards + Sync, by: &[&str]) {
     assert!(by.iter().all(|name| found.contains(name)), "{by:?} should be among {found:?}");
 }
 
-/// Like [`rejected`], for a shuffle whose bias shows only from one hand to the next. The tests of single hands must
-/// pass.
+/// Like [`rejected`], for a shuffle whose bias shows only between hands. The tests of single hands must pass.
 fn rejected_from_hand_to_hand(deal: impl Fn(u64) -> Cards + Sync, by: &[&str]) {
     let report = report(SHUFFLES, deal);
     let found = names_of_findings(&report);
@@ -24,7 +23,8 @@ fn rejected_from_hand_to_hand(deal: impl Fn(u64) -> Cards + Sync, by: &[&str]) {
 
 const POSITION: &str = "position by card";
 
-/// Swaps every place with any of the 52 places. A correct shuffle chooses only among the places that are not final yet.
+/// Swaps every position with any of the 52 positions. A correct shuffle chooses only among the positions that are not
+/// final yet.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn a_naive_swap() {
@@ -38,7 +38,7 @@ fn a_naive_swap() {
     rejected(naive, &[POSITION, "adjacent pairs"]);
 }
 
-/// Takes a random byte modulo the number of places, which makes low numbers more likely than high ones.
+/// Takes a random byte modulo the number of positions, which makes low numbers more likely than high ones.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn a_draw_by_modulo_of_a_byte() {
@@ -65,7 +65,7 @@ fn a_last_card_that_never_moves() {
     rejected(stuck, &[POSITION, "cards at position 52", "first card against the same hand's last"]);
 }
 
-/// Sattolo's algorithm: the index is off by one, so no card ever keeps its place.
+/// Sattolo's algorithm is Fisher-Yates with an index that is off by one, so no card ever keeps its position.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn a_fisher_yates_that_is_off_by_one() {
@@ -80,7 +80,7 @@ fn a_fisher_yates_that_is_off_by_one() {
     rejected(sattolo, &[POSITION]);
 }
 
-/// The service's own shuffle with repeated seeds: the last of every thousand hands has the seed of the hand before.
+/// Uses the service's real shuffle, but the last of every thousand hands reuses the seed of the previous hand.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn a_seed_used_for_two_hands_running() {
@@ -88,8 +88,8 @@ fn a_seed_used_for_two_hands_running() {
     rejected_from_hand_to_hand(reused, &["identical hands", "cards in the same position as before"]);
 }
 
-/// First every thousandth hand reuses a seed after 50,000 hands. Then every hand reuses the seed of a thousand hands
-/// before.
+/// In the first case, every thousandth hand reuses a seed after 50,000 hands. In the second, all seeds repeat every
+/// thousand hands.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn a_seed_that_comes_again_later() {
@@ -140,20 +140,21 @@ fn the_lower_of_two_hands_first() {
     rejected_from_hand_to_hand(sorted, &["number of runs", "lengths of rising runs", "lengths of falling runs"]);
 }
 
-/// The first card is often near the first card of the hand before.
+/// The first card is often close to the first card of the previous hand.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn a_first_card_that_lingers() {
     let lingering = |hand: u64| {
         let two = [fair(11, hand & !1), fair(11, hand | 1)];
         let far = two[0][0].abs_diff(two[1][0]) > 26;
-        // If the two first cards are far apart, mirror the second hand. It is still fair, but its first card is nearer.
+        // If the two first cards are far apart, mirror the second hand. That hand is still fair, but its first card is
+        // closer.
         if hand % 2 == 1 && far { two[1].map(|card| 51 - card) } else { two[usize::from(hand % 2 == 1)] }
     };
     rejected(lingering, &["first card, serial correlation", "first card against the next hand's first"]);
 }
 
-/// A hand with an odd number never begins with the last card of the hand before.
+/// An odd-numbered hand never begins with the last card of the previous hand.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn a_hand_that_remembers_the_last_card() {
@@ -168,8 +169,8 @@ fn a_hand_that_remembers_the_last_card() {
     rejected_from_hand_to_hand(remembering, &["last card against the next hand's first"]);
 }
 
-/// Every fourth hand begins with a club, and no other hand does. Clubs are as frequent as by chance, but the gaps are
-/// equal.
+/// Every fourth hand begins with a club, and no other hand does. Clubs have the expected frequency, but the gaps
+/// between them are all equal.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn clubs_that_come_regularly() {
@@ -182,7 +183,8 @@ fn clubs_that_come_regularly() {
     rejected(regular, &["first card, gaps between clubs"]);
 }
 
-/// First every card is the first card once in 52 hands. Then one card never is, so that no collection is ever complete.
+/// In the first case, the first card cycles through all 52 cards. In the second, one card never comes first, so the
+/// coupon collector never completes a set.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn first_cards_that_take_turns() {

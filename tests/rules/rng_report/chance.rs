@@ -1,4 +1,5 @@
-//! Checks the distributions against values that were computed in Python, with 60 digits, from their closed formulas.
+//! Checks the distributions against values computed in Python from their closed-form formulas, with 60 digits of
+//! precision.
 
 use razz_dealer::lab::shuffles::chance::{chi_square_tail, distance, distance_tail, normal_tail};
 
@@ -42,7 +43,7 @@ fn normal() {
     }
 }
 
-/// For very many numbers the distribution is Kolmogorov's limit.
+/// For a very large sample, the distribution converges to Kolmogorov's.
 #[test]
 fn kolmogorov_smirnov() {
     let many = 1_000_000_000_000;
@@ -57,8 +58,8 @@ fn kolmogorov_smirnov() {
     ] {
         near(distance_tail(reach / 1e6, many), p, 1e-5);
     }
-    // For few numbers, compare with published tables: the 5% and 1% limits for 20 numbers, and the 5% limit for 66
-    // numbers from the formula of the tables.
+    // For small samples, compare with published tables: the 5% and 1% critical values for 20 numbers, and the 5% value
+    // for 66 numbers from the tables' formula.
     near(distance_tail(0.29408, 20), 0.05, 0.02);
     near(distance_tail(0.35241, 20), 0.01, 0.05);
     near(distance_tail(0.16457, 66), 0.05, 0.02);

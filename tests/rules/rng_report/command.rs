@@ -1,4 +1,4 @@
-//! The `rng-report` command: its report and its exit codes.
+//! Tests the output and the exit codes of the `rng-report` command.
 
 use razz_dealer::cli::exit_code;
 use razz_dealer::cli::rng_report::report_code;
@@ -10,12 +10,12 @@ use crate::run;
 
 const SHUFFLES: &str = "100000";
 
-/// Whether two numbers are equal. The last digit may differ, because reading JSON can lose it.
+/// Whether two numbers are equal, except for the last digit, which parsing JSON can lose.
 fn is(told: &serde_json::Value, number: f64) -> bool {
     told.as_f64().is_some_and(|told| (told - number).abs() <= 1e-14 * number.abs())
 }
 
-/// The command and this test give the same report, however the cores share the work.
+/// The command must produce the same report as this test, regardless of how the work is split across cores.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn a_report_from_a_number_can_be_repeated() {
@@ -44,7 +44,7 @@ fn without_a_number_every_report_is_another() {
     let told = |args: &[&str]| run(&[&["rng-report", "--shuffles", SHUFFLES], args].concat());
     let (first, second) = (told(&[]), told(&["--os"]));
     for ended in [&first, &second] {
-        // One run in 10,000 fails by chance. Then the text and the exit code must both say so.
+        // One run in 10,000 fails by chance, so check only that the text and the exit code agree.
         let passed = ended.out.starts_with("PASSED: ");
         assert_eq!(ended.code, Some(u8::from(!passed).into()), "{}{}", ended.out, ended.err);
         for word in ["100000 shuffles, seeds from the operating system", "position by card", "A fair shuffle fails"] {
@@ -54,7 +54,7 @@ fn without_a_number_every_report_is_another() {
     assert_ne!(first.out, second.out);
 }
 
-/// The first line is the verdict. Who asks for a picture is told how to read it.
+/// The first line is the verdict. With `--picture`, the output also explains how to read the picture.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn the_report_begins_with_its_verdict() {

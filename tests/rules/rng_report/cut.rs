@@ -1,4 +1,5 @@
-//! One honest cutter is enough. The house sorts the deck, and repeats the opening and the cuts of six seats.
+//! Checks that one honest cutter is enough for a fair deal. The house uses a sorted deck, and repeats the same opening
+//! and the same cuts for the other six seats.
 
 use razz_dealer::engine::{Cut, Seat};
 use razz_dealer::lab::players::Dice;
@@ -21,7 +22,7 @@ fn a_sorted_deck_passes_with_one_honest_cutter_and_fails_without() {
         let mut hand = waiting.clone();
         let order = hand.cut(honest, cut);
         assert_eq!(hand.dealt.len(), 49);
-        // The report needs all 52. In a sorted deck, a position is the index of its card.
+        // The report needs all 52 cards, so add the undealt ones. In a sorted deck, a card's position equals its index.
         std::array::from_fn(|place| hand.dealt.get(place).map_or(order[place], |(_, card)| card.index()))
     };
     let with = report(HANDS, |hand| {

@@ -1,5 +1,5 @@
-//! Checks each statistic: against values worked out by hand for known orders, and on average against its distribution
-//! for fair shuffles.
+//! Checks each statistic in two ways: against values derived from formulas for known orders, and against its expected
+//! distribution over many fair shuffles.
 
 use razz_dealer::lab::shuffles::{Cards, Law, Report};
 
@@ -9,7 +9,8 @@ fn near(found: f64, expected: f64) {
     assert!((found - expected).abs() <= 1e-9 * expected.abs().max(1.0), "{found} should be {expected}");
 }
 
-/// Each hand begins one card later than the hand before. So in 52 hands every card is at every position once.
+/// Returns the sorted deck rotated by one more card for each hand, so that in 52 hands every card is at every position
+/// once.
 fn turned(hand: u64) -> Cards {
     let mut cards = unshuffled();
     cards.rotate_left(usize::try_from(hand % 52).expect("small"));
@@ -21,34 +22,34 @@ fn of_hands_that_turn() {
     const HANDS: u32 = 52 * 1000;
     let report = report(u64::from(HANDS), turned);
     let hands = f64::from(HANDS);
-    // The counts are perfectly even. That is too unlikely by chance, so it is a finding too.
+    // The counts are perfectly even. That is too unlikely to be chance, so it is also a finding.
     near(statistic(&report, "position by card"), 0.0);
     assert!(report.findings().any(|finding| finding.name == "position by card" && finding.p >= 1.0));
-    // The same card follows each card in every hand. So 52 pairs have all the counts, in one order only, and 1274 pairs
-    // have none.
+    // Each card is followed by the same card in every hand. So 52 pairs have all the counts, in one order only, and
+    // 1274 pairs have none.
     let even = hands / 51.0;
     let (all, none) = ((hands / 2.0 - even).powi(2) + (hands / 2.0).powi(2) * 50.0 / 52.0, even.powi(2));
     near(statistic(&report, "adjacent pairs"), 2.0 * (52.0 * all + 1274.0 * none) / even);
-    // No card has the same place in two hands in a row.
+    // No card is at the same position in two consecutive hands.
     let expected = [1.0, 1.0, 2.0, 6.0, 24.0, 120.0].map(|ways| (-1.0f64).exp() / ways * (hands - 1.0));
     let rest = hands - 1.0 - expected.iter().sum::<f64>();
     let square = (hands - 1.0 - expected[0]).powi(2) / expected[0] + expected[1..].iter().sum::<f64>() + rest;
     near(statistic(&report, "cards in the same position as before"), square);
     near(statistic(&report, "identical hands"), hands - 52.0);
-    // The first cards rise for 52 hands, then fall once, and rise again. So each fall changes the direction twice.
+    // The first card rises for 52 hands, falls once, and rises again. So each fall changes the direction twice.
     let turns = 2.0 * (hands / 52.0 - 1.0);
     let deviation = ((16.0 * hands - 29.0) / 90.0).sqrt();
     near(statistic(&report, "number of runs"), (turns - 2.0 * (hands - 2.0) / 3.0) / deviation);
-    // Five neighbouring cards rise, except if the ace of clubs follows the king of spades among them. Then they fall
-    // once, after 1, 2, 3 or 4 cards.
+    // Five adjacent cards are in ascending order, unless they wrap from the king of spades to the ace of clubs. In that
+    // case they fall once, after 1, 2, 3 or 4 cards.
     let (fives, wrapped) = (hands * 10.0, hands * 10.0 / 52.0);
     let even = fives / 120.0;
     let square = (fives - 4.0 * wrapped - even).powi(2) + 4.0 * (wrapped - even).powi(2) + 115.0 * even.powi(2);
     near(statistic(&report, "permutations of five"), square / even);
 }
 
-/// The first cards take turns. So the products of neighbours and the pairs are known, and the statistics can be worked
-/// out directly.
+/// The first card cycles through the deck. The pairs of consecutive first cards and their products are therefore known,
+/// and the statistics can be computed directly.
 #[test]
 fn of_first_cards_that_turn() {
     const PAIRS: u32 = 52 * 1000;
@@ -61,13 +62,12 @@ fn of_first_cards_that_turn() {
     let even = pairs / 2704.0;
     let square = 52.0 * ((1000.0 - even).powi(2) + 51.0 * even.powi(2)) / even;
     near(statistic(&report, "first card against the next hand's first"), square);
-    // The last card comes just before the first card in the cycle. So the next hand begins two cards after it.
+    // The last card precedes the first card in the cycle, so the next hand begins two cards after the last card.
     near(statistic(&report, "last card against the next hand's first"), square);
 }
 
 /// Over many small reports on fair shuffles, each statistic must have the mean and the variance of its distribution.
-/// This finds a wrong number of degrees of freedom, and counts that are wrongly taken as independent. A single run
-/// would not.
+/// Unlike a single run, this detects wrong degrees of freedom, and counts that are wrongly assumed to be independent.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn on_average_each_statistic_is_as_its_law_says() {

@@ -1,4 +1,5 @@
-//! Promise 4: the service's shuffle passes every test of `rng-report`, and shuffles that are biased on purpose fail.
+//! Checks that the service's shuffle passes every test of `rng-report`, and that deliberately biased shuffles fail
+//! (promise 4).
 
 mod biased;
 mod chance;
@@ -13,16 +14,16 @@ use razz_dealer::lab::players::Dice;
 use razz_dealer::lab::shuffles::{Cards, KOLMOGOROV_SMIRNOV_LIMIT, LIMIT, Report, cards, examine, numbered_seed};
 use razz_dealer::world::{NoEntropy, World};
 
-/// Fewer shuffles than in a normal run.
+/// The sample size for these tests, which is smaller than in a normal run.
 const SHUFFLES: u64 = 200_000;
 
-/// The report of a shuffle that never returns an error.
+/// Runs the statistical tests on a shuffle that never returns an error.
 fn report(shuffles: u64, deal: impl Fn(u64) -> Cards + Sync) -> Report {
     let Ok(report) = examine(shuffles, |hand| Ok::<_, Infallible>(deal(hand)), |_| ());
     report
 }
 
-/// All cards, ordered by index.
+/// Returns all cards, ordered by index.
 fn unshuffled() -> Cards {
     std::array::from_fn(|index| u8::try_from(index).expect("52 cards"))
 }
@@ -52,8 +53,8 @@ fn the_shuffle_passes() {
     assert!(report.positions.chunks(52).all(|cards| cards.iter().sum::<u64>() == SHUFFLES), "each hand is counted");
 }
 
-/// The number of hands is not a multiple of the block size. Still no hand is left out or counted twice, however the
-/// cores share the work.
+/// The number of hands is not a multiple of the block size. No hand may be skipped or counted twice, regardless of how
+/// the work is split across cores.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn every_hand_is_shuffled_once() {
@@ -77,7 +78,7 @@ fn without_entropy_there_is_no_report() {
     assert_eq!(why, world.random::<1>().expect_err("it fails"));
 }
 
-/// Values just inside and just outside both limits. A p-value can be too near to 0 or too near to 1.
+/// Tries values just inside and just outside both limits. A p-value fails if it is too close to 0 or to 1.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn a_finding_is_what_the_limits_say() {

@@ -1,12 +1,12 @@
-//! The picture is well-formed and shows what was counted.
+//! Checks that the SVG picture of `rng-report` is well-formed and reflects the counts.
 
 use razz_dealer::lab::players::Dice;
 use razz_dealer::lab::shuffles::svg;
 
 use super::{report, unshuffled};
 
-/// The names of all XML elements in a text. Checks that they are closed in the right order and that attributes are
-/// quoted.
+/// Returns the names of all XML elements in `text`. Checks that they are closed in the right order and that attributes
+/// are quoted.
 fn elements(text: &str) -> Vec<String> {
     let (mut open, mut all, mut rest) = (Vec::new(), Vec::new(), text);
     while let Some((before, tag)) = rest.split_once('<') {
@@ -47,7 +47,7 @@ fn it_is_well_formed_and_shows_a_card_that_never_moves() {
     let elements = elements(&picture);
     let count = |name: &str| elements.iter().filter(|element| *element == name).count();
     assert_eq!((elements[0].as_str(), count("svg"), count("title")), ("svg", 1, 1));
-    // The background, a cell for each position and card, and the scale.
+    // There is one rectangle for the background, one for each position and card, and 17 for the colour scale.
     assert_eq!(count("rect"), 1 + 52 * 52 + 17);
     for word in ["100000 shuffles", ">Ac<", ">Ks<", ">52<", "position in the deck", ">+4<", ">-4<", "tests failed"] {
         assert!(picture.contains(word), "{word} is missing");

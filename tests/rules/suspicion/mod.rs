@@ -1,4 +1,4 @@
-//! Suspicious pairs, in simulated rooms.
+//! Tests the detection of suspicious pairs in simulated rooms.
 
 mod rooms;
 
@@ -69,7 +69,7 @@ fn play_at_tiny_stakes_hides_no_dump() {
         cheap.iter().cloned().map(move |mut hand| {
             let ids = hand.players().collect::<Vec<_>>().join(" ");
             let ids = ids.replace(&one, "?").replace(&other, &one).replace('?', &other);
-            // A string is encoded as field 1, which holds the players.
+            // Prost encodes a bare string as field 1, which holds the players, so the merge replaces them.
             hand.merge(&ids.encode_to_vec()[..]).expect("facts");
             hand
         })

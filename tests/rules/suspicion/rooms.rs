@@ -1,4 +1,4 @@
-//! Runs the detector on simulated rooms. The benchmark `cheaters` uses this too.
+//! Runs the detector of suspicious pairs on simulated rooms. The `cheaters` benchmark also uses this module.
 
 use razz_dealer::lab::room::{Bond, Plan};
 use razz_dealer::ledger::HandId;
@@ -11,7 +11,7 @@ pub const CHEATERS: [(Bond, Kind); 3] = [
     (Bond::SoftPlay, Kind::SoftPlay),
 ];
 
-/// A room with ten pairs of each bond. Without `cheating`, all of them are honest friends.
+/// Returns a room with ten pairs of each `Bond`. If `cheating` is 0, all pairs are honest friends.
 pub fn room(seed: u64, shared_hands: usize, cheating: f64) -> Plan {
     let bonds = [Bond::DumpByFolding, Bond::DumpByCalling, Bond::SoftPlay, Bond::Friends, Bond::UnequalFriends];
     Plan { seed, players: 200, hands: 100_000, pairs: bonds.repeat(10), shared_hands, cheating }
@@ -21,7 +21,7 @@ pub fn facts(plan: &Plan) -> impl Iterator<Item = Facts> {
     plan.play().map(|(hand, events)| Facts::of(&hand, &events))
 }
 
-/// The id of each hand is its index.
+/// Runs the detector on `hands`, using each hand's index as its ID.
 pub fn examine(hands: impl IntoIterator<Item = Facts>) -> Verdict {
     let mut detector = Detector::default();
     for (index, facts) in (0_u128..).zip(hands) {
@@ -32,13 +32,13 @@ pub fn examine(hands: impl IntoIterator<Item = Facts>) -> Verdict {
 
 #[derive(Default, Debug)]
 pub struct Score {
-    /// For each of [`CHEATERS`], the pairs that were flagged for what they did.
+    /// For each entry of [`CHEATERS`], the number of pairs that were flagged for the right kind of cheating.
     pub found: [usize; 3],
-    /// The honest pairs that were flagged.
+    /// The number of honest pairs that were flagged.
     pub honest: usize,
 }
 
-/// The sum over these rooms.
+/// Runs the detector on each room, and adds up the scores.
 pub fn score(plans: impl IntoIterator<Item = Plan>) -> Score {
     let mut score = Score::default();
     for plan in plans {

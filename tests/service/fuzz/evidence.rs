@@ -1,4 +1,4 @@
-//! Evidence files and the formats of the log, as they may come from anybody.
+//! Fuzz targets for untrusted evidence files and for the formats of the signed log.
 
 use std::fmt::Debug;
 use std::str::FromStr;
@@ -9,7 +9,7 @@ use razz_dealer::replay::PlayedHand;
 use support::forger::{self, HAND, verdict};
 use support::fuzz::split;
 
-/// Reads the input as a file, and as the records of a hand that the house signs.
+/// Verifies the input as an evidence file, and then as the records of a hand signed by the house.
 pub fn evidence(data: &[u8]) {
     verdict(data);
     let records: Vec<Vec<u8>> = split(data).into_iter().map(<[u8]>::to_vec).collect();
@@ -42,13 +42,14 @@ pub fn log(data: &[u8]) {
     if let Some(checkpoint) =
         checkpoint.filter(|checkpoint: &Checkpoint| checkpoint.verify([signer.verifier()]).is_ok())
     {
-        // Ed25519 has one signature for a text, so the input must have the house's own.
+        // Ed25519 signatures are deterministic, so the input must contain exactly the signature that the house would
+        // create.
         let note = Checkpoint::sign(checkpoint.head(), &[signer]).expect("a key");
         assert!(note.lines().all(|line| text.contains(line)), "the house has not signed this");
     }
 }
 
-/// What can be read is written and read again without a change.
+/// Parses `text`, and checks that the value is unchanged after it is formatted and parsed again.
 fn read_again<T: FromStr<Err: Debug> + ToString + PartialEq + Debug>(text: &str) -> Option<T> {
     let value: T = text.parse().ok()?;
     assert_eq!(value.to_string().parse::<T>().expect("what was written"), value);

@@ -1,4 +1,4 @@
-//! Hand histories in the format PHH, as people write them.
+//! A fuzz target for PHH hand histories supplied by users.
 
 use std::sync::{LazyLock, Mutex, PoisonError};
 
@@ -7,14 +7,14 @@ use razz_dealer::history::phh;
 use razz_dealer::lab::playback::{ReplayError, Service, play};
 use tokio::runtime::Runtime;
 
-/// A service that plays one hand after the other.
+/// A service that all inputs share. It plays one hand at a time.
 static SERVICE: LazyLock<(Runtime, Mutex<Service>)> = LazyLock::new(|| {
     let runtime = Runtime::new().expect("a runtime");
     let service = runtime.block_on(Service::start(Preset::Pokerstars)).expect("a service");
     (runtime, Mutex::new(service))
 });
 
-/// Plays all hands of a file.
+/// Parses the input as a PHH file, and replays all of its hands.
 pub fn histories(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     for file in ["hand.phh", "hands.phhs"] {

@@ -1,4 +1,4 @@
-//! Requests to a running service, as bytes.
+//! A fuzz target that sends raw request bytes to a running service.
 
 use std::sync::{LazyLock, Mutex, PoisonError};
 
@@ -29,8 +29,8 @@ impl Running {
         Running { scene, channel, state }
     }
 
-    /// Sends a request: the name of the method, a line feed, and the message. The id [`HAND`] in it becomes that of the
-    /// latest hand.
+    /// Sends one request. `data` is the method's name, a line feed, and the message. The placeholder [`HAND`] in the
+    /// message is replaced by the ID of the latest hand.
     async fn send(&mut self, data: &[u8]) {
         let mut parts = data.splitn(2, |&byte| byte == b'\n');
         let (name, bytes) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
@@ -48,7 +48,7 @@ impl Running {
         self.state = state;
     }
 
-    /// Whether there is nothing left to play with.
+    /// Whether the table is missing, is closed or has fewer than three players.
     fn is_over(&self) -> bool {
         self.state
             .table
@@ -57,7 +57,7 @@ impl Running {
     }
 }
 
-/// Calls a method, and reads the first message of its answer.
+/// Calls a method, and reads the first message of its response.
 async fn call(channel: &Channel, method: &str, bytes: Vec<u8>) -> Result<(), Status> {
     let mut raw = tonic::client::Grpc::new(channel.clone());
     raw.ready().await.expect("ready");
@@ -71,7 +71,7 @@ async fn call(channel: &Channel, method: &str, bytes: Vec<u8>) -> Result<(), Sta
         .map(drop)
 }
 
-/// Replaces a part by another one of the same length.
+/// Replaces every occurrence of `part` with `by`, provided that both have the same length.
 fn replaced(bytes: &[u8], part: &[u8], by: &[u8]) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
     if part.len() == by.len() {
@@ -85,12 +85,13 @@ fn replaced(bytes: &[u8], part: &[u8], by: &[u8]) -> Vec<u8> {
 static RUNNING: LazyLock<(Runtime, Mutex<Option<Running>>)> =
     LazyLock::new(|| (Runtime::new().expect("a runtime"), Mutex::default()));
 
-/// Sends one request. The service is used again for the next one, as long as there is a table with three players.
+/// Sends one request. The service is reused for the next input as long as it has an open table with at least three
+/// players.
 pub fn requests(data: &[u8]) {
     let (runtime, running) = &*RUNNING;
     let mut running = running.lock().unwrap_or_else(PoisonError::into_inner);
     runtime.block_on(async {
-        // If a target fails, its service is not used again.
+        // Take the service out of the slot, so that it is not reused after a panic.
         let mut now = match running.take().filter(|running| !running.is_over()) {
             Some(now) => now,
             None => Running::start().await,

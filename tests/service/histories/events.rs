@@ -1,4 +1,4 @@
-//! The events of a table have words and names, live and after a resume.
+//! Checks the text and the display names in table events, both live and after a resume.
 
 use razz_dealer::engine::{LeaveCause, Micros};
 use razz_dealer::history::{GameEvent, KnownCards, What};

@@ -1,4 +1,4 @@
-//! Hand histories: shown, exported and replayed.
+//! Tests of showing, exporting and replaying hand histories.
 
 mod events;
 mod export;

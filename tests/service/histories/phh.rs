@@ -1,4 +1,4 @@
-//! Hands that are written as PHH can be replayed by the service, and end as they did.
+//! Checks that the service can replay hands exported as PHH, with the same results.
 
 use std::fmt::Write;
 
@@ -9,7 +9,7 @@ use razz_dealer::lab::playback::{Service, play};
 use support::phh::{SHOWDOWN, STOLEN, TABLED, eight_players, read};
 use support::played::{SEED, hands, randoms, recorded};
 
-/// Replays an exported hand through the real service. Returns what is different.
+/// Exports a hand and replays it through the real service. Returns a description of any difference.
 async fn difference(service: &mut Service, ended: &EndedHand) -> Option<String> {
     let text = phh::write(ended).expect("it was settled");
     let difference = match read(&text) {
@@ -26,7 +26,7 @@ async fn difference(service: &mut Service, ended: &EndedHand) -> Option<String> 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs an optimised build: tests/run"]
 async fn random_hands_survive_a_replay() {
-    // The preset is for hands that name no rules. All of these do.
+    // The preset applies only to hands that specify no rules, and all of these hands specify theirs.
     let mut service = Service::start(Preset::Romanian).await.expect("a service");
     let (mut replayed, count) = (0, hands(100));
     for played in randoms(SEED, true, count) {
@@ -44,8 +44,8 @@ async fn sample_hands_survive_an_export() {
     survive_an_export(texts).await;
 }
 
-/// `RAZZ_RECORDED_HANDS` names folders with `.phh` files, with colons between them. Their exports are written to
-/// `target/tmp/recorded.phhs`, for `PokerKit`.
+/// `RAZZ_RECORDED_HANDS` is a colon-separated list of folders with `.phh` files. The exports are written to
+/// `target/tmp/recorded.phhs` for `PokerKit` to read.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs recorded hands: tests/run"]
 async fn recorded_hands_survive_an_export() {
@@ -61,7 +61,7 @@ async fn recorded_hands_survive_an_export() {
     std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/recorded.phhs"), exports).expect("written");
 }
 
-/// Returns the exports, as one file.
+/// Checks that each hand is unchanged by an export and a replay. Returns all exports as the text of one file.
 async fn survive_an_export(texts: Vec<String>) -> String {
     let mut exports = String::new();
     let mut service = Service::start(Preset::Romanian).await.expect("a service");
@@ -72,10 +72,10 @@ async fn survive_an_export(texts: Vec<String>) -> String {
         assert_eq!(Some(&stacks), hand.expected.stacks.as_ref(), "{text}");
         assert_eq!(difference(&mut service, &played.ended).await, None);
         let written = phh::write(&played.ended).expect("it was settled");
-        // These hands all have the same id, so it cannot be their name in the file.
+        // These hands all have the same ID, so name them by index in the file.
         writeln!(exports, "[{index}]\n{written}").expect("a text");
         let again = read(&written).expect("a hand");
-        // The deck is compared as far as it was dealt: the rest is not in a file.
+        // Compare only the cards that were dealt, because a file does not contain the rest of the deck.
         let cards = |hand: &RecordedHand| {
             let dealt = played.ended.hand.players().map(|(_, player)| player.down().count() + player.board().count());
             hand.deck.order()[..dealt.sum()].to_vec()

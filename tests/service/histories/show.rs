@@ -1,4 +1,4 @@
-//! `razz-dealer show`: a hand as a person reads it.
+//! Tests `razz-dealer show`, which prints a hand in human-readable form.
 
 use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::lab::players::deck;
@@ -34,7 +34,7 @@ async fn a_hand_is_told_street_by_street() {
     s.stop().await;
 }
 
-/// R38: the dealer acts for players who leave. Their time does not run out.
+/// R38: the dealer acts for a player who leaves, so the history shows them as away and not as timed out.
 #[tokio::test(flavor = "multi_thread")]
 async fn who_leaves_does_not_run_out_of_time() {
     let house = House::seated(&Ground::file(), settings(), 3).await;
@@ -49,7 +49,7 @@ async fn who_leaves_does_not_run_out_of_time() {
     house.close().await;
 }
 
-/// Over a database, the command needs the keys only for the cards of a player.
+/// With `--database`, the command needs the keys only to show a player's cards.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hand_is_shown_from_a_database() {
     let ground = Ground::file();

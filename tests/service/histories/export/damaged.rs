@@ -1,4 +1,4 @@
-//! A hand that cannot be read is named, and does not keep the others from being exported.
+//! Checks that an unreadable hand is reported, and does not prevent the export of other hands.
 
 use razz_dealer::client::{fact, reason};
 use razz_dealer::engine::{Action, Settings};
@@ -20,7 +20,7 @@ async fn all_other_hands_are_exported(ground: &Ground) {
     }
     house.close().await;
     let of = |number: u8| format!("hand = (SELECT hand FROM hands WHERE number = {number})");
-    // SQLite can hold a row that cannot even be decoded.
+    // SQLite can store a row that cannot even be decoded.
     let change = if matches!(ground, Ground::File(_)) { "hash = x'00'" } else { "bytes = hash" };
     let sql = format!(
         "UPDATE hand_records SET {change} WHERE seq = 2 AND {}; DELETE FROM hand_records WHERE seq > 1 AND {}; \
@@ -50,7 +50,7 @@ async fn all_other_hands_are_exported(ground: &Ground) {
     let address = serve.addr().to_string();
     assert_eq!(formats.map(|format| export(["--connect", &address], format, &format!("{format}-asked"))), read);
     let listed = run(&["hands", "--connect", &address]);
-    // A hand that has lost only its last records is listed as it is stored.
+    // A hand that has lost only its last records is still listed, as far as it is stored.
     let unread = |id| [bad[0], bad[2]].contains(&id);
     let is_named = |id| (listed.out.contains(id), listed.err.contains(id)) == (!unread(id), unread(id));
     assert!(listed.code == Some(1) && ids.iter().all(is_named), "{}{}", listed.out, listed.err);
@@ -64,7 +64,8 @@ async fn all_other_hands_are_exported(ground: &Ground) {
     let status = status.expect("an error, so that no client takes the export for complete");
     assert_eq!((status.code(), reason(&status)), (tonic::Code::DataLoss, "RECORD_DAMAGED".to_owned()));
     assert_eq!(fact(&status, "hand_ids"), Some(bad.map(String::as_str).join(",")));
-    // A client whose stream broke before the error hears of the damage when it resumes. Then it is past it.
+    // A client that disconnected before the error gets it on resuming. Resuming from the last part does not repeat the
+    // error.
     let (_, status) = parts(&mut client, request(&sent[0].resume_token)).await;
     assert_eq!(fact(&status.expect("the error"), "count").as_deref(), Some("3"));
     let (rest, status) = parts(&mut client, request(&sent.last().expect("a part").resume_token)).await;
@@ -113,7 +114,7 @@ on_both!(a_list_goes_on_after_a_damaged_transfer, all_other_hands_are_exported: 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_old_hand_without_records_is_named_too() {
     let ground = Ground::file();
-    // The time of a scene lies in 2025.
+    // The test server's clock is set to 2025.
     let mut scene = Scene::over(ground.store().await).await;
     scene.seat_three(pb::RulesPreset::Club, true).await;
     let hand = scene.deal().await;
@@ -128,7 +129,7 @@ async fn an_old_hand_without_records_is_named_too() {
 async fn a_missing_key_leaves_no_empty_file() {
     let ground = Ground::file();
     let house = House::seated(&ground, Settings { settle_after_ms: 0, ..settings() }, 2).await;
-    // Cards that were shown would need no key.
+    // End the hand with a fold, because cards shown at a showdown can be exported without a key.
     let mut hand = house.deal().await;
     for action in [Action::BringIn, Action::Fold] {
         hand = house.play(act(&hand, hand.view.legal.seat.expect("a turn"), action)).await.expect("a legal action");

@@ -1,4 +1,4 @@
-//! A command that does not come to its end leaves no partial file, and destroys no older one.
+//! Checks that an interrupted command leaves no partial file and does not destroy an existing file.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -24,7 +24,7 @@ async fn play(ground: &Ground, hands: usize) -> String {
     id
 }
 
-/// Relays one connection, but only so many bytes of the answer. The connection is cut when the task is aborted.
+/// Relays one connection, but stalls after `bytes` bytes of the response. Aborting the task cuts the connection.
 async fn stalling_after(server: SocketAddr, bytes: usize) -> (String, JoinHandle<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
@@ -41,7 +41,7 @@ async fn stalling_after(server: SocketAddr, bytes: usize) -> (String, JoinHandle
 #[ignore = "needs an optimised build: tests/run"]
 async fn an_interrupted_export_leaves_no_file() {
     let ground = Ground::file();
-    // They are sent in two parts.
+    // An export of this many hands is sent in two parts.
     play(&ground, 22).await;
     let serve = ground.serve();
     let whole = run(&["export", "--connect", &serve.addr().to_string(), "--format", "json", "--out", "-"]).out;

@@ -1,4 +1,5 @@
-//! Heads-up, raises have no cap, so a hand can be longer than the 4 MiB that clients accept in a message.
+//! Tests very long hands. Heads-up raises can be uncapped, so a hand can exceed the 4 MiB that clients accept in one
+//! message.
 
 use razz_dealer::dealer::TableRequest;
 use razz_dealer::engine::{Action, Event, HeadsUpCap, PlayerId, TableCommand, Viewer};
@@ -12,10 +13,11 @@ use support::wait::InTime;
 
 use super::keyed_house;
 
-/// Enough for more than 4 MiB even in protobuf.
+/// Enough raises for the hand to exceed 4 MiB, even in protobuf.
 const RAISES: i64 = 36_000;
 
-/// Plays a hand with [`RAISES`] raises. All but the first are written straight into the file, which is much faster.
+/// Plays a hand with [`RAISES`] raises. For speed, the raises that follow the completion are inserted directly into the
+/// database.
 async fn long_hand(ground: &Ground) -> String {
     let house = keyed_house(ground).await;
     let mut settings = settings();
@@ -52,14 +54,14 @@ async fn long_hand(ground: &Ground) -> String {
     hand.id.to_string()
 }
 
-/// Bytes as a literal of SQLite.
+/// Formats `bytes` as an SQLite blob literal.
 fn blob(bytes: &[u8]) -> String {
     let digits =
         bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]).filter_map(|digit| char::from_digit(digit.into(), 16));
     format!("x'{}'", digits.collect::<String>())
 }
 
-/// The token that release 0.2.0 sent with the first part of this line, and the text that followed it.
+/// Returns the resume token that release 0.2.0 sent with the first part of `line`, and the rest of that release's text.
 fn as_released(first: &pb::ExportHandsResponse, line: &str) -> (String, String) {
     let mut old = line.to_owned();
     for (start, end) in [(r#","lowCards":["#, ']'), (r#","actor":{"#, '}')] {
@@ -68,7 +70,7 @@ fn as_released(first: &pb::ExportHandsResponse, line: &str) -> (String, String) 
         old = head.chain(pieces.map(|piece| piece.split_once(end).expect("the end of the field").1)).collect();
     }
     assert!(old.len() < line.len());
-    // A token holds the length of the whole line.
+    // The token contains the length of the whole line.
     let token = first.resume_token.replace(&format!("{:016x}", line.len()), &format!("{:016x}", old.len()));
     (token, old.split_off(first.text.len()))
 }
@@ -79,7 +81,7 @@ async fn any_hand_can_be_exported_shown_and_proved() {
     let ground = Ground::file();
     let id = long_hand(&ground).await;
     let serve = ground.serve();
-    // This client has the default limit.
+    // This client has the default limit on message size.
     let channel = tonic::transport::Endpoint::new(format!("http://{}", serve.addr())).expect("an address");
     let mut client = HistoryServiceClient::new(channel.connect_lazy());
     let mut export = async |resume_token: &str| {

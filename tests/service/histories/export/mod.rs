@@ -1,4 +1,5 @@
-//! `ExportHands` and `razz-dealer export`: every hand once, whenever it ends, and only what the viewer may see.
+//! Tests `ExportHands` and `razz-dealer export`. Every hand is exported exactly once, regardless of when it ends, and
+//! with only what the viewer may see.
 
 mod damaged;
 mod interrupted;
@@ -26,7 +27,7 @@ use support::on_both;
 use support::sixes::{AT_ONCE, Sixes, read};
 use support::wait::InTime;
 
-/// Where a service over this database looks for its keys.
+/// Returns the path of the key file that a service on this database uses.
 fn key_file(ground: &Ground) -> PathBuf {
     match ground {
         Ground::File(_) => format!("{}.key", ground.url()).into(),
@@ -34,19 +35,19 @@ fn key_file(ground: &Ground) -> PathBuf {
     }
 }
 
-/// A dealer whose decks the program can open.
+/// Starts a test dealer that uses the database's key file, so that `razz-dealer` can decrypt its decks.
 async fn keyed_house(ground: &Ground) -> House {
     House::over(ground, load_or_create(&key_file(ground), &World::system()).expect("a key")).await
 }
 
-/// What the command prints for a database.
+/// Runs `razz-dealer export` on a database, and returns its output.
 fn exported(ground: &Ground, format: &str, more: &[&str]) -> String {
     let ended = run(&[&["export", "--database", &ground.url(), "--format", format, "--out", "-"], more].concat());
     assert_eq!(ended.code, Some(0), "{}", ended.err);
     ended.out
 }
 
-/// All parts of an export, and the error that ended it.
+/// Runs an export, and returns all of its parts and the error that ended it, if any.
 async fn parts(
     client: &mut Client,
     request: pb::ExportHandsRequest,
@@ -61,7 +62,7 @@ async fn parts(
     }
 }
 
-/// The sorted names in a folder, hidden ones too.
+/// Returns the sorted file names in a folder, including hidden ones.
 fn names_in(folder: &Path) -> Vec<String> {
     let entries = std::fs::read_dir(folder).expect("the folder");
     let mut names: Vec<String> =
@@ -70,7 +71,7 @@ fn names_in(folder: &Path) -> Vec<String> {
     names
 }
 
-/// The numbers of all hands that an export tells.
+/// Reads an export to its end, and returns the numbers of its hands.
 async fn told(house: &House, export: &mut Export) -> Vec<u64> {
     let mut numbers = Vec::new();
     while let Some(hands) = house.dealer.export_page(export).await.expect("a page") {
@@ -88,7 +89,7 @@ async fn every_hand_is_told_once(ground: &Ground) {
     let all: Vec<u64> = (1..=25).collect();
     let mut export = house.dealer.begin_export(HandQuery::default(), Viewer::Public, HandEnd::default());
     assert_eq!(told(&house, &mut export).await, all);
-    // The open hand comes later, and the others do not come again.
+    // A resumed export contains the open hand once it has ended, and does not repeat the others.
     let mut next = house.dealer.begin_export(HandQuery::default(), Viewer::Public, export.place());
     assert!(told(&house, &mut next).await.is_empty());
     house.play_out(open).await;
@@ -104,7 +105,7 @@ async fn every_hand_is_told_once(ground: &Ground) {
     house.close().await;
 }
 
-/// A token names the last hand that was told. After a failover, another one may have its number.
+/// A resume token identifies the last exported hand. After a failover, a different hand may have the same number.
 async fn a_place_that_is_not_in_the_record_is_refused(ground: &Ground) {
     let mut house = House::seated(ground, settings(), 2).await;
     house.whole_hand().await;
@@ -123,11 +124,11 @@ async fn a_place_that_is_not_in_the_record_is_refused(ground: &Ground) {
 
 on_both!(every_hand_is_told_once, a_place_that_is_not_in_the_record_is_refused);
 
-/// Some hands are never played to their end. They must not keep an export from the hands behind them.
+/// Some hands are never finished. They must not block the export of later hands.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn abandoned_hands_do_not_stop_an_export() {
-    // Each look at the clock takes a second, so that these hands are soon old.
+    // Each read of the clock advances it by a second, so that these hands age quickly.
     let world = World::scripted(1_750_000_000_000_000, 1_000_000, 1);
     let service = Embedded::start(world, Decks::OsEntropy).await.expect("a service");
     let mut client = Client::connect(service.addr()).await.expect("a client");
@@ -202,7 +203,7 @@ async fn the_command_writes_each_format() {
     };
     for (format, public, own) in expected {
         let ended = export(format, "-", &[]);
-        // The library's histories have no actors.
+        // Histories from the library have no actors, so remove those before comparing.
         let actor = |kind: &str| format!(r#","actor":{{"type":"ACTOR_TYPE_{kind}"}}"#);
         let plain = ended.out.replace(&actor("CALLER"), "").replace(&actor("DEALER"), "");
         assert_eq!(plain != ended.out, format == "json", "{format}");

@@ -1,4 +1,4 @@
-//! Display names, currencies and levels, in each output that tells a hand.
+//! Checks how display names, currencies and tournament levels appear in each format of a hand history.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use support::house::{AN_HOUR, Ground, House, chips, context, player, settings};
 
 use super::exported;
 
-/// Plays one hand. The players `p1`, `p2` and so on have these names. Returns the id of the hand.
+/// Plays one hand in which `p1`, `p2` and so on have the display names in `names`. Returns the ID of the hand.
 async fn play(ground: &Ground, settings: TableSettings, names: &[&str]) -> String {
     let currency = settings.currency.clone();
     let mut house = House::seated(ground, settings, 0).await;

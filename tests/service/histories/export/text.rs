@@ -1,4 +1,4 @@
-//! Ids, names and reasons come from users. In each output, they stay text.
+//! Checks that user-supplied IDs, names and reasons are escaped in each output format.
 
 use razz_dealer::engine::{PlayerId, TableCommand, TableSettings};
 use support::command::run;

@@ -1,4 +1,4 @@
-//! The text of `PokerStars` says what the table was like, and all that happened at it.
+//! Checks that the `PokerStars` export shows the table's settings at the time of the hand, and every event in the hand.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -49,7 +49,7 @@ async fn the_common_card_is_on_the_board() {
     let text = exported(&ground, "pokerstars", &["--as-player", "p1"]);
     assert!(text.contains(&format!("\n*** RIVER *** [{card}]\np")), "{text}");
     assert!(text.contains(&format!("| Rake $0\nBoard [{card}]\nSeat 1: ")), "{text}");
-    // It is in nobody's own cards.
+    // The common card is not listed among any player's cards.
     assert_eq!(text.matches(&format!("{card}]")).count(), 2, "{text}");
     let shown = text.split_once(": shows [").and_then(|(_, rest)| rest.split_once(']')).expect("a shown hand").0;
     assert_eq!(shown.split(' ').count(), 6, "{text}");
@@ -91,7 +91,7 @@ async fn r42_a_tournament_hand_says_who_sits_out() {
         house.play(act(&hand, opener, Action::BringIn)).await.expect("brought in");
         while house.dealer.do_due().await > 0 {}
         house.play(TableRequest::Settle { hand: number }).await.expect("a settlement");
-        // Both sit out at the next deal.
+        // Both players sit out at the next deal.
         sit_out(first, true).await;
         turns.push([first, second]);
     }

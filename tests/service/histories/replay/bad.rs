@@ -1,5 +1,5 @@
-//! Files that cannot be read or played. Each is reported with the line and what was expected, and other files are still
-//! replayed.
+//! Tests files that cannot be read or played. Each error gives the line and what was expected, and the other files are
+//! still replayed.
 
 use std::fmt::Write;
 
@@ -7,7 +7,7 @@ use support::phh::{SHOWDOWN, STOLEN, changed};
 
 use super::run::{Files, replay};
 
-/// Changes in the `STOLEN` hand: the old text, the new text, and the start of the expected message.
+/// Edits to the `STOLEN` hand: the old text, the new text, and the start of the expected message.
 const STOLEN_CHANGED: &[(&str, &str, &str)] = &[
     ("'FR'", "'NT'", "line 1: variant is \"NT\"; expected 'FR' (fixed-limit Razz)"),
     ("variant = 'FR'\n", "", "line 1: variant is missing; expected 'FR' (fixed-limit Razz)"),
@@ -63,7 +63,7 @@ const STOLEN_CHANGED: &[(&str, &str, &str)] = &[
     ("[103, 97]", "'all'", "line 15: finishing_stacks is \"all\"; expected an array of amounts"),
 ];
 
-/// The same for the `SHOWDOWN` hand.
+/// Edits to the `SHOWDOWN` hand: the old text, the new text, and the start of the expected message.
 const SHOWDOWN_CHANGED: &[(&str, &str, &str)] = &[
     (
         "'d dh p1 4c', ",
@@ -92,7 +92,7 @@ const SHOWDOWN_CHANGED: &[(&str, &str, &str)] = &[
     ("'p2 sm'", "'p2 sm As??'", "line 18: 'p2 sm As??': p2 does not have these cards; expected cards that were"),
 ];
 
-/// Lines that are added at the end of the `STOLEN` hand, and the start of the expected message.
+/// Lines to append to the `STOLEN` hand, each with the start of the expected message.
 const ADDED: &[(&str, &str)] = &[
     ("_rules = 'vegas'", "line 16: _rules is \"vegas\"; expected one of full_tilt, pokerstars, club, romanian, wsop"),
     ("_rake_amount = 1", "line 1: _rake_step is missing; expected an amount"),
@@ -113,7 +113,7 @@ fn what_cannot_be_read_or_played_is_named() {
     for (number, (text, said)) in (1..).zip(stolen.chain(showdown).chain(added)) {
         let name = format!("bad{number}.phh");
         files.add(&name, &text);
-        // A file that is not valid TOML has no hands.
+        // A file that is not valid TOML has no hands, so its error has no hand number.
         let hand = if said.starts_with("not valid TOML") { "line 16: " } else { "hand 1: " };
         expected.push(format!("{name}: {hand}{said}"));
     }

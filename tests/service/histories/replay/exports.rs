@@ -1,4 +1,4 @@
-//! Every export can be replayed, whoever its viewer is.
+//! Checks that every PHH export can be replayed, regardless of its viewer.
 
 use razz_dealer::engine::{Preset, Viewer};
 use razz_dealer::history::{EndedHand, KnownCards, phh};
@@ -33,7 +33,7 @@ fn random_hands_are_replayed_from_the_default_view_and_from_a_players() {
     let others: Vec<&String> = run.lines.iter().filter(|line| !line.ends_with(": ok")).collect();
     assert_eq!(others, [&format!("{0} hands: {0} ok", 2 * played.len())]);
 
-    // The service reads all cards, so it needs a deck in which the mucked hands lose.
+    // The service evaluates every player's cards, so it needs a deck in which the mucked hands lose.
     let mucks = public.split_inclusive("\n\n").filter(|hand| hand.contains(" sm',")).take(5);
     let mut files = Files::new();
     files.add("mucks.phhs", &mucks.collect::<String>());
@@ -54,11 +54,11 @@ actions = [
   'd dh p1 5d', 'd dh p2 Jd', 'd dh p1 Tc', 'd dh p2 Td', 'd dh p1 Js', 'd dh p2 8d', 'p1 sm -', 'p2 sm' ]
 ";
 
-/// `sm` without cards gives up every pot.
+/// In PHH, `sm` without cards forfeits every pot, so it must not be written for a player who wins a side pot.
 #[test]
 fn the_unseen_winner_of_a_side_pot_is_not_written_as_mucking() {
     let played = recorded(&read(SIDE_POT).expect("a hand"), Preset::Pokerstars);
-    // That table opens its decks.
+    // The table opens its decks, so build the public view without the deck to keep the down cards hidden.
     let public = EndedHand { known: KnownCards::of(&played.ended.hand, &Viewer::Public, None), ..played.ended.clone() };
     let mut cases = Cases::default();
     for (ended, cards) in [(&played.ended, "9h9sKdQdJdTd8d"), (&public, "????KdQdJdTd??")] {

@@ -1,4 +1,4 @@
-//! Files as other programs write them, long files, and files in which one hand is broken.
+//! Tests files written by other programs, long files, and files in which one hand is broken.
 
 use std::fmt::Write;
 
@@ -10,7 +10,7 @@ use super::run::{Files, replay};
 /// The byte order mark that some Windows programs put at the start of a text.
 const BOM: &str = "\u{feff}";
 
-/// The same text as other programs write it.
+/// Returns `text` with Unix and with Windows line endings, each with and without a byte order mark.
 fn written(text: &str) -> [String; 4] {
     let windows = text.replace('\n', "\r\n");
     [text.to_owned(), windows.clone(), format!("{BOM}{text}"), format!("{BOM}{windows}")]
@@ -43,18 +43,18 @@ fn line_ends_and_byte_order_marks_change_no_line_number() {
     }
 }
 
-/// Text between two good hands, and the errors it gives.
+/// Text to put between two valid hands, and the errors that it must cause.
 const BROKEN: &[(&str, &[&str])] = &[
     ("[2]\nvariant = \n", &["hand 2: line 19: not valid TOML: "]),
     ("[2\nvariant = 'FR'\n", &["line 18: not valid TOML: "]),
     ("[2]\nvariant = 'FR\n", &["hand 2: line 19: not valid TOML: "]),
-    // An array without its end. The header after it is not one of its elements.
+    // An unterminated array. The next header must not be read as one of its elements.
     ("[2]\nantes = [1, 1\n", &["hand 2: line 19: not valid TOML: "]),
     ("[2]\nantes = [\n  1,\n  1\nbring_in = 2\n", &["hand 2: line 22: not valid TOML: "]),
     ("[2]\n_x = { a = 1\n", &["hand 2: line 19: not valid TOML: "]),
     ("[1]\nvariant = 'FR'\n", &["hand 1: line 18: the hand on line 1 has the same name; expected a different"]),
     ("[[2]]\nvariant = 'FR'\n", &["line 18: 2 is not a hand; expected a table for each hand, such as [1]"]),
-    // These lines are not headers.
+    // The lines `[1]` and `[3]` inside an array or a string are not headers.
     (
         "[2]\n_x = [\n  [1],\n  [3]\n]\n_y = '''\n[3]\n'''\n_z = [ { a = [1] } ]\n",
         &["hand 2: line 18: variant is missing"],
@@ -83,7 +83,7 @@ fn a_broken_hand_leaves_the_others_readable() {
     assert!(wrong.is_empty(), "\n{wrong}");
 }
 
-/// The reader once counted the lines of the file anew for each value.
+/// Guards against recounting the file's lines for each value, which takes quadratic time.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn long_files_are_read_once() {

@@ -1,4 +1,5 @@
-//! Input that is too large, too deep or endless is refused. A file of many hands is read as a stream.
+//! Checks that oversized, deeply nested or endless input is rejected, and that a file of many hands is read as a
+//! stream.
 
 use std::io::Write;
 use std::process::Stdio;
@@ -80,7 +81,7 @@ fn a_hand_is_reported_before_the_file_ends() {
     assert_eq!(Running::from(child).ended(PATIENCE).code, Some(0));
 }
 
-/// Only the service has a database.
+/// Only `--service` needs a temporary file, for its database.
 #[test]
 fn no_temporary_file_is_needed() {
     let folder = tempfile::tempdir().expect("a folder");

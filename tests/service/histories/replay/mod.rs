@@ -95,11 +95,11 @@ fn without_finishing_stacks_nothing_is_compared_and_that_is_said() {
 fn unknown_cards_are_allowed_where_they_decide_nothing() {
     let mut files = Files::new();
     files.add("both.phh", &changed(&changed(STOLEN, "2c3d4h", "????4h"), "5s6sKd", "5s??Kd"));
-    // These cards are unknown when dealt, but shown later. So the hand is compared like any other.
+    // These cards are unknown when dealt, but are shown later, so the hand is compared as usual.
     let shown = changed(SHOWDOWN, "'p2 sm'", "'p2 sm 9h9sKdQdJdTd8d'");
     files.add("learned.phh", &changed(&shown, "9h9sKd'", "????Kd'"));
     files.add("door.phh", &changed(STOLEN, "2c3d4h", "2c3d??"));
-    // Nobody shows, so the cards would decide.
+    // No player shows, so the unknown cards would decide the winner.
     let silent = changed(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs', 'p2 sm'", "");
     files.add("showdown.phh", &changed(&silent, "9h9sKd'", "9h??Kd'"));
     files.add("seventh.phh", &changed(&silent, "'d dh p2 8d'", "'d dh p2 ??'"));
@@ -124,7 +124,7 @@ fn a_phhs_file_has_a_hand_in_each_table() {
     let expected = [
         "night.phhs: hand 1: ok",
         "night.phhs: hand 2: seat 1 ends with 103, the file says 97 (6 more)",
-        // The line number counts from the start of the file, over the two hands before this one.
+        // The line number counts from the start of the file, including the two earlier hands.
         "night.phhs: hand 3: line 50: 4h was already dealt on line 49; expected each card once",
         "3 hands: 1 ok, 1 different, 1 unreadable",
     ];
@@ -208,7 +208,7 @@ fn the_losing_hand_is_shown_where_the_file_says_so() {
     files.add("shown.phh", &shown);
     files.add("silent.phh", &changed(&shown, ", 'p2 sm 9h9sKdQdJdTd8d'", ""));
     assert_eq!(replay(&files, &[]).lines.last().map(String::as_str), Some("2 hands: 2 ok"));
-    // Under Romanian rules every hand is shown, so nobody can muck.
+    // Under Romanian rules every hand is shown, so no player can muck.
     files.add("mucked.phh", SHOWDOWN);
     files.add("own.phh", &format!("{SHOWDOWN}_rules = 'pokerstars'\n"));
     let run = replay(&files, &["--rules", "romanian"]);

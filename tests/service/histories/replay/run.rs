@@ -26,7 +26,7 @@ impl Files {
         self.names.push(name.to_owned());
     }
 
-    /// Names a file that does not exist.
+    /// Adds the name of a file that does not exist.
     pub fn add_missing(&mut self, name: &str) {
         self.names.push(name.to_owned());
     }
@@ -51,7 +51,7 @@ pub fn replay(files: &Files, options: &[&str]) -> Run {
     Run { lines: said.lines().map(str::to_owned).collect(), code }
 }
 
-/// Hands, each with the start of what `replay` must say about it. "ok" must be all that it says.
+/// Hands, each with the expected start of its `replay` result. An expected result of "ok" must match exactly.
 #[derive(Default)]
 pub struct Cases(Vec<(String, String)>);
 
@@ -60,7 +60,7 @@ impl Cases {
         self.0.push((hand.to_owned(), said.to_owned()));
     }
 
-    /// Returns the lines of the output.
+    /// Replays all hands, checks each result, and returns the output lines.
     pub fn check(&self, options: &[&str]) -> Vec<String> {
         let mut files = Files::new();
         for (number, (hand, _)) in self.0.iter().enumerate() {
@@ -78,7 +78,7 @@ impl Cases {
         lines
     }
 
-    /// The engine and the service must say the same.
+    /// Checks the hands with the engine and with the service, whose outputs must be identical.
     pub fn check_both_ways(&self) {
         assert_eq!(self.check(&[]), self.check(&["--service"]));
     }

@@ -1,4 +1,5 @@
-//! Valid PHH as other programs and people write it. Beside each liberty stands a wrong hand that must still be found.
+//! Tests the variations of valid PHH that other programs and people write. Each is paired with a similar wrong hand
+//! that must still be detected.
 
 use support::phh::{SHOWDOWN, STOLEN, TABLED, changed, eight_players};
 
@@ -7,17 +8,17 @@ use super::run::Cases;
 const SHOWS: &str = "'p1 sm Ac2c3c4c5dTcJs', 'p2 sm'";
 const STACKS: &str = "finishing_stacks = [103, 97]\n";
 
-/// A hand with several changes.
+/// Returns `hand` with all of the given replacements applied.
 fn with(hand: &str, changes: &[(&str, &str)]) -> String {
     changes.iter().fold(hand.to_owned(), |hand, (from, to)| changed(&hand, from, to))
 }
 
-/// The showdown hand with other `sm` actions.
+/// Returns the `SHOWDOWN` hand with its `sm` actions replaced by `shows`.
 fn showing(shows: &str) -> String {
     changed(SHOWDOWN, SHOWS, shows)
 }
 
-/// The showdown hand with the wheel in the second seat, which shows last under the default rules.
+/// Returns the `SHOWDOWN` hand with the wheel in the second seat, which shows last under the default rules.
 fn better_hand_last(shows: &str) -> String {
     showing(shows) + "seats = [2, 1]\n"
 }
@@ -71,11 +72,11 @@ fn unknown_cards_decide_nothing() {
     cases.add(&hiding_p2(&showing("'p1 sm -'")), "ok");
     cases.add(&hiding_p2(&showing("'p1 sm -', 'p2 sm ??????????????'")), "ok");
     cases.add(&changed(&hiding_p2(SHOWDOWN), "[103, 97]", "[97, 103]"), "seat 1 ends with 103, the file says 97");
-    // Low cards would win for the player who mucks.
+    // If the unknown cards were low, the player who mucks would win.
     let upset = hiding_p1(&showing("'p2 sm -', 'p1 sm'"));
     let upset = with(&upset, &[("[103, 97]", "[97, 103]"), ("9h9sKd", "Ah2sKd")]);
     cases.add(&upset, "ok");
-    // No unknown card makes the wheel lose.
+    // The wheel wins regardless of the unknown card.
     let wheel = with(&showing("'p2 sm -', 'p1 sm'"), &[("p1 Js'", "p1 ??'"), ("[103, 97]", "[97, 103]")]);
     cases.add(&wheel, "seat 1 shows, the file says it mucks");
     // The last player wins without showing.
@@ -83,7 +84,7 @@ fn unknown_cards_decide_nothing() {
     cases.add(&hiding_p1(&hiding_p2(&showing("'p2 sm', 'p1 sm'"))), "seat 1 shows, the file says it mucks");
     cases.add(&hiding_p2(&showing("")), undecided);
     cases.add(&changed(&hiding_p2(&showing("")), STACKS, ""), "unfinished (the actions end on seventh street; ");
-    // Half of a card is known.
+    // Only the rank or only the suit of a card is known.
     cases.add(&changed(STOLEN, "5s6sKd", "5??sKd"), "ok");
     let shown = showing("'p1 sm -', 'p2 sm 9h9sKdQdJdTd8d'");
     cases.add(&changed(&shown, "9h9sKd'", "?s9?Kd'"), "ok");
@@ -119,7 +120,7 @@ fn amounts_are_exact_and_in_the_unit_of_the_file() {
     cases.check_both_ways();
 }
 
-/// The first player has 7 after the ante, and so can call no more.
+/// Returns a hand in which the first player has only 7 chips after the ante, and so cannot call more than that.
 fn short_stack(wager: &str) -> String {
     let runout = "'d dh p1 4c', 'd dh p2 Qd', 'd dh p1 5d', 'd dh p2 Jd', 'd dh p1 Tc', 'd dh p2 Td', 'd dh p1 Js'";
     format!(
@@ -129,7 +130,7 @@ fn short_stack(wager: &str) -> String {
     )
 }
 
-/// The hand up to and including this action, with these stacks.
+/// Truncates `hand` after `action`, and sets its finishing stacks to `stacks`.
 fn cut_after(hand: &str, action: &str, stacks: &str) -> String {
     let (start, _) = hand.split_once(action).expect("the action");
     format!("{start}{action}]\nfinishing_stacks = {stacks}\n")
