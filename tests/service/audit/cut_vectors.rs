@@ -1,7 +1,7 @@
-//! The vectors of the cut in `../shared/cut`, which come from a separate implementation.
+//! Checks the cut against the test vectors in `../shared/cut`, which come from a separate implementation.
 //!
-//! Their openings are the hashes of no record. So the formulas are checked as they stand, and `verify` gets each case
-//! moved to a real hand.
+//! The openings in the vectors are not hashes of real records. The formulas are therefore checked with the vectors as
+//! they are, while `verify` gets each case adapted to a real hand.
 
 use std::sync::Arc;
 
@@ -39,7 +39,7 @@ fn claimed(case: &Value) -> Positions {
     Positions::new(std::array::from_fn(|at| byte(&case["positions"][at])))
 }
 
-/// Record 1 of a case. The ante is each player's last chip, so all cards are dealt at once.
+/// Builds the first record of a case's hand. The ante takes each player's last chip, so all cards are dealt at once.
 fn opened(case: &Value) -> Forged {
     let mut forged = Forged::randoms().next().expect("a hand");
     let mut settings = settings();
@@ -62,7 +62,7 @@ fn opened(case: &Value) -> Forged {
     forged
 }
 
-/// The whole hand. If the engine refuses its cuts, it is voided after them.
+/// Builds the whole hand for a case. If the engine rejects the cuts, they are recorded anyway and the hand is voided.
 fn played(case: &Value, positions: Positions) -> Forged {
     let mut forged = opened(case);
     let deck = forged.secret.dealt().deck;
@@ -86,7 +86,7 @@ fn played(case: &Value, positions: Positions) -> Forged {
     forged
 }
 
-/// `verify` of this program, for the case with a real opening.
+/// Runs `program verify` on the case, after replacing its opening with the hash of a real first record.
 fn verify(program: &str, case: &Value, has_receipt: bool) -> Ended {
     let first = opened(case).records.remove(0);
     let real = forger::chained(HAND, &[first.encode()])[0].hash;
@@ -159,7 +159,7 @@ fn a_released_verifier_agrees_or_cannot_read_a_cut_hand() {
             assert!(ended.code == Some(code) && ended.out.starts_with(&start), "{}: {}", case["name"], ended.out);
             continue;
         }
-        // The first release reads no evidence at all.
+        // The first release cannot read evidence at all.
         let says_why = ["Use a newer razz-dealer", "unexpected argument"].iter().any(|why| ended.err.contains(why));
         assert!(ended.code == Some(2) && says_why, "{}: {}{}", case["name"], ended.out, ended.err);
     }

@@ -1,4 +1,4 @@
-//! Promise 5: damage to the record is found and named.
+//! Tests that audits detect and identify damaged records (promise 5 in `docs/guarantees.md`).
 
 mod currencies;
 mod cut_vectors;

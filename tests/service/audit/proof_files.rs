@@ -1,4 +1,4 @@
-//! The files that both verifiers take and refuse: byte order marks, limits, and what they print of a file.
+//! Tests how the Rust and Python verifiers read proof files: byte order marks, limits, and escaping in error messages.
 
 use std::fs;
 use std::io::Write;
@@ -9,7 +9,7 @@ use support::wait::PATIENCE;
 
 const TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
-/// `razz-dealer verify` and the verifier in Python.
+/// Returns the commands that check `path` with `razz-dealer verify` and with the Python verifier.
 fn verifiers(path: &str) -> [Command; 2] {
     let mut python = Command::new("python3");
     python.args(["-BS", &format!("{TESTS}/../docs/examples/verify_proof.py"), "--proof", path]);

@@ -1,4 +1,4 @@
-//! Promise 5: the record of a table is whole, or what is wrong is named.
+//! Tests that `verify_table` accepts intact records and identifies a damaged one (promise 5).
 
 use std::path::Path;
 
@@ -29,7 +29,7 @@ async fn a_table_is_whole_until_something_is_changed() {
     let whole = Whole { records, hands: 1, hash };
     assert_eq!(verified(&path, table).await, Ok(whole));
 
-    // Another clock changes nothing.
+    // The storage time is not hashed, so changing it does not affect the result.
     tamper(&path, "UPDATE hand_records SET stored_at = 0").await;
     assert_eq!(verified(&path, table).await, Ok(whole));
 

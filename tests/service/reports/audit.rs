@@ -1,4 +1,5 @@
-//! A full audit compares the reports with the records. `audit::reconcile::columns` changes each of their columns.
+//! Tests that a full audit compares the reports with the records. `audit::reconcile::columns` covers each column of the
+//! report tables.
 
 use std::cell::Cell;
 use std::sync::atomic::Ordering;
@@ -26,7 +27,7 @@ async fn a_false_report_is_a_finding(ground: &Ground) {
     let mut scene = Scene::over(ground.store().await).await;
     Room::open(scene.client.clone(), 1).await.play(2).await;
     let rake = counted(&mut scene.client).await.total_rake;
-    // Postgres has the real time, so its hands can fall on both sides of midnight.
+    // Postgres uses the real clock, so the hands may fall on both sides of midnight.
     let halved = match ground {
         Ground::File(_) => format!("2025-06-15 (UTC) has {} chips of rake, but the hands give {rake}", rake / 2),
         Ground::Server(_) => "chips of rake, but the hands give".to_owned(),
@@ -43,7 +44,7 @@ async fn a_false_report_is_a_finding(ground: &Ground) {
              FROM report_hands WHERE currency = 'play'",
             "rows, but the records give",
         ),
-        // The reports are right, and rebuilding them would lose the rake of this hand.
+        // Only the record is damaged. The reports must not be blamed, since a rebuild would lose this hand's rake.
         (
             "UPDATE hand_records SET bytes = hash WHERE seq = 2 AND hand = (SELECT hand FROM hands ORDER BY 1 LIMIT 1)",
             "record 2: its hash does not",
@@ -63,7 +64,8 @@ async fn a_false_report_is_a_finding(ground: &Ground) {
 }
 
 async fn play_and_rebuilds_cause_no_finding(ground: &Ground) {
-    // On SQLite, this clock gives each hand its own sums, so the audit needs several pages for them.
+    // On SQLite, this fast clock gives each hand its own rows of rake sums, so the audit needs several pages to read
+    // them.
     let (store, world) = (ground.store().await, World::scripted(1_000_000_000_000_000, 1_200_000_000, 11));
     let dealer = razz_dealer::dealer::Dealer::new(store.clone(), world, key(1), decks(11));
     let scene = Scene::serve(store, dealer.into(), Into::into).await;
@@ -72,7 +74,7 @@ async fn play_and_rebuilds_cause_no_finding(ground: &Ground) {
     let play = async {
         for round in 1..=12 {
             room.play(2).await;
-            // Too few to interrupt all attempts of one audit.
+            // Rebuild rarely enough that an audit is not interrupted on every attempt.
             if round % 3 == 0 {
                 room.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
             }

@@ -1,4 +1,4 @@
-//! Compares the answers of `ReportService` with the expected ones. Small pages test the paging too.
+//! Compares the responses of `ReportService` with the expected values. The page sizes are small, to test paging too.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -14,7 +14,7 @@ use super::room::{PLAYERS, TABLES};
 
 pub const ALWAYS: Range<i64> = 0..i64::MAX;
 
-/// All pages of a call.
+/// Repeats a call until it has fetched every page, and returns the pages.
 macro_rules! pages {
     ($client:ident . $call:ident ($request:expr)) => {{
         let (mut request, mut pages) = ($request, Vec::new());
@@ -31,7 +31,8 @@ pub fn time(micros: i64) -> Timestamp {
     Timestamp { seconds: micros / 1_000_000, nanos: (micros % 1_000_000 * 1000).try_into().expect("nanos") }
 }
 
-/// Waits until all is counted. On a busy machine, one call is not enough.
+/// Waits until the reports have no pending entries, which can take several calls on a busy machine. Returns the rake
+/// report.
 pub async fn counted(client: &mut Client) -> pb::GetRakeReportResponse {
     eventually("complete reports", async || {
         let answer = client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.expect("a report");
@@ -96,7 +97,7 @@ pub async fn rake(
     }
 }
 
-/// Returns the names, in the order of the ids.
+/// Checks `ListResults` against `expected`. Returns the players' display names, sorted by player ID.
 pub async fn results(client: &mut Client, expected: &Expected, period: &Range<i64>, table: &str) -> Vec<String> {
     let pages = pages!(client.list_results(pb::ListResultsRequest {
         start_time: Some(time(period.start)),

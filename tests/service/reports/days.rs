@@ -1,4 +1,5 @@
-//! Days with a change of the clock. Postgres has a clock of its own, so real hands are counted again at other times.
+//! Tests rake reports on days when daylight saving time starts or ends. A test cannot set the Postgres clock, so it
+//! plays real hands and adds them to the reports again with different timestamps.
 
 use prost_types::Timestamp;
 use razz_dealer::engine::{Currency, Micros};
@@ -17,7 +18,7 @@ support::on_both!(a_day_ends_at_the_midnight_of_its_zone: slow);
 const MINUTE: i64 = 60_000_000;
 const DAY: i64 = 1440 * MINUTE;
 
-/// A zone, a change of its clock, and its offsets before and after, in minutes.
+/// Each entry has a time zone, the time of a clock change, and the UTC offsets in minutes before and after the change.
 const CHANGES: [(&str, &str, i64, i64); 5] = [
     ("Europe/Berlin", "2025-03-30T01:00:00Z", 60, 120),
     ("America/New_York", "2025-11-02T06:00:00Z", -240, -300),
@@ -38,7 +39,7 @@ async fn a_day_ends_at_the_midnight_of_its_zone(ground: &Ground) {
 
     for (zone, change, before, after) in CHANGES {
         let change = micros(change.parse::<Timestamp>().ok());
-        // Both sides of each midnight, by the right offset and by the wrong one.
+        // Place hands on both sides of each midnight, computed with both the correct and the wrong offset.
         let midnights = (-1..).flat_map(|day| [before, after].map(|it| (change / DAY + day) * DAY - it * MINUTE));
         let times = midnights.flat_map(|midnight| [midnight - 1, midnight]);
         let mut batch = Batch::default();

@@ -1,4 +1,5 @@
-//! Every report, computed from the JSON export and `ListTransfers`. The feed only dates the transfers.
+//! Computes the expected value of every report from the JSON export and `ListTransfers`. The feed is used only to
+//! timestamp the transfers.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,10 +13,10 @@ use support::wait::InTime;
 
 use super::room::PLAYERS;
 
-/// What a platform can read of one currency.
+/// The hands and transfers of one currency, as a platform can read them through the API.
 pub struct Expected {
     pub currency: String,
-    /// The settled ones, in the order in which they ended.
+    /// The settled hands, in the order in which they ended.
     pub hands: Vec<pb::Hand>,
     pub voided: usize,
     transfers: Vec<pb::Transfer>,
@@ -25,7 +26,7 @@ pub fn micros(time: Option<Timestamp>) -> i64 {
     time.map(|time| time.seconds * 1_000_000 + i64::from(time.nanos / 1000)).expect("a time")
 }
 
-/// What each player has put into each pot.
+/// Returns each player's contribution to each pot.
 fn stakes(hand: &pb::Hand) -> Vec<Vec<i64>> {
     let (mut floor, mut pots) = (0, Vec::new());
     for pot in &hand.pots {
@@ -37,7 +38,7 @@ fn stakes(hand: &pb::Hand) -> Vec<Vec<i64>> {
     pots
 }
 
-/// R37: by the largest remainders. Equal ones take turns by the number of the hand.
+/// Returns a player's share of the rake by the largest remainder method (R37). Ties rotate with the hand number.
 fn rake_of(hand: &pb::Hand, index: usize) -> i64 {
     let part = |(pot, stakes): (&pb::Pot, Vec<i64>)| {
         let left = pot.rake - stakes.iter().map(|stake| stake * pot.rake / pot.amount).sum::<i64>();
@@ -62,8 +63,8 @@ fn index_of(hand: &pb::Hand, player: &str) -> Option<usize> {
     hand.players.iter().position(|it| it.player_id == player)
 }
 
-/// A transfer has the time of the database, which a scripted clock does not move. Gives each buy-in and cash-out the
-/// time of its table's record.
+/// Gives each buy-in and cash-out the time of its table record. A transfer's own time comes from the database, which
+/// ignores the scripted clock.
 async fn date_by_tables(client: &mut Client, transfers: &mut [pb::Transfer]) {
     let is_at_seat = |it: &&mut pb::Transfer| matches!(it.r#type(), TransferType::BuyIn | TransferType::CashOut);
     let mut open: Vec<_> = transfers.iter_mut().filter(is_at_seat).collect();
@@ -116,7 +117,8 @@ impl Expected {
         self.transfers.iter().filter(|transfer| is_meant(transfer)).map(|transfer| transfer.amount).sum()
     }
 
-    /// For each name, its rake, hands and uncollected rake. `offset` gives the zone's offset at a time, in seconds.
+    /// Returns the rake, hand count and uncollected rake of each day, table or player. `offset` maps a time to the
+    /// zone's UTC offset, both in seconds.
     pub fn rake(
         &self,
         period: &Range<i64>,
@@ -151,7 +153,7 @@ impl Expected {
         rows
     }
 
-    /// Without names. An empty `table` means all.
+    /// Returns each player's results, without display names. An empty `table` means all tables.
     pub fn results(&self, period: &Range<i64>, table: &str) -> Vec<pb::PlayerResult> {
         let is_there = |id: &str| !id.is_empty() && (table.is_empty() || id == table);
         let mut rows = BTreeMap::<&str, pb::PlayerResult>::new();
@@ -175,7 +177,7 @@ impl Expected {
         rows
     }
 
-    /// The newest first, without times.
+    /// Returns the player's sessions, newest first and without times.
     pub fn sessions(&self, player: &str) -> Vec<pb::PlayerSession> {
         let mut sessions: Vec<(i32, pb::PlayerSession)> = Vec::new();
         for transfer in self.transfers.iter().filter(|it| it.player_id == player && !it.table_id.is_empty()) {

@@ -1,4 +1,4 @@
-//! Reports that cannot be built again are kept.
+//! Tests that a dealer keeps its reports if a damaged log makes it impossible to rebuild them.
 
 use razz_dealer::pb;
 use support::command::run;
@@ -20,10 +20,10 @@ async fn a_forked_log_discards_no_report(ground: &Ground) {
     tamper(ground, "CREATE TABLE sound AS SELECT * FROM tlog_leaves").await;
     for damage in [
         "DELETE FROM tlog_leaves WHERE n = 521",
-        // No turn reads these leaves.
+        // The periodic update of the log never reads these older leaves.
         "DELETE FROM tlog_leaves WHERE n = 3",
         "UPDATE tlog_leaves SET leaf = substr(leaf, 2) WHERE n = 300",
-        // With such a cursor, a dealer starts over by itself.
+        // A cursor with the wrong root normally makes a dealer rebuild the reports automatically.
         "DELETE FROM tlog_leaves WHERE n = 3; UPDATE report_cursor SET root = substr(root, 2)",
     ] {
         tamper(ground, &format!("DELETE FROM tlog_leaves; INSERT INTO tlog_leaves SELECT * FROM sound; {damage}"))

@@ -1,4 +1,4 @@
-//! `ReportService`.
+//! Tests of `ReportService`.
 
 mod audit;
 pub mod compare;

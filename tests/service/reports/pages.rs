@@ -1,4 +1,4 @@
-//! Rows that vanish between two pages.
+//! Tests paging through a report when rows disappear between pages.
 
 use razz_dealer::pb;
 use support::house::Ground;
@@ -9,7 +9,7 @@ use super::compare::counted;
 
 support::on_both!(collecting_the_rake_of_each_row_skips_no_table: slow);
 
-/// Plays a raked hand at a new table.
+/// Creates a table and plays until a hand is raked. Returns that hand.
 async fn play_at(scene: &mut Scene, table: &str) -> pb::Hand {
     let rake = Some(pb::Rake { amount: 1, step: 10, ..Default::default() });
     let settings = pb::TableSettings { rake, ..ask::settings(pb::RulesPreset::Pokerstars) };
@@ -19,7 +19,7 @@ async fn play_at(scene: &mut Scene, table: &str) -> pb::Hand {
         let request = pb::TakeSeatRequest { table_id: table.to_owned(), ..ask::take_seat(seat, 500) };
         scene.client.tables.take_seat(request).await.expect("a seat");
     }
-    // The bots have a seed, and fold some hands before there is a rake.
+    // The seeded bots fold some hands before any rake is due, so this can take several deals.
     for number in 1..50 {
         let dealt = scene.client.dealer.deal(pb::DealRequest { table_id: table.to_owned(), ..ask::deal(number) }).await;
         let hand = scene.play_out(dealt.expect("dealt").into_inner().hand.expect("a hand")).await;
@@ -45,7 +45,7 @@ async fn collecting_the_rake_of_each_row_skips_no_table(ground: &Ground) {
         let page = scene.client.reports.get_rake_report(request.clone()).await.expect("a page").into_inner();
         request.page_token = page.next_page_token;
         if seen.is_empty() {
-            // This leaves a token of release 2f066a2.
+            // Truncate the token to the format that release 2f066a2 issued.
             request.page_token.truncate(65);
         }
         for row in page.rows {

@@ -1,4 +1,5 @@
-//! Dumps at a real table reach the caller. `tests/rules/quick_losses/` tests the rule itself.
+//! Tests that `ListQuickLosses` reports chip dumping at a real table. `tests/rules/quick_losses/` tests the rule
+//! itself.
 
 use razz_dealer::engine::Action::{BringIn, Call, Complete, Fold, Raise};
 use razz_dealer::pb;
@@ -63,7 +64,7 @@ async fn a_dump_is_listed_in_each_period_in_which_it_meets_the_rule(ground: &Gro
     let mut scene = Scene::over(ground.store().await).await;
     let hands = dump(&mut scene).await;
     let end = |number: usize| micros(hands[number - 1].end_time);
-    // The period and the currency, how many hands they have, and how many the loss has.
+    // Each case has a period, a currency, the number of hands that they cover, and the number of hands in the loss.
     let cases = [
         (0..i64::MAX, "", 14, Some(14_u8)),
         (0..end(14), "", 13, Some(13)),

@@ -1,4 +1,5 @@
-//! Results: names, tournaments, pages and long periods. `compare::everything` has those of a whole room.
+//! Tests display names, tournaments, paging and long periods in `ListResults`. `compare::everything` checks the results
+//! of a whole room.
 
 use razz_dealer::engine::{Currency, Micros, PlayerId};
 use razz_dealer::evidence::Head;
@@ -88,7 +89,7 @@ async fn later_pages_of_results_ignore_new_hands(ground: &Ground) {
     };
     let (mut rest, token) = (ask("", 0, "").await, ask("", 1, "").await.next_page_token);
     rest.results.remove(0);
-    // Each other first page replaces the results that the dealer keeps.
+    // Request the first page of a different query, to evict these results from the dealer's cache.
     ask(TABLES[0].0, 1, "").await;
     assert_eq!(ask("", 0, &token).await, rest);
     room.play(1).await;
@@ -104,7 +105,7 @@ async fn slices_skip_and_repeat_no_row(ground: &Ground) {
     let loser = facts.players().min_by_key(|id| facts.result(id)).expect("a player");
     let (currency, table) = (Currency::default(), TableId([0; 16]));
     let (mut batch, mut finder) = (Batch::default(), Finder::default());
-    // Seven rows share each key. Seats end the first slice, and hands the second.
+    // Seven rows share each key. The first slice ends among the seat rows, and the second among the hand rows.
     for index in 0..9000_u64 {
         let stamp = Stamp { index, at: Micros(index.cast_signed() / 7), table, table_seq: Seq(index / 7) };
         if index < 4500 && index % 100 != 0 {

@@ -1,4 +1,5 @@
-//! A seeded room with voids, side pots, rebuys, players who come and go, and two currencies.
+//! A fixture that plays seeded games in two currencies, with voided hands, side pots, rebuys, and players who join and
+//! leave.
 
 use razz_dealer::client::Client;
 use razz_dealer::lab::players::{Bots, Dice};
@@ -36,7 +37,7 @@ impl Room {
         Room { client, dice: Dice::new(seed, 0), bots: Bots::new(seed) }
     }
 
-    /// Plays so many hands at each table.
+    /// Plays `rounds` hands at each table.
     pub async fn play(&mut self, rounds: usize) {
         for (id, _) in TABLES.repeat(rounds) {
             let table = self.client.tables.get_table(ask::get_table(id)).await.expect("a table").into_inner().table;
@@ -48,7 +49,8 @@ impl Room {
         }
     }
 
-    /// The request id of a buy-in begins with `seat` and the number of the next hand.
+    /// Randomly changes the seat of player `number`. A buy-in's request ID begins with `seat` and the number of the
+    /// next hand, which `Expected::sessions` relies on.
     async fn change_seat(&mut self, table: &pb::Table, number: i32) {
         let (tables, table_id) = (&mut self.client.tables, table.table_id.clone());
         let chips = 15 + self.dice.below(120).cast_signed();

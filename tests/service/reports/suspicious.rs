@@ -1,4 +1,5 @@
-//! A planted pair reaches the caller. `tests/rules/suspicion/` tests the detector itself.
+//! Tests that `ListSuspiciousPairs` reports a simulated colluding pair. `tests/rules/suspicion/` tests the detector
+//! itself.
 
 use razz_dealer::engine::{Currency, Micros};
 use razz_dealer::lab::room::{Bond, Plan};
@@ -16,7 +17,7 @@ use crate::log::feed::{append, tamper, unknown_leaves};
 support::on_both!(a_planted_pair_is_listed_with_its_hands: slow);
 
 async fn a_planted_pair_is_listed_with_its_hands(ground: &Ground) {
-    // The simulated hands have no records. They are counted in the place of these entries.
+    // The simulated hands have no records, so add placeholder leaves to the log and count the hands as those entries.
     ground.store().await.close().await;
     tamper(ground, &append(ground, &unknown_leaves(1500))).await;
     let mut scene = Scene::over(ground.store().await).await;
@@ -24,7 +25,7 @@ async fn a_planted_pair_is_listed_with_its_hands(ground: &Ground) {
     let plan = Plan { seed: 100, players: 12, hands: 1500, pairs, shared_hands: 500, cheating: 1.0 };
     let mut batch = Batch::default();
     for (index, (hand, events)) in (0..).zip(plan.play()) {
-        // With one time for all, a read ends between hands of the same time.
+        // Give all hands the same time, so that a read has to stop and resume between hands with equal times.
         let stamp = Stamp { index, at: Micros(7), table: TableId([1; 16]), table_seq: Seq(1) };
         let id = HandId(u128::from(index).to_be_bytes());
         count::hand(&mut batch, &Currency::default(), stamp, id, index, &Facts::of(&hand, &events));

@@ -1,4 +1,4 @@
-//! The reports stay right when dealers compete or are killed, and say so when they are incomplete.
+//! Tests that the reports stay correct when dealers race or are killed, and that responses flag incomplete reports.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub fn store(store: &dyn Store) -> &dyn ReportStore {
     store.log().and_then(|log| log.reports()).expect("reports")
 }
 
-/// Has a dealer begin an update.
+/// Requests a report in the background, which makes the dealer start updating the reports.
 fn begin_update(room: &Room) {
     let mut client = room.client.clone();
     tokio::spawn(async move { client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await });
@@ -42,7 +42,7 @@ async fn dealers_are_killed_during_updates(ground: &Ground) {
     compare::everything(&mut room.client).await;
 }
 
-/// A lock holds the update in the middle of its transaction. Nobody has asked for a report.
+/// An advisory lock blocks a background update in the middle of its transaction, before any report is requested.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_dealer_dies_in_its_transaction_and_two_others_compete() {

@@ -1,4 +1,4 @@
-//! What answers and records say about a player with several cases. `suspensions` tests what the player can do.
+//! Tests the responses and staff records for a player with several cases. `suspensions` tests what the player can do.
 
 use razz_dealer::client::Client;
 use razz_dealer::pb::CaseStatus::{self, Blocking, Ended, Open};
@@ -15,7 +15,7 @@ use super::{outcome, records, reinstate, restore, suspend};
 
 support::on_both!(the_newest_record_has_the_state_over_all_cases, a_player_without_a_wallet_is_suspended_on_request);
 
-/// Changes a case of player 1. Its id is also in the reason.
+/// Sets the status of case `id` of player 1, and returns the open cases. A suspension's reason contains the case ID.
 async fn change(mut client: Client, id: &str, to: CaseStatus) -> Result<Vec<pb::OpenCase>, Status> {
     let (case_id, reason) = (id.to_owned(), format!("about {id}"));
     Ok(if to == Ended {
@@ -27,7 +27,8 @@ async fn change(mut client: Client, id: &str, to: CaseStatus) -> Result<Vec<pb::
     })
 }
 
-/// Replays the records of player 1, and checks each as a program of release 0.2.0 reads it. Returns the open cases.
+/// Replays the staff records of player 1, and checks that release 0.2.0, which ignores case IDs, would read each one
+/// correctly. Returns the open cases.
 async fn check_records(client: &mut Client) -> Vec<(String, bool)> {
     let mut open: Vec<(String, bool)> = Vec::new();
     for record in records(client, &player(1)).await.iter().rev() {

@@ -1,4 +1,4 @@
-//! Suspended players, revoked tokens, and their records.
+//! Tests of player suspensions, token revocations and their staff records.
 
 mod cases;
 mod races;
@@ -28,12 +28,12 @@ pub fn restore(name: &str) -> pb::RestoreTokensRequest {
     pb::RestoreTokensRequest { name: name.to_owned(), reason: String::new(), request_id: fresh() }
 }
 
-/// The reason of a refusal. Empty after a success.
+/// Returns the error reason of a failed call, or an empty string if the call succeeded.
 pub fn outcome<T>(answer: Result<T, Status>) -> String {
     answer.err().map(|status| reason(&status)).unwrap_or_default()
 }
 
-/// All records of a subject, read in pages of two.
+/// Returns all staff records about `subject`, reading two per page.
 async fn records(client: &mut Client, subject: &str) -> Vec<pb::StaffRecord> {
     let (mut all, mut page_token) = (Vec::new(), String::new());
     loop {

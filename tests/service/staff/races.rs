@@ -1,4 +1,4 @@
-//! A suspension against buy-ins at other dealers, and against a crash.
+//! Tests suspensions that race with buy-ins at other dealers, or that a crash interrupts.
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
@@ -30,7 +30,7 @@ async fn seats(client: &mut Client, number: i32) -> usize {
     client.tables.list_tables(request).await.expect("the lobby").into_inner().tables.len()
 }
 
-/// One of the two sleeps in its transaction, and the other begins meanwhile.
+/// A trigger makes the first operation sleep inside its transaction, and the second starts in the meantime.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_buy_in_and_a_suspension_wait_for_each_other() {
@@ -97,7 +97,7 @@ async fn nobody_keeps_a_seat_whoever_wins_the_race() {
     fleet.reconcile().await;
 }
 
-/// For players 1 to 4: the write that their suspension does not get past, and the seats that they then have.
+/// For each of players 1 to 4, the write at which their suspension fails, and the number of seats that they still hold.
 const STEPS: [(&str, &str, &str, usize); 4] = [
     ("INSERT", "staff_records", "NEW.subject", 2),
     ("INSERT", "wallet_records", "NEW.seq = 4 AND NEW.player", 2),

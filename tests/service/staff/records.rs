@@ -1,4 +1,4 @@
-//! What is on record, and what is refused.
+//! Tests which staff requests are recorded and which are rejected.
 
 use razz_dealer::pb::{self, StaffRecordKind as Kind};
 use support::database::run;
@@ -63,7 +63,7 @@ async fn each_request_is_recorded_once_and_a_wrong_one_changes_nothing(ground: &
     s.stop().await;
 }
 
-/// An older dealer would seat the player, and accept the token.
+/// An older dealer would ignore these records, and so would still seat the player and accept the token.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn nothing_is_recorded_before_the_upgrade_is_finished() {

@@ -1,4 +1,4 @@
-//! Revoked tokens and withdrawn keys: new calls are refused, and open ones end.
+//! Tests that revoking a token or removing its key rejects new calls and ends open calls.
 
 use std::time::Duration;
 
@@ -59,7 +59,7 @@ async fn a_revocation_covers_older_and_undated_tokens_also_after_a_restart(groun
     tokio::join!(scene.stop(), restarted.stop());
 }
 
-/// A stream that has sent its first message.
+/// Starts watching the table, and returns the stream after its first message.
 async fn watch(mut client: Client) -> Streaming<pb::WatchTableResponse> {
     let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..Default::default() };
     let mut stream = client.watch.watch_table(request).await.expect("a stream").into_inner();
@@ -94,7 +94,7 @@ async fn open_calls_end_at_every_dealer_within_3_seconds() {
     let lost = token(&key(1), &[Role::Player], "ann", 3600);
     let streams = [watch(here.client_with(&lost).await).await, watch(there.client_with(&lost).await).await];
     let bystander = watch(there.client(&[Role::Player], "bob").await).await;
-    // Calls whose requests are held back. A command may have been done, so it gets `UNAVAILABLE`.
+    // Start calls but withhold their request bodies. A command gets `UNAVAILABLE`, because it might already have run.
     let (mut raw, bearer, mut held) = (Raw::connect(there.address(), 100_000).await, format!("Bearer {lost}"), vec![]);
     for (method, code) in [("DealerService/GetHand", "16"), ("DealerService/Act", "14")] {
         let call = raw.begin(&format!("razz.dealer.v1.{method}"), &[("authorization", &bearer)]).await;

@@ -1,4 +1,4 @@
-//! What a suspended player can and cannot do. Each case is a script about one player.
+//! Tests what a suspended player can and cannot do. Each script follows one player.
 
 use prost_types::Timestamp;
 use razz_dealer::engine::Chips;
@@ -14,19 +14,20 @@ use super::{outcome, reinstate, suspend};
 
 support::on_both!(scripts_at_cash_and_tournament_tables: slow);
 
-/// A step is a call, or `=STATE` of the seat. `!` expects `PLAYER_SUSPENDED`, and `#ID` is a request id. `cash` and
-/// `cup` go on at a new table, where two others sit. All tables have one currency. `:ID` names a case.
+/// Each step is either a call or `=STATE`, which asserts the state of the seat. After a call, `:ID` specifies a case,
+/// `#ID` sets the request ID, and `!` expects `PLAYER_SUSPENDED`. `cash` and `cup` switch to a new cash or tournament
+/// table with two other players. All tables use the same currency.
 const SCRIPTS: &[&str] = &[
     "cash sit suspend =gone sit! deposit withdraw reinstate sit =in",
     "cash sit out suspend =gone",
     "cash freeze withdraw! deposit suspend withdraw freeze withdraw! reinstate withdraw",
-    // The player finishes the hand, and is not in the next one.
+    // The player finishes the current hand, and is not dealt into the next.
     "cash sit deal freeze =plays-on add! in! play deal =not-dealt",
     "cash sit deal remove suspend =folds in! play deal =not-dealt",
-    // Repeats of committed requests succeed, and change nothing.
+    // Retries of committed requests succeed and change nothing.
     "cash sit#a add#b in#c withdraw#d freeze sit#a add#b in#c withdraw#d =gone",
     "cash sit add#b in#c deal freeze add#b in#c =plays-on",
-    // A late retry undoes nothing.
+    // A late retry does not undo a newer suspension or reinstatement.
     "cash suspend#a reinstate#b sit suspend#a =in suspend reinstate#b sit!",
     "cash reinstate#a suspend reinstate#a sit!",
     // Ending or changing one case leaves the others in force.
@@ -35,14 +36,14 @@ const SCRIPTS: &[&str] = &[
     "cash freeze suspend:self withdraw! reinstate:self withdraw! reinstate sit",
     "cash suspend:card#a reinstate:card#b sit suspend:card#a =in freeze:card reinstate:card#b sit! withdraw!",
     "cup sit suspend:self suspend:card reinstate:card in! leave cup sit =out",
-    // The wallet cannot take the stack.
+    // The player is sat out instead of removed if their wallet is too full to hold the stack.
     "cash sit fill suspend =out in!",
     "cup sit suspend =out in! add! deal =dealt reinstate =out in =in",
     "cup suspend sit!",
-    // Moves.
+    // A suspended player can still be moved between tournament tables.
     "cup sit freeze leave cup sit#a =out sit#a =out leave deposit sit =out",
     "cup sit leave suspend cup sit =out",
-    // None of these is a move.
+    // These buy-ins are rejected, because they are not tournament moves.
     "cup sit suspend cup sit!",
     "cup sit suspend leave sit-more! cash sit!",
     "cup sit leave withdraw deposit suspend cup sit!",

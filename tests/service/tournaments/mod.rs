@@ -1,4 +1,4 @@
-//! The clock that the tables of a tournament share. `tests/rules/stops.rs` has its arithmetic.
+//! Tests of the clock that a tournament's tables share. `tests/rules/stops.rs` tests its arithmetic.
 
 mod outages;
 mod pauses;
@@ -20,8 +20,8 @@ fn now_ms() -> i64 {
     World::system().now() / 1000
 }
 
-/// A tournament that began so many seconds ago. Level n has a small bet of 10 n and lasts an hour. The fifth is a
-/// break.
+/// Returns the settings of a tournament that began `age` seconds ago. Each level lasts an hour, and level `n` has a
+/// small bet of `10 * n`. The fifth level is a break.
 fn cup(age: i64, stops_in_outage: bool) -> pb::TableSettings {
     let stakes = |number: i64| pb::Stakes { small_bet: 10 * number, ante: Some(1), bring_in: 2 };
     let level = |number| pb::Level { stakes: (number != 5).then(|| stakes(number)), duration: AN_HOUR };
@@ -41,7 +41,7 @@ fn schedule(settings: &mut pb::TableSettings) -> &mut pb::Tournament {
     settings.tournament.as_mut().expect("a tournament")
 }
 
-/// `pause_time`, and `paused_for` in milliseconds.
+/// Returns the tournament's `pause_time`, and its `paused_for` in milliseconds.
 fn stops(table: &pb::Table) -> (Option<Timestamp>, i64) {
     let tournament = table.settings.as_ref().and_then(|it| it.tournament.as_ref()).expect("a tournament");
     let Duration { seconds, nanos } = tournament.paused_for.unwrap_or_default();
@@ -67,12 +67,12 @@ async fn table(client: &mut Client, id: &str) -> pb::Table {
     client.tables.get_table(get_table(id)).await.expect("read").into_inner().table.expect("a table")
 }
 
-/// Waits until the dealer has dealt this hand.
+/// Waits until hand `number` is dealt at table `id`, and returns the hand.
 async fn dealt(client: &mut Client, id: &str, number: i32) -> pb::Hand {
     eventually("a deal", async || table(client, id).await.hand.filter(|hand| hand.hand_number == number)).await
 }
 
-/// The tables in the lobby whose next hand has this small bet.
+/// Lists the tournament tables whose next hand has a small bet of `bet`.
 async fn listed_at(client: &mut Client, bet: i64) -> Vec<pb::TableSummary> {
     let currency = "cup".to_owned();
     let ask = pb::ListTablesRequest { currency, min_small_bet: bet, max_small_bet: bet, ..Default::default() };

@@ -1,4 +1,4 @@
-//! Dealers that are killed, frozen, or cut off from their database.
+//! Tests the tournament clock when dealers are killed, frozen, or cut off from their database.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ on_both!(
     heartbeats_last_while_an_open_table_asks_for_them,
 );
 
-/// As if the last heartbeat had been three hours earlier.
+/// Moves the last heartbeat three hours back, to simulate an outage.
 const AGE: &str = "UPDATE tournament_clocks SET alive_at = alive_at - 10800000000";
 
 pub async fn count_clocks(ground: &Ground, condition: &str) -> i64 {
@@ -38,7 +38,7 @@ pub async fn count_clocks(ground: &Ground, condition: &str) -> i64 {
     count.expect("a number")
 }
 
-/// Two dealers, or one over a file.
+/// Starts two dealers on Postgres, or one on SQLite, and connects two clients.
 async fn start(ground: &Ground, relay: Option<&Relay>) -> (Vec<Serve>, [Client; 2]) {
     let dealers = match ground {
         Ground::File(_) => vec![ground.serve()],
@@ -51,7 +51,8 @@ async fn start(ground: &Ground, relay: Option<&Relay>) -> (Vec<Serve>, [Client; 
     (dealers, clients)
 }
 
-/// Pauses while this hand is open at each table, and ends the hands. Returns the level and `paused_for` of all three.
+/// Pauses the tournament while hand number `hand` is open at each table, and voids those hands. Returns the level and
+/// `paused_for`, on which all three tables must agree.
 async fn pause_in(hand: i32, [one, other]: &mut [Client; 2]) -> (i32, i64) {
     for id in TABLES {
         dealt(other, id, hand).await;
@@ -65,7 +66,8 @@ async fn pause_in(hand: i32, [one, other]: &mut [Client; 2]) -> (i32, i64) {
     (paused.level.expect("a level").number, stops(&paused).1)
 }
 
-/// Plays up to hand 2, with a move in a pause. Only one table has `stops_in_outage`. Returns `paused_for`.
+/// Opens three tables and plays until hand 2, moving one player during a pause. Only one table sets `stops_in_outage`.
+/// Returns `paused_for`.
 async fn begin(clients: &mut [Client; 2], mut settings: pb::TableSettings) -> i64 {
     for (index, players) in [&[1, 2, 3][..], &[4, 5], &[6, 7]].into_iter().enumerate() {
         schedule(&mut settings).stops_in_outage = index == 1;
@@ -93,7 +95,7 @@ async fn three_tables_stay_at_one_level_through_pauses_a_move_and_an_outage(grou
     assert!((before..=now_ms() - began).contains(&(paused_for - 3000 * HOUR)), "it counts once: {paused_for}");
     assert_eq!(level, 1);
 
-    // An outage in a pause is a part of the pause.
+    // An outage during a pause counts as part of the pause.
     drop(dealers);
     ground.damage(AGE).await;
     let dealer = ground.serve();
@@ -119,7 +121,7 @@ async fn a_restart_waits_for_no_break_that_has_not_come_and_finishes_the_copies(
     assert_eq!(dealt(client, TABLE, 1).await.tournament_level, 2);
     dealer.kill();
 
-    // What a crash leaves between a pause and its copies.
+    // Simulate a crash after a pause is stored, but before it is copied to the tables.
     ground.damage("UPDATE tournament_clocks SET version = version + 1, pause_time = alive_at").await;
     let dealer = ground.serve();
     let client = &mut dealer.client().await;
@@ -141,7 +143,7 @@ async fn heartbeats_last_while_an_open_table_asks_for_them(ground: &Ground) {
     let later = format!("alive_at > {}000", now_ms() + 1);
     eventually("a heartbeat", async || count_clocks(ground, &later).await == 1).await;
     client.tables.close_table(close_table()).await.expect("closed");
-    // A dealer reviews the first clock at its start, and then only every 30 seconds.
+    // Restart the dealer, because it checks the first clock at startup and then only every 30 seconds.
     dealer.kill();
     let _dealer = ground.serve();
     eventually("their end", async || count_clocks(ground, "alive_at IS NULL").await == 1).await;
@@ -154,7 +156,7 @@ enum Fault {
     LoseDatabase,
 }
 
-/// Levels of five seconds, and an outage of fifteen.
+/// Causes a real 15-second outage in a tournament with 5-second levels, and checks that the clock stops for it.
 async fn real_outage(ground: Ground, fault: Fault) {
     let relay =
         if let Fault::LoseDatabase = fault { Some(Relay::start(server_of(&ground.dealer_url())).await) } else { None };

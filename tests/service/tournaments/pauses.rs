@@ -1,4 +1,4 @@
-//! `PauseTournament` and `ResumeTournament`.
+//! Tests of `PauseTournament` and `ResumeTournament`.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ on_both!(
     all_tables_agree_after_racing_calls,
 );
 
-/// A dealer without jobs, so each call must make its own copies.
+/// Starts a dealer without background jobs, so that each call must copy the clock to the tables itself.
 async fn serve(ground: &Ground) -> Scene {
     let store = ground.store().await;
     let dealer = Dealer::new(Arc::clone(&store), World::system(), key(1), Decks::OsEntropy);
@@ -38,7 +38,8 @@ async fn count_records(client: &mut Client) -> usize {
 
 async fn r43_only_a_deal_with_during_pause_passes_and_never_in_a_break(ground: &Ground) {
     let mut s = serve(ground).await;
-    // The table, its age, its level, the next small bet, and whether it can deal. Each start has a clock of its own.
+    // Each case has a table, its tournament's age, the level, the next small bet, and whether a deal is possible. The
+    // start times differ, so each table has a separate clock.
     for (id, age, number, bet, deals) in
         [(TABLE, HOUR, 2, 20, true), (OTHER, -HOUR, 0, 10, false), (THIRD, 4 * HOUR, 5, 60, false)]
     {
@@ -116,7 +117,7 @@ async fn settings_cannot_move_the_clock(ground: &Ground) {
         assert!(refusal.message().contains(said), "{refusal}");
     }
 
-    // A table that closes gets no copy, but still names its tournament.
+    // A closing table gets no copy of the clock, but a request can still use it to identify the tournament.
     s.client.tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() }).await.expect("closing");
     s.client.staff.pause_tournament(pause(TABLE)).await.expect("paused");
     assert_eq!(stops(&s.table().await), resumed);
@@ -131,7 +132,7 @@ async fn all_tables_agree_after_racing_calls(ground: &Ground) {
     let (mut other, mut third) = (second.as_ref().unwrap_or(&s).client.clone(), s.client.clone());
     let given = cup(1, false);
     open(&mut s.client, TABLE, &given, &[]).await;
-    // More tables than the dealer reads at once.
+    // The rounds create more tables than the dealer reads in one batch.
     for round in 1..=4 {
         let create_some = async {
             for index in 0..7 {
@@ -162,7 +163,7 @@ async fn an_outage_takes_back_no_level_that_was_played() {
     let ground = Ground::file();
     let mut settings = cup(0, true);
     let level_two = (schedule(&mut settings).start_time.expect("a start").seconds + HOUR) * 1_000_000;
-    // The last heartbeat, a deal a second later, and a restart after three levels.
+    // The three steps are the last heartbeat, a deal one second later, and a restart three levels later.
     for (step, after) in [-1, 0, 3 * HOUR].into_iter().enumerate() {
         let (store, world) = (ground.store().await, World::scripted(level_two + after * 1_000_000, 1, 11));
         let dealer = Dealer::new(Arc::clone(&store), world, key(1), Decks::OsEntropy);

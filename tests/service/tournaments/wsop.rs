@@ -1,4 +1,4 @@
-//! The preset WSOP caps raises between two players at a tournament table.
+//! Tests that the WSOP preset caps heads-up raises at a tournament table.
 
 use razz_dealer::pb::HeadsUpCap::{Always, NotHeadsUp, Unspecified};
 use razz_dealer::pb::RulesPreset::Wsop;
@@ -24,7 +24,8 @@ async fn only_new_tournament_tables_get_the_cap() {
     assert_eq!(cap(open(&mut s.client, OTHER, &with(Unspecified), &[]).await), Always);
     assert_eq!(cap(open(&mut s.client, THIRD, &settings(Wsop), &[]).await), NotHeadsUp);
 
-    // An earlier version stored the same record and hash for the second request as this one does for the first.
+    // The second request must count as a retry, because an earlier version stored the same record and hash for it as
+    // this version stores for the first.
     let first = create(TABLE, with(NotHeadsUp));
     for ask in [first.clone(), pb::CreateTableRequest { settings: Some(with(Unspecified)), ..first }] {
         let created = s.client.tables.create_table(ask).await.expect("created").into_inner();

@@ -1,4 +1,4 @@
-//! Lists and exports cover one currency, unless the caller asks for all.
+//! Tests that lists and exports cover one currency, unless the caller requests all currencies.
 
 use razz_dealer::client::Client;
 use razz_dealer::history::csv::HEADER;
@@ -11,7 +11,7 @@ use tonic::{Code, Status};
 
 use super::{CURRENCIES, fill, table_id};
 
-/// `currency`, `all_currencies`, the table that is asked for, and the tables that match.
+/// Each case has the filter's `currency`, `all_currencies` and table, followed by the tables that should match.
 const CASES: [(&str, bool, Option<usize>, &[usize]); 10] = [
     ("", false, None, &[0]),
     ("play", false, None, &[1, 3]),
@@ -25,7 +25,7 @@ const CASES: [(&str, bool, Option<usize>, &[usize]); 10] = [
     ("", true, Some(2), &[2]),
 ];
 
-/// The ids of the tables, sorted. Each page has one.
+/// Returns the sorted IDs of the matching tables, reading one table per page.
 async fn tables(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<String>, Status> {
     let pb::HandFilter { player_id, currency, all_currencies, .. } = filter.clone();
     let mut list = pb::ListTablesRequest { player_id, currency, all_currencies, page_size: 1, ..Default::default() };
@@ -41,7 +41,7 @@ async fn tables(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<Stri
     }
 }
 
-/// The table and the currency of each hand, sorted.
+/// Returns the table ID and currency of each matching hand, sorted.
 async fn hands(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<(String, String)>, Status> {
     let mut list = pb::ListHandsRequest { filter: Some(filter.clone()), page_size: 3, page_token: String::new() };
     let mut hands = Vec::new();
@@ -60,7 +60,7 @@ async fn hands(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<(Stri
     }
 }
 
-/// The CSV after a resume token, and the last token.
+/// Exports CSV starting at the resume token `token`. Returns the text and the last resume token.
 async fn export(client: &mut Client, filter: &pb::HandFilter, token: &str) -> Result<(String, String), Status> {
     let request = pb::ExportHandsRequest {
         format: pb::ExportFormat::Csv.into(),
@@ -78,7 +78,7 @@ async fn export(client: &mut Client, filter: &pb::HandFilter, token: &str) -> Re
     Ok((text, token))
 }
 
-/// The CSV must have the two players of the ended hand of each of these tables.
+/// Checks that the CSV has two rows for each table in `expected`, one for each player of its finished hand.
 fn check_csv(text: &str, all_currencies: bool, expected: &[usize]) {
     let mut lines = text.lines();
     let column = if all_currencies { ",currency" } else { "" };
@@ -91,7 +91,7 @@ fn check_csv(text: &str, all_currencies: bool, expected: &[usize]) {
 
 async fn check_filters(client: &mut Client) {
     for (currency, all_currencies, table, expected) in CASES {
-        // Nobody has the id `player`, with which the others begin.
+        // `player` is only a prefix of the real player IDs, so it must match nothing.
         for (player_id, expected) in [(String::new(), expected), (player(1), expected), ("player".to_owned(), &[])] {
             let (currency, asked) = (currency.to_owned(), table.map(table_id).unwrap_or_default());
             let filter = pb::HandFilter { player_id, table_id: asked, currency, all_currencies, ..Default::default() };

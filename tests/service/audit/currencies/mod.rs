@@ -1,4 +1,4 @@
-//! No list and no sum crosses currencies.
+//! Tests that lists and totals keep currencies separate.
 
 mod lists;
 mod sums;
@@ -14,8 +14,8 @@ fn table_id(index: usize) -> String {
     format!("0198c0de-0000-7000-8000-00000000000{index}")
 }
 
-/// Creates the tables. For each, players 1 and 2 deposit 500 and buy in for 200. Its first hand is voided, and its
-/// second one stays open.
+/// Creates the tables. At each table, players 1 and 2 deposit 500 and buy in for 200. The first hand is voided, and the
+/// second stays open.
 async fn fill(client: &mut Client) {
     for (index, currency) in CURRENCIES.map(str::to_owned).into_iter().enumerate() {
         let table_id = table_id(index);

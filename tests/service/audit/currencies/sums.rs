@@ -1,4 +1,4 @@
-//! `reconcile` adds up each currency by itself, and finds chips that have changed theirs.
+//! Tests that `reconcile` totals each currency separately, and detects chips that have moved between currencies.
 
 use razz_dealer::store::Total;
 use serde_json::{Value, json};
@@ -8,7 +8,8 @@ use support::house::Ground;
 
 use super::{fill, table_id};
 
-/// A change by the owner, the change that undoes it, and what each finding contains, with ` & ` between the parts.
+/// Each case has SQL that damages the database, SQL that repairs it, and the substrings expected in each finding,
+/// separated by ` & `.
 const DAMAGE: [(&str, &str, &[&str]); 3] = [
     (
         // The sum over all currencies stays the same.
@@ -38,7 +39,7 @@ const DAMAGE: [(&str, &str, &[&str]); 3] = [
     ),
 ];
 
-/// Runs statements without the triggers that would refuse them.
+/// Runs `sql` with the triggers that would reject it disabled.
 async fn change(ground: &Ground, sql: &str) {
     match ground {
         Ground::File(folder) => tamper(&folder.path().join("x.db"), sql).await,

@@ -1,4 +1,4 @@
-//! An acknowledged finding no longer fails a run, and hides nothing else.
+//! Tests that an acknowledged finding does not fail a check, and does not hide other findings.
 
 use serde_json::Value;
 use support::books::{Step, What};
@@ -12,7 +12,7 @@ use super::state::Audited;
 const LAST_HAND: &str = "hand = (SELECT hand FROM hands WHERE number = 2)";
 
 impl Audited {
-    /// The ids of the findings of a full check.
+    /// Runs a full check and returns the IDs of its findings.
     fn ids(&self) -> Vec<String> {
         let id = |line: &str| line.parse::<Value>().expect("JSON")["id"].as_str().map(str::to_owned);
         self.check(&["--full", "--json"]).out.lines().filter_map(id).collect()
@@ -22,7 +22,7 @@ impl Audited {
         self.check(&["--acknowledge", &ids.join(","), "--reason", "ticket 7\u{1b}[2J"])
     }
 
-    /// Expects this of an incremental check, and then of a full one.
+    /// Runs an incremental check and then a full check. Both must exit with `code` and print all of `words`.
     fn both_end(&self, code: i32, words: &[&str]) {
         for options in [&[][..], &["--full"]] {
             ends(&self.check(options), code, words);
@@ -35,7 +35,7 @@ impl Audited {
 async fn a_finding_is_listed_but_passes_until_it_changes() {
     let (early, zeros) = ("stored_at = stored_at - 9000000", "bytes = zeroblob(9)");
     let (of_hand, of_ann) = (format!("{LAST_HAND} AND seq = 2"), "player = 'ann' AND seq = 1");
-    // Only the first case changes the text of its finding.
+    // The further damage changes the text of the finding only in the first case.
     for (table, rows, damage, further) in [
         ("wallets", "player = 'cy'", "balance = 301", "balance = 302"),
         ("wallet_records", of_ann, early, "stored_at = stored_at - 1"),
@@ -132,7 +132,7 @@ async fn each_loss_of_a_staff_record_is_a_finding_of_its_own() {
         house.owner.run("DELETE FROM staff_records WHERE number = 2").await;
         house.both_end(1, &["staff record 2 is missing or changed", &format!("`suspend` of \"{lost}\" by \"desk\"")]);
         ends(&house.acknowledge(&house.ids()), 0, &[]);
-        // The next record takes the free number.
+        // The next record reuses the number of the deleted record.
         house.owner.run(&add(2, next)).await;
         house.both_end(0, &[]);
     }

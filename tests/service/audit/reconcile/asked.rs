@@ -1,4 +1,4 @@
-//! An audit as people ask for it: by the command, and by the rpc.
+//! Tests the two ways to request an audit: the `reconcile` command and the `Reconcile` RPC.
 
 use std::path::Path;
 
@@ -47,7 +47,7 @@ async fn the_command_tells_by_its_exit_code() {
     assert_eq!((&total["type"], &summary["findings"], &summary["hands"]), (&"total".into(), &2.into(), &4.into()));
 }
 
-/// Operators know hands by their table and number, and programs by their id.
+/// Operators identify a hand by its table and number, while programs use its ID.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hand_is_named_in_full() {
     let played = Played::new().await;
@@ -105,7 +105,7 @@ async fn a_service_is_asked_by_the_rpc() {
     assert_eq!(serve.terminate(), Some(0));
 }
 
-/// All findings, and the summary, which comes last.
+/// Calls `Reconcile` and returns all findings and the summary, which must be in the last message.
 async fn asked(serve: &Serve, table_id: &str) -> Result<(Vec<pb::Finding>, pb::ReconcileSummary), Status> {
     let mut client = serve.client().await;
     let request = pb::ReconcileRequest { table_id: table_id.to_owned(), ..pb::ReconcileRequest::default() };

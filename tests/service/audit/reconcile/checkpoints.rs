@@ -1,4 +1,4 @@
-//! `reconcile --checkpoint`, as an auditor runs it.
+//! Tests `reconcile --checkpoint` through the command line.
 
 use std::path::Path;
 
@@ -27,7 +27,8 @@ fn against(owner: &Owner, checkpoint: &str, more: &[&str]) -> Ended {
     )
 }
 
-/// With the log left alone, the finding names the record. With the log hashed again, only the checkpoint finds it.
+/// Applies `forgery` and checks that it is detected. If the log is untouched, the finding identifies the record. If the
+/// log is rehashed too, only a saved checkpoint reveals the forgery.
 async fn is_found(forgery: impl FnOnce(&mut Vec<Step>), name: &str, finding: &str) {
     let (mut owner, mut steps, folder) = (Owner::of_file().await, history(), tempfile::tempdir().expect("a folder"));
     let honest = owner.books(&steps);
@@ -85,7 +86,7 @@ async fn a_folder_says_between_which_checkpoints_the_log_was_changed() {
     let words =
         ["The checkpoint of size 8 matches. The first change is in leaves 8 to 10, ", "wallet of thief, record 1"];
     ends(&against(&owner, &path, &[]), 1, &words);
-    // The root is of all tables.
+    // The root hash covers all tables, so `--table` reports the same finding.
     ends(&against(&owner, &path, &["--table", &support::books::table_id(1).to_string()]), 1, &words);
     let told = against(&owner, &path, &["--json"]).out;
     let lines: Vec<serde_json::Value> = told.lines().map(|line| line.parse().expect("JSON")).collect();

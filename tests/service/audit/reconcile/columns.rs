@@ -1,4 +1,5 @@
-//! Nothing is unchecked by accident: a change to any column is found, unless the manual says why it is not.
+//! Tests that no column is left unchecked by accident: an audit detects a change to any column, unless the manual
+//! explains why it does not.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +14,7 @@ on_both!(plausible_values_and_added_rows_are_named: slow);
 
 const KEYS: &str = "No record says which keys were replaced.";
 
-/// The columns that no audit checks: their table, their names, and why.
+/// The columns that no audit checks. Each entry has the SQL table, the column names and the reason.
 const UNCHECKED: &[(&str, &str, &str)] = &[
     ("report_cursor", "generation unreadable only_row", "No amount in a report depends on them."),
     (
@@ -86,18 +87,18 @@ fn is_listed(column: &Column) -> bool {
     UNCHECKED.iter().any(|(table, names, _)| *table == column.table && names.split(' ').any(|name| name == column.name))
 }
 
-/// An expression whose value differs from that of the column. Times move by more than the tolerance.
+/// Returns an SQL expression that differs from the column's value. Times shift by more than the audit's tolerance.
 fn other_value(Column { name, kind, .. }: &Column) -> String {
     let value = match kind.as_str() {
-        // Just after midnight, the row of the whole day has the same start.
+        // Just after midnight, the row for the whole day has the same `start`, so shift it to keep the key unique.
         "boolean" if name == "is_day" => "NOT @, start = start + (start % 86400000000 = 0)::integer",
         "boolean" => "NOT @",
         "integer" if name.ends_with("_at") => "coalesce(@, 0) + 60000000",
-        // SQLite stores booleans as numbers, and the next number of a key is taken.
+        // SQLite stores booleans as numbers, so 1 becomes 0. Adding only 1 to a key would collide with the next row.
         "smallint" | "integer" | "bigint" | "real" => "CASE @ WHEN 1 THEN 0 ELSE coalesce(@, 0) + 1000 END",
         "timestamp with time zone" => "coalesce(@, now()) + interval '1 minute'",
         "text" | "timestamp" => "'x' || coalesce(@, '')",
-        // The end of an id, so that a hand stays in its month.
+        // Change only the end of an ID, so that a hand stays in its monthly partition.
         "uuid" => "overlay(coalesce(@, gen_random_uuid())::text PLACING 'abcdefabcdef' FROM 25)::uuid",
         "bytea" => r"overlay(coalesce(@, '') PLACING '\xabcdef' FROM 3)",
         "blob" => "unhex(substr(hex(@), 1, 4) || 'abcdef' || substr(hex(@), 11))",
@@ -106,10 +107,10 @@ fn other_value(Column { name, kind, .. }: &Column) -> String {
     value.replace('@', name)
 }
 
-/// A table of the schema, a change to it, and the beginning of its only finding.
+/// An SQL table, a statement that changes it, and the prefix of the single expected finding.
 type Case = (&'static str, &'static str, &'static str);
 
-/// The check of the table `T` alone finds these too.
+/// Changes that are also detected when only table `T` is audited.
 const AT_THE_TABLE: &[Case] = &[
     (
         "hand_players",

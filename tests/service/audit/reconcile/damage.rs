@@ -1,5 +1,5 @@
-//! One thing is changed in the file, after all that would refuse the change was taken away. The audit finds it, and
-//! nothing else.
+//! Damages an SQLite file in one place at a time, bypassing its triggers and constraints. The audit must report that
+//! damage and nothing else.
 
 use razz_dealer::audit::reconcile;
 use razz_dealer::store::sqlite::SqliteStore;
@@ -7,10 +7,10 @@ use sqlx::{Connection, Executor, SqliteConnection};
 
 use super::played::{EMPTY, Played, TABLE, are_expected, audited};
 
-/// A change in SQL, and the beginning of every finding that it leads to. `T` is the table, `H1` to `H4` are its hands.
+/// An SQL statement, and the prefix of each expected finding. `T` is the table, and `H1` to `H4` are its hands.
 type Case = (&'static str, &'static [&'static str]);
 
-/// Where tables stand.
+/// Damage to the current state of tables.
 const TABLES: &[Case] = &[
     (
         "UPDATE tables SET chips1 = chips1 + 1, chips2 = chips2 - 1 WHERE id = :T",
@@ -61,7 +61,7 @@ const TABLES: &[Case] = &[
     ),
 ];
 
-/// The changes to a table.
+/// Damage to table records.
 const TABLE_RECORDS: &[Case] = &[
     (
         "UPDATE table_records SET bytes = CAST(substr(bytes, 1, 20) || x'07' || substr(bytes, 22) AS BLOB) \
@@ -121,7 +121,7 @@ const TABLE_RECORDS: &[Case] = &[
     ),
 ];
 
-/// Wallets and their transfers.
+/// Damage to wallets and their transfers.
 const WALLETS: &[Case] = &[
     (
         "UPDATE wallets SET balance = balance - 5 WHERE player = 'p1-of-2'",
@@ -186,7 +186,7 @@ const WALLETS: &[Case] = &[
     ),
 ];
 
-/// Hands, their decks and their results.
+/// Damage to hands, their decks and their results.
 const HANDS: &[Case] = &[
     (
         "UPDATE hand_records SET bytes = CAST(substr(bytes, 1, 20) || x'07' || substr(bytes, 22) AS BLOB) \
@@ -267,7 +267,7 @@ async fn every_damage_is_named_and_nothing_else_is() {
     }
 }
 
-/// Damage in two hands, at their table, at another table, and in two wallets.
+/// Damages two hands, their table, another table and two wallets, all at once.
 #[tokio::test(flavor = "multi_thread")]
 async fn no_damage_hides_another() {
     let played = Played::new().await;
@@ -303,7 +303,7 @@ async fn one_table_is_checked_alone() {
     assert!(are_expected(&findings, &["balance: table T: the bank is 7"]), "{findings:?}");
 }
 
-/// The database fails on the way. What was found before is not lost.
+/// A query fails partway through the audit. The error must include the findings up to that point.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_early_end_keeps_the_findings() {
     let played = Played::new().await;

@@ -1,4 +1,4 @@
-//! With the keys, an audit opens each deck. Without them, it cannot tell a destroyed deck from a good one.
+//! Tests that an audit decrypts and checks each deck if it has the keys. Without them, it cannot detect a corrupt deck.
 
 use razz_dealer::audit::{Extent, Marks, Scope, check, check_since};
 use razz_dealer::fairness::{DeckSecret, SaltsKey, SealingKey, Seed, seal};
@@ -20,17 +20,17 @@ fn sealed(key: &SealingKey, hand: HandId, number: u64, seed: u8) -> Vec<u8> {
 
 async fn decks_are_opened(mut owner: Owner) {
     let books = owner.books(&history());
-    // The second hand of the first table is step 13, and has the seed 3.
+    // The second hand of the first table is step 13 of the history, and uses seed 3.
     let hand = HandId::first_at(Micros(owner.start.0 + 13_000));
     let mut destroyed = sealed(&key(1), hand, 2, 3);
     destroyed[100] ^= 1;
     let unreadable = ["table 0101* hand 2 (*): its deck cannot be read: it was changed, or it is the deck of another"];
     let replaced = ["table 0101* hand 2 (*): *it was replaced by a deck that does not have the root"];
-    // The same cards and salts, and so the same root.
+    // This scripted deck has the same cards and salts as the real deck, and therefore the same root.
     let seed = Seed::new([3; 32]);
     let script = DeckSecret::Script { salts: SaltsKey::of(&seed), deck: DeckSecret::Seed(seed).dealt().deck };
     let scripted = ["table 0101* hand 2 (*): *it is a script, but the first record calls it random"];
-    // The key, the deck, the findings, and how many of the three decks are checked.
+    // Each case has the key, the encrypted deck, the expected findings, and how many of the three decks are checked.
     let cases: [(u8, Vec<u8>, &[&str], u64); 6] = [
         (1, sealed(&key(1), hand, 2, 3), &[], 3),
         (1, destroyed, &unreadable, 3),
@@ -65,7 +65,7 @@ async fn decks_are_opened_on_postgres() {
     decks_are_opened(Owner::of_server().await).await;
 }
 
-/// The first hand of every model has the same seed.
+/// Relies on every `Model` using the same seed for its first hand.
 async fn a_seed_of_another_table_is_a_finding_once_the_hand_has_ended(ground: &Ground) {
     let store = ground.store().await;
     let mut models = [Model::dealt(&*store, 1).await, Model::dealt(&*store, 2).await];

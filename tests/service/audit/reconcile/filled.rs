@@ -1,4 +1,4 @@
-//! A database with rows in every table. Its owner makes one change at a time, past all triggers and constraints.
+//! A fixture with rows in every SQL table. It makes one change at a time, bypassing all triggers and constraints.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use super::nights::{clean, hash_log, since};
 use super::played::{Names, play_at, seated};
 use crate::reports::compare::counted;
 
-/// Rows for the tables that only a running service or a rotation of keys fills. `:B` is 32 bytes.
+/// Inserts rows into the tables that only a running dealer or a key rotation fills. `:B` is a placeholder for 32 bytes.
 const ROWS: &str = "INSERT INTO webhooks (name, size, root) VALUES ('hook', 0, :B); \
                     INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash) \
                         VALUES (1, 'suspend', 'ann', 'why', 'desk', 'id', :B); \
@@ -51,7 +51,7 @@ pub struct Column {
     pub table: String,
     pub name: String,
     pub kind: String,
-    /// It is part of the primary key.
+    /// Whether the column is part of the primary key.
     pub is_key: bool,
 }
 
@@ -60,9 +60,9 @@ pub struct Filled {
     names: Names,
     store: Arc<dyn Store>,
     owner: Session,
-    /// What an audit before any change has left.
+    /// The marks of an audit of the undamaged database.
     marks: Marks,
-    /// The same before the first hand.
+    /// The marks of an audit that ran before the first hand.
     early_marks: Marks,
 }
 
@@ -102,7 +102,7 @@ impl Filled {
         filled
     }
 
-    /// All columns, table by table.
+    /// Returns all columns of the schema, grouped by table.
     pub async fn columns(&mut self) -> Vec<Column> {
         let rows = match &mut self.owner {
             Session::File(file) => sqlx::query_as(SQLITE_COLUMNS).fetch_all(file).await,
@@ -112,7 +112,7 @@ impl Filled {
         rows.expect("the schema").into_iter().map(column).collect()
     }
 
-    /// What an audit finds after a change to a table of the schema. The change is then undone.
+    /// Applies `change` to the SQL table `table`, runs an audit, and undoes the change. Returns the findings.
     pub async fn findings_after(&mut self, table: &str, change: &str, only: Option<TableId>) -> Vec<String> {
         self.run(&format!("CREATE TEMP TABLE kept AS SELECT * FROM {table}")).await;
         assert!(self.run(change).await > 0, "{table} needs a row for: {change}");
@@ -121,8 +121,9 @@ impl Filled {
         findings
     }
 
-    /// The findings and warnings of a full audit after the marks. An incremental one must notice a new change too,
-    /// except for strays and reports. The rows of tables and wallets are always new.
+    /// Returns the findings and warnings of a full audit. Also checks that an incremental audit from marks that precede
+    /// the changed row detects the change, unless only stray rows or reports are affected. Incremental audits always
+    /// check the rows of tables and wallets.
     async fn old_and_new(&self, table: &str, change: &str) -> Vec<String> {
         let found = async |marks: &Marks, extent| {
             let (report, _) = since(&*self.store, marks, extent).await;
@@ -131,7 +132,7 @@ impl Filled {
         };
         let (full, start) = (found(&self.marks, Extent::Full).await, Marks::default());
         let before = match table {
-            // The tests change the first rows of these.
+            // The tests change the first rows of these tables, so the audit must start from the beginning.
             "table_records" | "tlog_leaves" => &start,
             "hands" | "hand_records" | "hand_players" | "wallet_records" | "tlog_hashes" => &self.early_marks,
             _ => &self.marks,
@@ -147,7 +148,7 @@ impl Filled {
         self.names.in_words(&findings)
     }
 
-    /// Runs statements with names like `:H1`. Returns how many rows they have changed.
+    /// Runs SQL that may contain placeholders such as `:H1`. Returns the number of changed rows.
     pub async fn run(&mut self, sql: &str) -> u64 {
         let named = |id_in_sql| sqlx::raw_sql(AssertSqlSafe(self.names.in_sql(sql, id_in_sql)));
         let rows = match &mut self.owner {
@@ -161,14 +162,14 @@ impl Filled {
         rows.unwrap_or_else(|error| panic!("{sql}: {error}"))
     }
 
-    /// Checks that all changes were undone.
+    /// Checks that all changes were undone, and closes the store.
     pub async fn close(self) {
         assert_eq!(self.findings(None).await, [""; 0]);
         self.store.close().await;
     }
 }
 
-/// Plays at two tables, until the log has a stored hash. The last leaf stays in the queue.
+/// Plays at two tables until the log is long enough to store a subtree hash. The last leaf stays in the queue.
 async fn fill(shared: &Arc<dyn Store>) -> (Names, Marks) {
     let store = &**shared;
     let first = seated(store).await;

@@ -1,5 +1,5 @@
-//! Promises 4 and 5: the owner of the file can change records and make every hash right again. The replay and the
-//! proofs of the cards still find it.
+//! Tests forgeries in which the owner of the database changes records and recomputes their hashes. Replay and the card
+//! proofs must still detect them (promises 4 and 5).
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use super::asked::ends;
 use super::played::{Played, TABLE, are_expected, audited};
 use super::service::key_file;
 
-/// A record to be forged. Those of hands come with the number of the hand.
+/// A record to be forged. A hand record includes the number of its hand.
 enum Record<'a> {
     Table(&'a mut TableRecord),
     Hand(u64, &'a mut HandRecord),
@@ -30,7 +30,7 @@ fn hex(bytes: &[u8]) -> String {
     format!("x'{}'", bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat())
 }
 
-/// Writes the history of the table and of a wallet anew, with other records.
+/// Applies `forgery` to every record of the table, its hands and one wallet, and recomputes their hash chains.
 async fn forge(path: &Path, forgery: Forgery) {
     let store = SqliteStore::open(path).await.expect("a store");
     let wallet = player("p1-of-1");
@@ -85,7 +85,7 @@ async fn forge(path: &Path, forgery: Forgery) {
     tamper(path, &sql.join("; ")).await;
 }
 
-/// The opening of a hand.
+/// Returns the `Opening` in `record`, if it is the first record of a hand.
 fn opening(record: &mut HandRecord) -> Option<&mut Opening> {
     match record.events.first_mut() {
         Some(Event::HandOpened(opening)) => Some(Arc::make_mut(opening)),
@@ -97,7 +97,7 @@ fn settles(record: &HandRecord) -> bool {
     record.events.iter().any(|event| matches!(event, Event::HandSettled { .. }))
 }
 
-/// As if the settings of the table had always opened the decks, and the second hand gave this seed.
+/// Forges `record` as if the table had always had `open_decks` set, and the second hand had revealed `seed`.
 fn open_deck(record: Record<'_>, seed: u8) {
     match record {
         Record::Table(record) => record.state.settings.hand.open_decks = true,
@@ -113,7 +113,7 @@ fn open_deck(record: Record<'_>, seed: u8) {
     }
 }
 
-/// Changes the records of a hand.
+/// Applies `change` if `record` belongs to hand `number`.
 fn of_hand(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandRecord)) {
     match record {
         Record::Hand(found, record) if found == number => change(record),
@@ -121,7 +121,7 @@ fn of_hand(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandRecord)
     }
 }
 
-/// Changes the opening of a hand.
+/// Applies `change` to the `Opening` of hand `number`.
 fn of_opening(number: u64, record: Record<'_>, change: impl FnOnce(&mut Opening)) {
     of_hand(number, record, |record| {
         if let Some(opening) = opening(record) {
@@ -130,7 +130,7 @@ fn of_opening(number: u64, record: Record<'_>, change: impl FnOnce(&mut Opening)
     });
 }
 
-/// Changes what a hand continues.
+/// Applies `change` to the `HandStart` that links hand `number` to its table and to the previous hand.
 fn of_start(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandStart)) {
     of_hand(number, record, |record| {
         if let Some(start) = &mut record.start {
@@ -139,7 +139,7 @@ fn of_start(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandStart)
     });
 }
 
-/// Changes the proof that ends the play of the first hand.
+/// Applies `change` to the nodes of the card proof that ends play in the first hand.
 fn of_proof(record: Record<'_>, change: impl FnOnce(&mut Vec<[u8; 32]>)) {
     of_hand(1, record, |record| {
         if !record.proof.nodes.is_empty() {
@@ -148,7 +148,7 @@ fn of_proof(record: Record<'_>, change: impl FnOnce(&mut Vec<[u8; 32]>)) {
     });
 }
 
-/// Changes the table's record with this request.
+/// Applies `change` if `record` is the table record with the request ID `request`.
 fn of_table(request: &str, record: Record<'_>, change: impl FnOnce(&mut TableRecord)) {
     match record {
         Record::Table(record) if record.origin.request_id == request => change(record),
@@ -156,7 +156,7 @@ fn of_table(request: &str, record: Record<'_>, change: impl FnOnce(&mut TableRec
     }
 }
 
-/// Changes the wallet's record with this request.
+/// Applies `change` if `record` is the wallet record with the request ID `request`.
 fn of_wallet(request: &str, record: Record<'_>, change: impl FnOnce(&mut WalletRecord)) {
     match record {
         Record::Wallet(record) if record.origin.request_id == request => change(record),
@@ -164,7 +164,7 @@ fn of_wallet(request: &str, record: Record<'_>, change: impl FnOnce(&mut WalletR
     }
 }
 
-/// What is forged, how, and all findings.
+/// A description of the forgery, the function that applies it, and all expected findings.
 type Case = (&'static str, Forgery, &'static [&'static str]);
 
 const WRONG_PROOF: &[&str] = &["replay: hand H1, record *: the proof of the cards does not hold: *"];
@@ -223,7 +223,7 @@ const GAME: &[Case] = &[
     (
         "the stack of a player",
         |record| of_opening(3, record, |opening| opening.dealt_in[0].stack += chips(1)),
-        // The replay goes on with the forged stack. So the next hand does not fit either.
+        // Replay continues with the forged stack, so the next hand does not match either.
         &[
             "replay: hand H3, record 1: HandOpened does not fit the seats of the table",
             "replay: hand H4, record 1: HandOpened does not fit the seats of the table",
@@ -289,7 +289,8 @@ const CHIPS: &[Case] = &[
     ),
 ];
 
-/// A good forger would hash the log again too. So what the log shows does not count here.
+/// Audits the file and returns only the findings about records. Findings about the log are ignored, because a careful
+/// forger would rehash the log too.
 async fn in_records(played: &Played, path: &Path, scope: &Scope) -> Vec<String> {
     let store = SqliteStore::open(path).await.expect("a store");
     let (report, ended) = check(&store, scope, &mut |_| {}).await;
@@ -298,7 +299,7 @@ async fn in_records(played: &Played, path: &Path, scope: &Scope) -> Vec<String> 
     played.names.in_words(&report.records.findings)
 }
 
-/// The fourth hand is open, so the log does not have it.
+/// Forges the fourth hand, because it is still open and so has no leaf in the log.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hand_that_admits_a_script_is_counted() {
     let played = Played::new().await;
@@ -311,7 +312,7 @@ async fn a_hand_that_admits_a_script_is_counted() {
     ends(&reconcile(&["--key-file", &keys]), 1, &["it comes from a seed, but the first record calls it scripted"]);
 }
 
-/// A list of that day would not have the hand.
+/// If the time in a hand's ID were wrong, the hand would be missing from the list of hands for its day.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_id_of_a_hand_has_its_time() {
     let played = Played::new().await;
@@ -319,7 +320,7 @@ async fn the_id_of_a_hand_has_its_time() {
     forge(&path, |record| of_hand(4, record, |record| record.origin.at.0 += 86_400_000_000)).await;
     let findings = played.names.in_words(&audited(&path, None).await.findings);
     assert!(are_expected(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
-    // A stall cannot make the first record older than the id.
+    // A first record that is older than the ID is a finding too, because no stall can explain it.
     let path = played.copy();
     forge(&path, |record| of_hand(4, record, |record| record.origin.at.0 -= 86_400_000_000)).await;
     let findings = played.names.in_words(&audited(&path, None).await.findings);

@@ -1,4 +1,5 @@
-//! A stall delays a record, and that is not the house's fault. `failures::outage` has a real stall.
+//! Tests that a record stored late is only a warning, because a stall can delay a write through no fault of the house.
+//! `failures::outage` tests a real stall.
 
 use support::books::{Step, What};
 use support::command::{Serve, run};

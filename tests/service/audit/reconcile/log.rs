@@ -1,4 +1,5 @@
-//! One thing is changed in the log, or a whole stream is erased beside it. The audit names it, and nothing else.
+//! Damages the signed log in one place, or erases a whole stream that it covers. The audit must report that damage and
+//! nothing else.
 
 use razz_dealer::audit::{Report, Scope};
 use razz_dealer::engine::TableCommand;
@@ -8,10 +9,11 @@ use support::model::{chips, player, seat};
 use super::owner::{Owner, history};
 use super::played::are_expected;
 
-/// A change in SQL, and the beginning of every finding in the log.
+/// An SQL statement, and the prefix of each expected finding about the log.
 type Case = (&'static str, &'static [&'static str]);
 
-/// The log of [`history`] has 21 leaves. Those of ann's wallet are 0, 4, 13, 15 and 20, and 9 is cy's only one.
+/// Cases for the log of [`history`], which has 21 leaves. Ann's wallet has leaves 0, 4, 13, 15 and 20, and Cy's has
+/// only leaf 9.
 const SHORT: &[Case] = &[
     ("SELECT 1", &[]),
     (
@@ -66,14 +68,14 @@ const SHORT: &[Case] = &[
 ];
 
 const ONLY_POSTGRES: &[Case] = &[
-    // All is well: the record waits for the next turn.
+    // A leaf that is still queued for the next update of the log is not a finding.
     ("INSERT INTO tlog_queue (leaf) SELECT leaf FROM tlog_leaves WHERE n = 20; :FORGET_THE_LAST_LEAF", &[]),
     (
         "INSERT INTO tlog_queue (leaf) SELECT leaf FROM tlog_leaves WHERE n = 20; :FORGET_THE_LAST_LEAF; \
          UPDATE wallets SET seq = 4 WHERE player = 'ann'; DELETE FROM wallet_records WHERE player = 'ann' AND seq = 5",
         &["wallet of ann, record 5: it is missing, but it is in the queue of the log"],
     ),
-    // The erased wallet has a leaf, but no search by key finds it.
+    // The erased wallet still has a leaf, but the altered function hides it from lookups by key.
     (
         "DELETE FROM wallet_records WHERE player = 'cy'; DELETE FROM wallets WHERE player = 'cy'; \
          CREATE OR REPLACE FUNCTION razz_leaf_key(leaf bytea) RETURNS bytea LANGUAGE sql IMMUTABLE \
@@ -86,7 +88,7 @@ const ONLY_POSTGRES: &[Case] = &[
 const FORGET_THE_LAST_LEAF: &str =
     "DELETE FROM tlog_leaves WHERE n = 20; UPDATE tlog_head SET size = 0, root = sha256(''), checkpoint = NULL";
 
-/// The log of [`long_history`] has 768 leaves.
+/// Cases for the log of [`long_history`], which has 768 leaves.
 const LONG: &[Case] = &[
     ("SELECT 1", &[]),
     ("DELETE FROM tlog_hashes WHERE n = 1", &["log: the stored hash of leaves 256 to 511 is missing"]),
@@ -94,14 +96,14 @@ const LONG: &[Case] = &[
         "UPDATE tlog_hashes SET hash = (SELECT root FROM tlog_head) WHERE n = 2",
         &["log: the stored hash of leaves 512 to 767 is wrong"],
     ),
-    // A page of the wallet's leaves ends between the two.
+    // A page boundary in the wallet's leaves falls between the original leaf and its duplicate.
     (
         "INSERT INTO tlog_leaves SELECT 768, leaf FROM tlog_leaves WHERE n = 499",
         &["wallet of ann, record 500: it is logged twice"],
     ),
 ];
 
-/// More transfers, hands and leaves than one page has.
+/// Returns a history with more transfers, hands and leaves than fit in one page.
 fn long_history() -> Vec<Step> {
     let sit =
         |number, name| TableCommand::TakeSeat { seat: Some(seat(number)), player: player(name), chips: chips(2_000) };
@@ -148,7 +150,7 @@ async fn damage_to_the_log_is_named_on_postgres() {
     check(&mut owner, &history(), &[SHORT, ONLY_POSTGRES].concat()).await;
 }
 
-/// There is no archive: hands that were moved away are missing, whatever the owner calls it.
+/// The dealer has no archive feature, so hands that the owner has moved elsewhere count as missing.
 #[tokio::test]
 async fn many_erased_hands_are_counted() {
     let (mut owner, history) = (Owner::of_file().await, long_history());

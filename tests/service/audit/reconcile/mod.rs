@@ -1,5 +1,5 @@
-//! Promise 5: the record is whole. Any damage to a database is found and named, and hides no other damage. What only
-//! moves is not taken for damage.
+//! Tests of `reconcile` (promise 5). An audit must detect and identify any damage to a database, even next to other
+//! damage, and must not mistake concurrent play for damage.
 
 mod acknowledged;
 mod asked;

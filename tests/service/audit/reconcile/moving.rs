@@ -1,4 +1,4 @@
-//! An audit beside running play: what only moves is not taken for damage.
+//! Tests that an audit does not mistake concurrent play for damage.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,7 +20,7 @@ on_both!(what_moves_is_not_damaged: slow);
 
 const HANDS: u64 = 50;
 
-/// Plays hands. During every hand, chips are deposited and added.
+/// Plays `HANDS` hands at a new table. During each hand, a player deposits chips and adds them to their stack.
 async fn play(store: Arc<dyn Store>, number: u16) {
     let store = &*store;
     let mut model = Model::seated(store, number, &[10_000, 10_000, 10_000]).await;
@@ -38,7 +38,7 @@ async fn play(store: Arc<dyn Store>, number: u16) {
 async fn what_moves_is_not_damaged(ground: &Ground) {
     let store = ground.store().await;
     let tables: Vec<_> = (1..=3).map(|number| tokio::spawn(play(Arc::clone(&store), number))).collect();
-    // Leaves move from the queue to the log, and the head moves too.
+    // Keep moving leaves from the queue to the log, and advancing the head, while the audits run.
     let (log, audited) = (Log::new(Arc::clone(&store), vec![signer(1)]), Arc::new(AtomicBool::new(false)));
     log.start().await.expect("started");
     let is_over = Arc::clone(&audited);

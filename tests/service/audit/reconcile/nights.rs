@@ -1,4 +1,4 @@
-//! An audit that starts after the marks of an earlier one.
+//! Tests incremental audits, which resume from the marks of an earlier audit.
 
 use std::sync::Arc;
 
@@ -22,14 +22,14 @@ pub async fn since(store: &dyn Store, earlier: &Marks, extent: Extent) -> (Repor
     (report, marks.expect("a whole audit"))
 }
 
-/// The marks of an audit that must have no finding.
+/// Runs an audit, checks that it has no findings, and returns its marks.
 pub async fn clean(store: &dyn Store, earlier: &Marks, extent: Extent) -> Marks {
     let (report, marks) = since(store, earlier, extent).await;
     assert_eq!(Reconciled::from(report).findings, []);
     marks.expect("marks")
 }
 
-/// Moves the head to the last record.
+/// Hashes all pending leaves, so that the head of the log covers the last record.
 pub async fn hash_log(store: &Arc<dyn Store>) {
     let log = Log::new(Arc::clone(store), vec![signer(1)]);
     log.start().await.expect("started");
@@ -70,7 +70,7 @@ async fn a_game_can_be_split_after_any_commit(ground: &Ground) {
         loop {
             let commit = step.unwrap_or(until_played_out)(&model, &splits.len().to_string());
             model.commit(store, commit).await.expect("committed");
-            // What is not hashed yet moves no mark.
+            // The marks do not advance past records that the log has not hashed yet.
             let last = splits.last().expect("marks");
             assert_eq!(clean(store, last, Extent::New).await, *last);
             hash_log(&shared).await;
@@ -90,7 +90,8 @@ async fn a_game_can_be_split_after_any_commit(ground: &Ground) {
     store.close().await;
 }
 
-/// Its leaf is old, and so not read again. But the mark is before the hand, and so before the record.
+/// An incremental audit does not read the record's leaf again. It must still detect the deletion, because the table's
+/// mark precedes the open hand, and therefore the record.
 async fn a_record_that_was_logged_during_a_hand_cannot_be_taken_back(ground: &Ground) {
     let store = ground.store().await;
     let mut model = Model::dealt(&*store, 1).await;
@@ -107,7 +108,8 @@ async fn a_record_that_was_logged_during_a_hand_cannot_be_taken_back(ground: &Gr
     store.close().await;
 }
 
-/// Ann buys in, and a thief cashes out, but no table knows of it. All sums hold, and the log has both transfers.
+/// Ann buys in and a thief cashes out, but no table has a record of either transfer. All totals are correct, and the
+/// log contains both transfers.
 #[tokio::test]
 #[ignore = "needs Postgres: tests/run"]
 async fn made_up_transfers_at_a_table_are_found() {
@@ -115,7 +117,8 @@ async fn made_up_transfers_at_a_table_are_found() {
         let honest = owner.books(&history());
         owner.write(&honest, &honest, &honest).await;
         let marks = owner.audit_since(&Marks::default(), Extent::Full).await.1.expect("marks");
-        // Records that move no chips, records before the first and after the last, and a table that does not exist.
+        // The transfers refer to records that move no chips, to records before the first or after the last, or to a
+        // table that does not exist.
         for places in [[(1, 1), (2, 1)], [(1, 0), (2, 0)], [(1, 90), (1, 91)], [(9, 1), (9, 2)]] {
             let [from, to] = places.map(|(table, seq)| (table_id(table), Seq(seq)));
             let mut steps = history();
@@ -145,8 +148,8 @@ async fn ten_times_the_old_hands_cost_a_night_no_more_rows() {
         }
         hash_log(store).await;
     }
-    // Dead rows count as read, and `VACUUM` keeps them while an older transaction is open in any database. So nothing
-    // else may run on this server. Autovacuum could also change a plan, with new statistics.
+    // Use a private server, because dead rows count as reads and `VACUUM` keeps them while an older transaction is open
+    // in any database. Disable autovacuum, because new statistics could change a query plan.
     let cluster = Cluster::start();
     run(cluster.url(), "ALTER SYSTEM SET autovacuum = off").await;
     run(cluster.url(), "SELECT pg_reload_conf()").await;

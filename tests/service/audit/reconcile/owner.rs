@@ -1,4 +1,4 @@
-//! The owner of a database, for whom no trigger runs, and a small house in it.
+//! A fixture that writes to a database as its owner, with triggers disabled, and a short history to store in it.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use support::database::{Database, url};
 use support::model::{chips, player, seat};
 use tempfile::TempDir;
 
-/// Two tables and three players. Each kind of step also comes last in its stream.
+/// Returns a history with two tables and three players. Each kind of step is the last in at least one stream.
 pub fn history() -> Vec<Step> {
     let sit = |table, number, name| {
         What::Change(
@@ -57,7 +57,7 @@ pub fn open_deck(auditor: &str) -> TableCommand {
 }
 
 pub struct Owner {
-    /// When the history begins.
+    /// The time at which the history begins.
     pub start: Micros,
     database: Owned,
 }
@@ -68,7 +68,7 @@ enum Owned {
 }
 
 impl Owner {
-    /// The file is in memory if the system has a folder for that.
+    /// Creates an SQLite database, in `/dev/shm` if that is available.
     pub async fn of_file() -> Owner {
         let folder = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).expect("a folder");
         let path = file_in(&folder);
@@ -97,7 +97,7 @@ impl Owner {
         }
     }
 
-    /// The URL for a command.
+    /// Returns the URL to pass as `--database`.
     pub fn url(&self) -> String {
         match &self.database {
             Owned::File(folder) => format!("sqlite:{}", file_in(folder).display()),
@@ -105,12 +105,12 @@ impl Owner {
         }
     }
 
-    /// The books of a history that is possible.
+    /// Computes the records and leaves of `history`, which must be valid.
     pub fn books(&self, history: &[Step]) -> Books {
         Books::of(self.start, history).expect("a possible history")
     }
 
-    /// Replaces the records, the leaves and the head by those of these books.
+    /// Overwrites the stored records, leaves and log head, taking each from the corresponding argument.
     pub async fn write(&mut self, records: &Books, leaves: &Books, head: &Books) {
         let sql = self.dialect();
         self.run(&[records.write_records(sql), leaves.write_leaves(sql), head.write_head(sql)].concat()).await;
@@ -128,7 +128,7 @@ impl Owner {
         }
     }
 
-    /// Replaces everything by these books, and lets a dealer hash and sign their log. Returns the checkpoint.
+    /// Overwrites the database with `books`, then hashes and signs the log as a dealer would. Returns the checkpoint.
     pub async fn sign(&mut self, books: &Books) -> String {
         self.write(books, books, &Books::default()).await;
         self.run("DELETE FROM tlog_hashes").await;
@@ -143,7 +143,7 @@ impl Owner {
         note
     }
 
-    /// What an auditor finds.
+    /// Runs a full audit and returns its report.
     pub async fn audit(&self, scope: &Scope) -> Report {
         let store = self.open().await;
         let (report, ended) = check(&*store, scope, &mut |_| {}).await;
@@ -166,7 +166,7 @@ impl Owner {
         }
     }
 
-    /// The owner cannot change a file that is in use.
+    /// Closes an SQLite store, because the owner cannot change a file that is in use.
     async fn close(&self, store: &dyn Store) {
         if self.dialect() == Dialect::Sqlite {
             store.close().await;

@@ -1,4 +1,4 @@
-//! A file in which much has happened.
+//! A fixture with played hands and transfers in an SQLite file, and helpers for matching audit findings.
 
 use std::path::{Path, PathBuf};
 
@@ -12,9 +12,9 @@ use support::model::{Model, chips};
 use tempfile::TempDir;
 use uuid::Uuid;
 
-/// The table where the hands are played: two settled, one voided, one open.
+/// The table at which four hands are played. Two are settled, one is voided and one stays open.
 pub const TABLE: TableId = table(1);
-/// A table at which nobody ever sat.
+/// A table that has never had a player.
 pub const EMPTY: TableId = table(2);
 
 const fn table(number: u8) -> TableId {
@@ -23,20 +23,20 @@ const fn table(number: u8) -> TableId {
     TableId(id)
 }
 
-/// The ids that the tests call `T`, and `H1` to `H4`: the table and its hands.
+/// Maps the placeholders `T` and `H1` to `H4` to the IDs of the table and its hands.
 pub struct Names(Vec<(String, Uuid)>);
 
 impl Names {
-    /// A statement with ids in the place of names like `:H1`.
+    /// Replaces placeholders such as `:H1` in `sql` with the real IDs.
     pub fn in_sql(&self, sql: &str, id_in_sql: fn(&Uuid) -> String) -> String {
         let named = |sql: String, (name, id): &(String, Uuid)| sql.replace(&format!(":{name}"), &id_in_sql(id));
         self.0.iter().fold(sql.to_owned(), named)
     }
 
-    /// Findings, each with its type, and with the names instead of ids.
+    /// Formats each finding with its kind as a prefix, and with placeholders instead of IDs.
     pub fn in_words(&self, findings: &[Finding]) -> Vec<String> {
         let named = |text: String| self.0.iter().fold(text, |text, (name, id)| text.replace(&id.to_string(), name));
-        // The name of a hand stands for its table and number too.
+        // A hand's placeholder also replaces its table and number.
         let shorter = |text: String, number| {
             text.replace(&format!("table T hand {number} (H{number})"), &format!("hand H{number}"))
         };
@@ -45,7 +45,7 @@ impl Names {
     }
 }
 
-/// A file in which chips have moved in every way.
+/// An SQLite database that contains every kind of transfer.
 pub struct Played {
     folder: TempDir,
     pub names: Names,
@@ -60,14 +60,14 @@ impl Played {
         Played { folder, names }
     }
 
-    /// A copy to be damaged, in the place of the one before.
+    /// Returns a fresh copy of the database for a test to damage. It overwrites the previous copy.
     pub fn copy(&self) -> PathBuf {
         let copy = self.folder.path().join("copy.db");
         std::fs::copy(self.folder.path().join("played.db"), &copy).expect("a copy");
         copy
     }
 
-    /// A copy that was damaged by a statement with names.
+    /// Returns a copy of the database after running `sql` on it. `sql` may contain placeholders.
     pub async fn damaged(&self, sql: &str) -> PathBuf {
         let copy = self.copy();
         tamper(&copy, &self.names.in_sql(sql, |id| format!("x'{}'", id.simple()))).await;
@@ -75,7 +75,7 @@ impl Played {
     }
 }
 
-/// Moves chips in every way.
+/// Plays four hands and makes every kind of transfer.
 pub async fn play(store: &dyn Store) -> Names {
     play_at(store, seated(store).await).await
 }
@@ -113,8 +113,7 @@ pub async fn play_at(store: &dyn Store, mut model: Model) -> Names {
     Names(names)
 }
 
-/// Whether the findings are the expected ones, in their order. An expected one is the beginning of a text, in which `*`
-/// stands for anything.
+/// Returns whether `findings` match `expected`, in order. Each expected text is a prefix, in which `*` is a wildcard.
 pub fn are_expected(findings: &[String], expected: &[&str]) -> bool {
     findings.len() == expected.len() && findings.iter().zip(expected).all(|(text, expected)| begins(text, expected))
 }
@@ -125,7 +124,7 @@ fn begins(text: &str, expected: &str) -> bool {
     parts.try_fold(rest.unwrap_or_default(), |rest, part| Some(rest.split_once(part)?.1)).is_some() && rest.is_some()
 }
 
-/// What an audit of the file finds.
+/// Audits the SQLite file at `path`.
 pub async fn audited(path: &Path, only: Option<TableId>) -> Reconciled {
     let store = SqliteStore::open(path).await.expect("a store");
     let reconciled = reconcile(&store, only, &mut |_| {}).await.expect("reconciled");

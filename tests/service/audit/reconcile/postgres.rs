@@ -1,5 +1,5 @@
-//! Damage in Postgres by its superuser, for whom no trigger runs. The audit is the same as for SQLite, but its reads
-//! are other statements.
+//! Damages a Postgres database as its superuser, with triggers disabled. The audit logic is the same as for SQLite, but
+//! it reads through different queries.
 
 use razz_dealer::audit::reconcile;
 use razz_dealer::store::Store;
@@ -8,7 +8,8 @@ use support::database::{Database, url};
 
 use super::played::{are_expected, play};
 
-/// A change in SQL, and the beginning of every finding that it leads to. `T` is the table, `H1` to `H4` are its hands.
+/// Each case has an SQL statement, and the prefix of each expected finding. `T` is the table, and `H1` to `H4` are its
+/// hands.
 const CASES: &[(&str, &[&str])] = &[
     ("SELECT 1", &[]),
     (

@@ -1,4 +1,4 @@
-//! `reconcile --connect`, and where the command takes its database and its keys from.
+//! Tests `reconcile --connect`, and how the command chooses its database and key file.
 
 use razz_dealer::evidence::{Checkpoint, Head};
 use razz_dealer::pb;
@@ -14,7 +14,7 @@ use super::asked::ends;
 use super::checkpoints::file;
 use super::owner::{Owner, history, signer};
 
-/// The key that the forger seals decks with.
+/// Writes a key file with the key that encrypts the forged decks, and returns its path.
 pub fn key_file(folder: &std::path::Path) -> String {
     let path =
         file(folder, "deck.key", &format!("razz-dealer-key v1 {} {}\n", support::house::key(1).id(), "01".repeat(32)));
@@ -42,7 +42,7 @@ async fn a_service_gives_the_same_output() {
     let serve = Serve::spawn(command(&serve));
     let address = serve.addr().to_string();
 
-    // The output says how much the reports count.
+    // The output says how much of the log the reports cover, so wait until they have caught up.
     crate::reports::compare::counted(&mut serve.client().await).await;
 
     let cases: [(&[&str], &str); 4] = [
@@ -80,7 +80,8 @@ async fn only_keys_that_are_asked_for_must_be_readable() {
 
 type Answer = Result<pb::ReconcileResponse, Status>;
 
-/// A service that ignores the request, as one of release 0.1.0 does with the new fields. The test gives its answers.
+/// A mock service that ignores the request, just as release 0.1.0 ignores newer fields. The test supplies the
+/// responses.
 struct Released(mpsc::UnboundedSender<mpsc::Sender<Answer>>);
 
 #[tonic::async_trait]

@@ -1,4 +1,4 @@
-//! `reconcile --state`, as an auditor runs it.
+//! Tests `reconcile --state` through the command line.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -17,7 +17,7 @@ use super::asked::ends;
 use super::checkpoints::file;
 use super::owner::{Owner, history, signer};
 
-/// A house with 21 leaves. The auditor's first check saw 17 of them.
+/// A database whose log has 21 leaves, and a state file from a first check that saw 17 of them.
 pub struct Audited {
     pub owner: Owner,
     pub honest: Books,
@@ -74,7 +74,7 @@ async fn a_night_says_what_it_left_out_and_saves_the_marks_of_a_full_check() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn a_finding_stays_until_a_full_check_finds_it_mended() {
     let mut house = Audited::new().await;
-    // Whether a night finds it, the damage, and a part of the finding.
+    // Each case has whether an incremental check detects the damage, the SQL that causes it, and part of the finding.
     for (is_new, damage, finding) in [
         (true, "UPDATE hand_players SET won = won + 1 WHERE ended = 3", "the result is"),
         (true, "UPDATE tables SET hand_open = true", "the latest hand is open, but it has an end"),
@@ -193,7 +193,7 @@ async fn a_file_that_cannot_be_used_is_refused_and_left_alone() {
 #[ignore = "needs Postgres: tests/run"]
 async fn a_run_that_dies_while_it_saves_leaves_the_old_file_whole() {
     let mut house = Audited::new().await;
-    // The limit would stop the files of SQLite too.
+    // Switch to Postgres, because the file size limit below would also block SQLite's writes.
     let start = std::mem::replace(&mut house.owner, Owner::of_server().await).start;
     house.owner.start = start;
     house.owner.sign(&house.honest).await;
@@ -224,7 +224,7 @@ async fn a_run_waits_for_another_one() {
 #[tokio::test]
 async fn a_full_check_clears_the_finding_of_a_stall_in_a_released_file() {
     let mut house = Audited::new().await;
-    // The release had the same text for an early and a late record.
+    // The released version reported early and late records with the same text, so an early record produces its finding.
     house.owner.run("UPDATE wallet_records SET stored_at = stored_at - 7000000 WHERE player = 'cy'").await;
     ends(&house.check(&["--full"]), 1, &[]);
     house.owner.run("UPDATE wallet_records SET stored_at = stored_at + 14000000 WHERE player = 'cy'").await;

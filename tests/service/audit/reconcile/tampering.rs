@@ -1,5 +1,5 @@
-//! Promise 5 against the owner of the database. The owner changes, erases, adds and reorders hands, table records and
-//! transfers, and computes all chains and balances again.
+//! Randomised tests of promise 5 against a dishonest database owner. The owner changes, erases, adds and reorders
+//! hands, table records and transfers, and then recomputes all hash chains and balances.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +29,7 @@ enum Object {
     Transfer,
 }
 
-/// How much of the log the owner computes again.
+/// How much of the signed log the owner recomputes to hide the change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Cover {
     Everything,
@@ -81,12 +81,12 @@ fn change(dice: &mut Dice, step: &mut Step) {
             *amount += chips(more.into());
         }
         What::Change(_, command) => *command = open_deck("nobody"),
-        // Another time, and another request.
+        // A different step ID changes both the time and the request ID.
         What::Create(_) | What::Transfer(_) => step.id += 100,
     }
 }
 
-/// A changed history. It may be impossible, or have the same records.
+/// Returns a randomly altered history. The result may be invalid, or may produce the same records as the original.
 fn tamper(dice: &mut Dice, verb: Verb, object: Object) -> Vec<Step> {
     let mut steps = history();
     let candidates: Vec<usize> = (0..steps.len()).filter(|&at| object_of(&steps[at].what) == object).collect();
@@ -103,11 +103,11 @@ fn tamper(dice: &mut Dice, verb: Verb, object: Object) -> Vec<Step> {
     steps
 }
 
-/// One round. The owner has forged the books, and the auditor has kept checkpoints of these sizes.
+/// One round of the test: the honest and forged books, and the log sizes at which the auditor saved checkpoints.
 struct Round<'a> {
     honest: &'a Books,
     forged: Books,
-    /// The first leaf that differs.
+    /// The index of the first leaf that differs.
     first: usize,
     sizes: BTreeSet<usize>,
 }
@@ -119,13 +119,13 @@ impl<'a> Round<'a> {
             let Some(forged) = Books::of(owner.start, &tamper(dice, verb, object)) else { continue };
             let Some(first) = (0..size).find(|&at| forged.leaves.get(at) != honest.leaves.get(at)) else { continue };
             let mut sizes: BTreeSet<usize> = (0..dice.below(8)).map(|_| below(dice, size + 1)).collect();
-            // At least one covers the change.
+            // Make sure that at least one checkpoint covers the change.
             sizes.insert(first + 1 + below(dice, size - first));
             return Round { honest, forged, first, sizes };
         }
     }
 
-    /// The checkpoints find the change, and confine it to the leaves between two of them.
+    /// Checks that the checkpoints reveal the change, and narrow it down to the leaves between two of them.
     fn check_checkpoints(&self, report: &Report) {
         let from = self.sizes.range(..=self.first).next_back().copied().unwrap_or(0);
         let to = *self.sizes.range(self.first + 1..).next().expect("a checkpoint that covers it");
@@ -144,7 +144,7 @@ impl<'a> Round<'a> {
         }
     }
 
-    /// The hands and records that were erased, changed or added.
+    /// Returns the names of the hands and records that were erased, changed or added.
     fn differences(&self) -> BTreeSet<String> {
         let by_key = |books: &Books| -> BTreeMap<Vec<u8>, Leaf> {
             books.leaves.iter().map(|leaf| (leaf.subject.key(), leaf.clone())).collect()
@@ -155,7 +155,7 @@ impl<'a> Round<'a> {
         erased.chain(changed_or_added).map(|(_, leaf)| leaf.subject.to_string()).collect()
     }
 
-    /// There is one finding for each of them, and no other.
+    /// Checks that the log has exactly one finding for each erased, changed or added hand or record.
     fn check_names(&self, report: &Report) {
         let mut named: Vec<String> = report.log.iter().map(|found| found.at.to_string()).collect();
         named.sort();
@@ -163,10 +163,10 @@ impl<'a> Round<'a> {
     }
 }
 
-/// Each round has its own dice, so the round of a failure can be run alone.
+/// Runs the given rounds. Each round is seeded with its number, so a failed round can be rerun alone.
 async fn tamper_with(mut owner: Owner, rounds: std::ops::Range<u64>) {
     let honest = owner.books(&history());
-    // For each step, the size of the log before it, and the marks of an audit at that time.
+    // Maps the size of the log after each prefix of the history to the marks of an audit at that point.
     let mut nights = BTreeMap::new();
     for steps in 0..=history().len() {
         let books = owner.books(&history()[..steps]);
@@ -175,14 +175,15 @@ async fn tamper_with(mut owner: Owner, rounds: std::ops::Range<u64>) {
     }
     let verbs = [Verb::Change, Verb::Erase, Verb::Add, Verb::Reorder];
     let kinds = verbs.map(|verb| [Object::Hand, Object::TableRecord, Object::Transfer].map(|object| (verb, object)));
-    // Five covers and twelve kinds, so each kind meets each cover.
+    // Five and twelve are coprime, so cycling through both lists combines each kind with each entry of `covers`.
     let covers = [Cover::Everything, Cover::Nothing, Cover::Everything, Cover::Leaves, Cover::Everything];
     for ((number, &(verb, object)), &cover) in
         rounds.zip(kinds.as_flattened().iter().cycle()).zip(covers.iter().cycle())
     {
         println!("round {number}: {verb:?} a {object:?}, and cover {cover:?}");
         let mut dice = Dice::new(SEED, number);
-        // A step that only moves between those of other streams changes no record, but only the order of the log.
+        // Moving a step only past steps of other streams reorders the log but changes no record. Skip such a forgery if
+        // the log stays untouched.
         let round = std::iter::repeat_with(|| Round::draw(&mut dice, &owner, &honest, verb, object))
             .find(|round| cover != Cover::Nothing || !round.differences().is_empty())
             .expect("a forgery");
@@ -208,7 +209,7 @@ async fn tamper_with(mut owner: Owner, rounds: std::ops::Range<u64>) {
             Cover::Nothing => round.check_names(&report),
         }
         if cover == Cover::Everything {
-            // Without any checkpoint, the marks of a later audit give it away.
+            // Even without a checkpoint, the marks of an audit that saw the original leaf reveal the change.
             let (_, marks) = nights.range(round.first + 1..).next().expect("marks");
             let (later, next) = owner.audit_since(marks, [Extent::New, Extent::Full][below(&mut dice, 2)]).await;
             assert!(!later.log.is_empty() && next.is_none(), "{later:#?}");
@@ -223,7 +224,7 @@ async fn tamper_with(mut owner: Owner, rounds: std::ops::Range<u64>) {
     }
 }
 
-/// In 60 rounds, each kind meets each cover. `tests/run --long` plays 940.
+/// It takes 60 rounds to combine each kind of tampering with each `Cover`. `tests/run --long` runs 940.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn rounds_on_sqlite() {
