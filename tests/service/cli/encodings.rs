@@ -1,4 +1,4 @@
-//! Text files as Windows programs save them.
+//! Commands read text files in the encodings that Windows programs use.
 
 use std::fs;
 use std::path::Path;
@@ -16,7 +16,7 @@ const ENCODINGS: [Encoding; 3] = [
     |text| text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
 ];
 
-/// Rewrites files with a byte order mark and CRLF.
+/// Rewrites the files in the given encoding, with a byte order mark and CRLF line endings.
 fn convert(folder: &Path, names: &[&str], encode: Encoding) {
     for path in names.iter().map(|name| folder.join(name)) {
         let text = fs::read_to_string(&path).expect("a file").replace('\n', "\r\n");

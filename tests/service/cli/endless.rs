@@ -1,4 +1,4 @@
-//! No command reads an endless file.
+//! Commands limit the size of their input files, so they reject an endless file such as `/dev/zero`.
 
 use support::command::run;
 

@@ -1,4 +1,4 @@
-//! `razz-dealer init` never loses or replaces a key, and never signs a history.
+//! `razz-dealer init` never loses or replaces a key, and never signs an existing history.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,12 +17,12 @@ use support::wait::{PATIENCE, eventually};
 
 support::on_both!(a_second_run_changes_nothing, a_database_in_use_is_refused, racing_runs_agree_on_one_set_of_keys);
 
-/// In the order of their creation.
+/// The files that `init` writes, in the order in which it creates them.
 const FILES: [&str; 7] =
     ["deck.key", "tlog.key", "token-key.pem", "token-keys.json", "tlog.key.pub", "platform.token", "razz.toml"];
 const DIR: &str = "ann's room";
 
-/// A working directory for `init DIR`, and its options.
+/// A temporary working directory in which to run `init DIR`, and the options to pass to it.
 struct Machine(tempfile::TempDir, Vec<String>);
 
 impl Machine {
@@ -48,7 +48,7 @@ impl Machine {
         init
     }
 
-    /// Returns all output, which must have these words.
+    /// Runs `init`, checks its exit code and that its output contains `words`, and returns the output.
     #[track_caller]
     fn init(&self, more: &[&str], expected: i32, words: &str) -> String {
         let Ended { code, out, err } = Running::spawn(self.command(more)).ended(PATIENCE);
@@ -61,12 +61,12 @@ impl Machine {
         FILES.into_iter().filter_map(|file| Some((file, fs::read_to_string(self.path(file)).ok()?))).collect()
     }
 
-    /// Starts the dealer in another directory.
+    /// Starts a dealer with the generated configuration, from a different working directory.
     fn serve(&self) -> Serve {
         Serve::spawn(command(&["serve", "--config", &self.path("razz.toml").display().to_string()]))
     }
 
-    /// Checks that the dealer needs and accepts the token, and that the published key has signed its log.
+    /// Checks that the dealer requires and accepts the generated token, and that the published key verifies its log.
     async fn works(&self) {
         let serve = self.serve();
         let refused = serve.client().await.wallets.deposit(deposit(1, 5)).await.expect_err("no token");
@@ -158,7 +158,7 @@ async fn a_run_that_is_killed_after_any_file_is_finished_by_the_next() {
     for file in FILES.into_iter().chain(["", "razz.db", "razz.db-wal", "razz.db.created"]) {
         let machine = Machine::new(&[]);
         let mut running = Running::spawn(machine.command(&[]));
-        // The kill may come a little later. That must not matter.
+        // The kill may arrive slightly after the file appears, which must not affect the result.
         while !machine.path(file).exists() && running.is_running() {
             std::thread::yield_now();
         }

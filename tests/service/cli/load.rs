@@ -1,4 +1,4 @@
-//! `razz-dealer load`: its report and its journal. The crash tests show that it continues after a service dies.
+//! The report and the journal of `razz-dealer load`. The crash tests check that it continues after a dealer dies.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -9,7 +9,7 @@ use support::command::{Running, Serve, command, run};
 use support::journal::{self, Records};
 use support::wait::{PATIENCE, eventually};
 
-/// Runs `load`, which must end with exit code 0, and reads its report.
+/// Runs `load`, checks that it exits with code 0, and parses its report.
 fn report(args: &[&str]) -> serde_json::Value {
     let ended = run(&[&["load", "--json"], args].concat());
     assert_eq!(ended.code, Some(0), "{args:?}: {}{}", ended.out, ended.err);
@@ -24,8 +24,8 @@ fn count(report: &serde_json::Value, name: &str) -> u64 {
     report[name].as_u64().unwrap_or_else(|| panic!("{name} is not a count in {report}"))
 }
 
-/// Checks that each line of the journal is in the record once, at its place, and that every request in the record is in
-/// the journal. Returns the number of lines.
+/// Checks that each journal line is recorded exactly once and at the right position, and that every recorded request is
+/// in the journal. Returns the number of lines.
 async fn check(database: &Path, written: &Path) -> u64 {
     let lines = journal::read(written);
     Records::in_file(database).await.are_all_in(&lines);
@@ -47,7 +47,7 @@ async fn it_counts_what_it_plays_and_its_journal_is_the_record() {
     let rising = ["p50", "p90", "p99", "p99.9", "max"].map(latency);
     assert!(rising[0] > 0.0 && rising.is_sorted(), "{first}");
     // For each of the four tables, the journal has one table creation, six deposits, six buy-ins, three deals, and the
-    // actions. Nobody runs out of chips so soon.
+    // actions. No player runs out of chips in three hands.
     let made = |report| 4 * (1 + 6 + 6 + 3) + count(report, "acts");
     assert_eq!(check(&database, &written).await, made(&first));
     // A second run on the same database uses other tables and players, and appends to the journal.
@@ -90,12 +90,12 @@ fn watchers_get_the_updates_of_another_load() {
     let addr = serve.addr().to_string();
     let load = |args: &[&str]| report(&[&["--connect", &addr, "--tables", "2", "--warm-up", "0"], args].concat());
     let watched = thread::scope(|scope| {
-        // They start first, and must wait for the tables.
+        // The watchers start first, so they must wait for the tables to be created.
         let watchers = scope.spawn(|| load(&["--watchers", "6", "--seconds", "5"]));
         load(&["--rate", "50", "--seconds", "8"]);
         watchers.join().expect("no panic")
     });
-    // Taking the seats alone would give each watcher at most six updates.
+    // Seating the players accounts for at most six updates per watcher, so any others come from play.
     assert!(count(&watched, "updates") > 6 * 6 && count(&watched, "retries") == 0, "{watched}");
     assert_eq!(count(&watched, "active_watchers"), 6, "{watched}");
     let delay = watched["delay_ms"]["p50"].as_f64().expect("a delay");

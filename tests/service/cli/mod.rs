@@ -1,4 +1,4 @@
-//! The command `razz-dealer`, run as a process.
+//! Tests that run the `razz-dealer` command as a process.
 
 mod cut;
 mod encodings;

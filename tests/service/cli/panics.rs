@@ -1,7 +1,7 @@
-//! A panic in a call or at a table fails only that work. Any other panic ends `serve`.
+//! A panic while handling a call or a table fails only that operation. Any other panic terminates `serve`.
 //!
-//! The program has no way to panic on request. So these tests start their own binary again, run `serve` in it through
-//! the library, and plant the panics beside it.
+//! The program cannot be made to panic on request. These tests therefore start their own binary as a subprocess, which
+//! runs `serve` through the library and triggers the panics alongside it.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -20,7 +20,7 @@ use support::requests::{TABLE, fresh};
 use support::scene::Scene;
 use support::wait::{PATIENCE, eventually};
 
-/// Tells the second process where to panic.
+/// The environment variable that tells the subprocess where to panic.
 const PLACE: &str = "RAZZ_TEST_PANIC";
 
 #[test]
@@ -67,7 +67,7 @@ async fn serve_and_panic() {
     }
 }
 
-/// The first deal panics while it holds the lock of its table. The second one works.
+/// Deals twice. The first deal panics while it holds the table's lock, and the second must succeed.
 async fn deal_after_a_panic(by_clock: bool) {
     let deals = AtomicU32::new(0);
     let decks = Decks::Scripted(Arc::new(move |_, hand| {

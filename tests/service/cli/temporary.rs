@@ -1,4 +1,4 @@
-//! `demo`, `load` and `replay` have a temporary database. However they end, none of its files is left.
+//! `demo`, `load` and `replay` use a temporary database, and leave none of its files behind however they exit.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -8,19 +8,19 @@ use support::phh::STOLEN;
 use support::wait::{PATIENCE, eventually_blocking};
 use tempfile::TempDir;
 
-/// The signals, and the exit code that each must lead to. Nothing can act on SIGKILL, so it has none.
+/// Each signal with its expected exit code. SIGKILL cannot be handled, so it has no exit code.
 const SIGNALS: &[(&str, Option<i32>)] = &[("INT", Some(130)), ("TERM", Some(143)), ("KILL", None)];
 
-/// When the signal is sent.
+/// The point at which the signal is sent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Moment {
-    /// The database is being made.
+    /// While the database is being created.
     Start,
-    /// The first hand is being played.
+    /// While the first hand is being played.
     Play,
 }
 
-/// A folder for temporary files, and one for the files of the test.
+/// One folder for the command's temporary files, and one for the test's input and output.
 struct Folders {
     temporary: TempDir,
     own: TempDir,
@@ -40,9 +40,9 @@ impl Folders {
         entries.map(|entry| entry.expect("an entry").file_name().to_string_lossy().into_owned()).collect()
     }
 
-    /// Starts a command, sends it the signal at this moment, and returns its exit code.
+    /// Starts a command, sends it `signal` at the given moment, and returns its exit code.
     fn interrupt(&self, args: &[&str], signal: &str, moment: Moment) -> Option<i32> {
-        // Here are the printed lines, or the journal of `load`.
+        // This file receives the command's stdout, or the journal of `load`.
         let output = self.own.path().join("output");
         let mut command = command(args);
         command.current_dir(self.own.path()).env("TMPDIR", self.temporary.path());
@@ -67,7 +67,7 @@ fn no_signal_leaves_a_temporary_database() {
             assert_eq!(folders.interrupt(args, signal, Moment::Play), *code, "{args:?} after SIG{signal}");
             assert_eq!(folders.temporary_files(), [""; 0], "{args:?} after SIG{signal}");
         }
-        // It may have ended by itself, as it plays one hand only.
+        // The demo plays only one hand, so it may have finished before the signal arrived.
         let ended = folders.interrupt(&["demo"], signal, Moment::Play);
         assert!(ended == *code || ended == Some(0), "the demo after SIG{signal}: {ended:?}");
         assert_eq!(folders.temporary_files(), [""; 0], "the demo after SIG{signal}");

@@ -1,4 +1,4 @@
-//! `demo --web`, from its start to `kill -9`.
+//! Tests of `demo --web`, from start-up to `kill -9`.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -11,10 +11,10 @@ use support::command::{Running, command, run};
 use support::wait::{InTime, PATIENCE, eventually_within};
 use tokio::time::{sleep, timeout};
 
-/// The demo first plays the past of its club.
+/// A long timeout, because the demo generates the club's hand history before it starts.
 const VISIT: Duration = Duration::from_mins(5);
 
-/// Makes a call that must succeed. Other fields have their defaults.
+/// Makes a call that must succeed. Request fields that are not listed get their default values.
 macro_rules! call {
     ($service:expr, $method:ident, $request:ident { $($field:ident: $value:expr),* }) => {{
         let mut request = pb::$request::default();
@@ -80,11 +80,12 @@ async fn finds_the_cheaters(client: &mut Client) {
     let found = found.expect("a list").into_inner();
     let [pair] = &found.pairs[..] else { panic!("{found:?}") };
     assert_eq!((&pair.player_id[..], &pair.other_player_id[..]), ("max", "rita"));
-    // Live hands make more pairs testable, which multiplies the chance. It must stay below 0.05 then.
+    // Live hands make more pairs testable, which multiplies this probability. Leave a margin, so that it stays below
+    // 0.05 even then.
     assert!(pair.suspicions[0].chance < 0.001, "{pair:?}");
 }
 
-/// Waits until the visitor must act.
+/// Waits until it is the visitor's turn, and returns the hand.
 async fn visitors_turn(client: &mut Client, table: &str) -> pb::Hand {
     eventually_within(VISIT, "the turn of the visitor", async || {
         let hand = call!(client.tables, get_table, GetTableRequest { table_id: table }).table.and_then(|it| it.hand);

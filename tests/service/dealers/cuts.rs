@@ -1,4 +1,4 @@
-//! Cuts through several dealers, and a dealer that is killed during the wait.
+//! Tests of cuts that are sent to several dealers, and of a dealer that is killed while it waits for cuts.
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
@@ -46,7 +46,7 @@ async fn cuts_that_reach_two_dealers_at_once_all_count_once() {
     fleet.reconcile().await;
 }
 
-/// `time_to_act` is an hour, so the next dealer must find the hand by its `cut_time`.
+/// `time_to_act` is an hour, so only the expired `cut_time` can make the next dealer take over the hand.
 async fn a_wait_that_a_kill_interrupts_ends_with_the_same_deck(ground: &Ground) {
     let killed = ground.serve();
     let mut client = killed.client().await;

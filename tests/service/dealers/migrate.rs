@@ -1,4 +1,4 @@
-//! `migrate` on a server that somebody else administers.
+//! Tests `migrate` on a Postgres server where the owner is not an administrator.
 
 use support::command;
 use support::database::{Cluster, run, url};
@@ -11,7 +11,7 @@ async fn the_owner_needs_no_more_rights_than_the_schema_does() {
         run(cluster.url(), sql).await;
     }
     let [admin, owner] = [None, Some("plain")].map(|role| url(cluster.url(), role, "razz"));
-    // The default search path has this schema first.
+    // A schema named after the role comes first in the default search path.
     run(&admin, "CREATE SCHEMA plain AUTHORIZATION plain").await;
     for _ in 0..2 {
         let refused = command::run(&["migrate", "--database", &owner]);

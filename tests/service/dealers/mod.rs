@@ -1,4 +1,4 @@
-//! Several dealers over one Postgres database.
+//! Tests of several dealers that share one Postgres database.
 
 mod cuts;
 mod many;

@@ -1,4 +1,4 @@
-//! The office never stops the game: its reads have permits of their own, and end with their callers.
+//! Back-office reads never block play. They have separate permits, and are cancelled when their callers disconnect.
 
 use razz_dealer::client::Client;
 use razz_dealer::ledger::HandId;
@@ -12,7 +12,7 @@ use support::wait::{InTime, eventually};
 use tokio::task::JoinSet;
 use tonic::Status;
 
-/// What another session has locked, and the calls that wait for it. `@` is last month.
+/// The SQL tables that another session locks, and the calls that wait for them. `@` stands for last month.
 const CASES: [(&str, &[&str]); 4] = [
     ("report_rake", &["rake"]),
     ("hands_@", &["hands", "reconcile"]),
@@ -46,7 +46,8 @@ async fn play(client: &mut Client, number: i32) -> Result<(), Status> {
     client.tables.leave_seat(leave_seat(2)).await.map(drop)
 }
 
-/// How many reads wait for this session. The job that counts the reports waits too, but it writes.
+/// Counts the reads that `holder` is blocking. The job that updates the reports is blocked too, but is not counted,
+/// because it writes.
 async fn waiting(holder: &mut PgConnection) -> i64 {
     let sql = "SELECT count(*) FROM pg_locks \
                WHERE NOT granted AND mode = 'AccessShareLock' AND pg_backend_pid() = ANY (pg_blocking_pids(pid))";
@@ -54,7 +55,7 @@ async fn waiting(holder: &mut PgConnection) -> i64 {
 }
 
 async fn play_beside_waiting_reads(fleet: &Fleet, url: &str, options: &[&str], cases: &[(&str, &[&'static str])]) {
-    // With this timeout, no statement ends by itself.
+    // Set a timeout so long that no statement times out during the test.
     let serve = fleet.serve_at(url, &[options, &["--database-timeout-ms", "600000"]].concat());
     let mut client = serve.client().await;
     client.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
@@ -102,7 +103,8 @@ async fn reads_end_with_their_callers_behind_a_pooler() {
     play_beside_waiting_reads(&fleet, &url, &["--database-pooler"], &CASES[..1]).await;
 }
 
-/// These reads load a table whose last hand is old, and hold a permit of the game.
+/// These reads are used to load a table whose last hand is old. They hold a permit that play needs, so they must not
+/// wait for the lock.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn an_old_hand_does_not_wait_for_its_locked_month() {

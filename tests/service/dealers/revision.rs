@@ -1,4 +1,4 @@
-//! Revision 2 of the rules: what it changes for a player who is removed, and when it comes into force.
+//! Tests of rules revision 2: what it changes for a removed player, and when it takes effect.
 
 use prost::Message;
 use razz_dealer::dealer::{DealerError, RequestContext, TableRequest};
@@ -13,8 +13,8 @@ support::on_both! {
     only_the_platform_takes_a_removal_back,
 }
 
-/// Runs steps such as `platform:leave player:in` for player 1 during a hand. Returns how many were refused, and whether
-/// the player has left after the hand.
+/// Runs steps such as `platform:leave player:in` for player 1 during a hand. Returns the number of rejected steps, and
+/// whether the player left after the hand.
 async fn steps(house: &mut House, script: &str) -> (usize, bool) {
     let (hand, mut refused) = (house.deal().await, 0);
     for (who, what) in script.split(' ').filter_map(|step| step.split_once(':')) {
@@ -57,7 +57,7 @@ async fn only_the_platform_takes_a_removal_back(ground: &Ground) {
     ground.reconcile().await;
 }
 
-/// The revision of a hand, and the newest format among its records and those of the table.
+/// Returns the rules revision of a hand, and the newest record format among the records of the hand and its table.
 async fn written(house: &House, hand: u64) -> (u32, u32) {
     let Event::HandOpened(opening) = &house.hand_records(hand).await[0].events[0] else { panic!("no opening") };
     let id = house.store.hand_id(TABLE, hand).await.expect("read").expect("a hand");

@@ -1,4 +1,4 @@
-//! Sequences that have begun again, as after logical replication.
+//! Tests recovery from Postgres sequences that have been reset, as happens after logical replication.
 
 use sqlx::{Connection, PgConnection};
 use support::command;
@@ -11,14 +11,14 @@ const RESTART: &str = "ALTER SEQUENCE hand_ends RESTART; ALTER TABLE tlog_queue 
 #[ignore = "needs Postgres: tests/run"]
 async fn no_number_is_used_twice() {
     let ground = Ground::server().await;
-    // No job runs, so all leaves stay in the queue.
+    // No background job is running, so all leaves stay in the queue.
     let mut house = House::seated(&ground, settings(), 2).await;
     house.whole_hand().await;
     run(&ground.url(), RESTART).await;
     house.whole_hand().await;
     house.close().await;
 
-    // New sessions, while an old month is locked.
+    // Repeat the test with new database sessions, while last month's partition is locked.
     run(&ground.url(), RESTART).await;
     let mut house = House::over(&ground, key(1)).await;
     let mut holder = PgConnection::connect(&ground.url()).await.expect("the server");

@@ -1,4 +1,4 @@
-//! The steps of "A cutting program" in `docs/audit/cut-format.md`, as a table.
+//! Table-driven tests of the steps under "A cutting program" in `docs/audit/cut-format.md`.
 
 use razz_dealer::cutter::{Call, Cutter, Effects, End};
 use razz_dealer::engine::{Cut, PlayerId};
@@ -6,10 +6,11 @@ use razz_dealer::fairness::pledge_of;
 use razz_dealer::ledger::TableId;
 use razz_dealer::pb;
 
-/// Each message has the words of [`message`], and the effects that it must have.
+/// A sequence of messages, each given as the keywords for [`message`] and its expected effects.
 type Steps = &'static [(&'static str, &'static str)];
 
-/// The random bytes for message `n` are cut `n`. So the first message pledges cut 1, and the second cut 2.
+/// The opening steps of most cases, which cut hand 1. Message `n` gets cut `n` as its random bytes, so the first
+/// message pledges cut 1 and the second pledges cut 2.
 const CUT: Steps = &[("", "pledge"), ("hand=1 awaits=1", "1 cut; send 1; Cutting(1)")];
 
 #[rustfmt::skip]
@@ -76,8 +77,8 @@ fn cutter() -> Cutter {
     Cutter::new(TableId([1; 16]), PlayerId::new("ann").expect("an id"))
 }
 
-/// Without words, ann has seat 3 at an open table with `cut_time`, before its first hand. `held` is her pledge at the
-/// table, and `awaits` that of seat 3 in the hand.
+/// Builds a table update from keywords. By default, Ann has seat 3 at an open table that has a `cut_time` and has dealt
+/// no hand yet. `held` sets her pledge at the table, and `awaits` sets the pledge of seat 3 in the hand.
 fn message(words: &str) -> pb::WatchTableResponse {
     let has = |name: &str| words.split(' ').any(|word| word == name);
     let value = |name: &str| words.split(' ').find_map(|word| word.strip_prefix(name)?.parse::<i32>().ok());

@@ -1,4 +1,4 @@
-//! `razz-dealer cut`, `evidence --receipts`, and bots that cut (R46).
+//! Tests of `razz-dealer cut`, `evidence --receipts`, and bots that cut the deck (R46).
 
 mod machine;
 mod not_counted;
@@ -57,7 +57,7 @@ async fn a_player_cuts_through_crashes_and_proves_it() {
     assert_eq!(cut.ended(PATIENCE).code, Some(0));
     room.says("razz-dealer evidence --receipts 'receipts' --out hands --connect").await;
 
-    // The hand of the other table comes first.
+    // Add two receipts for which there is no evidence. The one for the other table is processed first.
     let own = r#""player_id":"player-1","seat":1"#;
     let unknown = format!(r#"{{"table_id":"{}","hand_number":7,"hand_id":"{OTHER}",{own}}}"#, uuid::Uuid::nil());
     let not_shown = format!(r#"{{"table_id":"{TABLE}","hand_number":8,{own}}}"#);
@@ -84,7 +84,7 @@ async fn it_outlasts_blocked_output_and_a_restore() {
     let cut = Running::spawn(command);
     room.play().await;
 
-    // The resume token is invalid now. Hand 1 is dealt again, and must not be cut again.
+    // The restore invalidates the resume token. Hand 1 is dealt again, and must not be cut a second time.
     let mut room = room.restart("old").await;
     room.client.dealer.deal(support::requests::deal(1)).await.expect("a deal");
     room.finish().await;
@@ -103,7 +103,7 @@ async fn a_lost_call_is_repeated_and_no_cut_leaves_without_its_receipt() {
     let relay = Relay::start(room.serve.addr().to_string()).await;
     let cut = room.start(&format!("cut TABLE --receipts receipts --token-file player-1 --connect {}", relay.addr));
     room.says("Ready to cut hand 1").await;
-    // In a CutRequest, the player is followed by field 3 with 32 bytes.
+    // Match the encoding of a `CutRequest`, in which the player ID is followed by field 3 with 32 bytes.
     relay.stop_at(b"player-1\x1a\x20");
     room.deal().await;
     eventually("the cut", async || relay.has_stopped()).await;
@@ -154,7 +154,7 @@ async fn wrong_files_and_options_are_refused() {
     }
 }
 
-/// Waits for a hand in which exactly these seats cut.
+/// Waits for a hand whose deck is cut by exactly the given seats.
 async fn cut_by(client: &Client, table_id: &str, seats: &str) {
     let (mut updates, text) = (follow(client, table_id, ""), format!("The deck is cut by {seats}"));
     let is_it = |event: &pb::GameEvent| event.text.trim_end_matches('.') == text;

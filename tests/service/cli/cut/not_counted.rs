@@ -1,4 +1,4 @@
-//! Hands that the cutting program did not see, and receipts that Windows has saved.
+//! Tests of hands that the cutting program did not see, and of receipt files saved by Windows programs.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! A real dealer that checks tokens, with a folder for the files of player 1.
+//! A fixture that runs a dealer process with token authentication, and has a folder for player 1's files.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use support::wait::{PATIENCE, eventually};
 
 pub struct Room {
     pub serve: Serve,
-    /// That of the platform.
+    /// A client with the platform's token.
     pub client: Client,
     folder: tempfile::TempDir,
 }
@@ -45,7 +45,7 @@ impl Room {
         Room { client: platform(folder.path(), &serve).await, serve, folder }
     }
 
-    /// Kills the dealer, and serves this database at the same address.
+    /// Kills the dealer, and starts a new one on `database` at the same address.
     pub async fn restart(self, database: &str) -> Room {
         let listen = self.serve.addr().to_string();
         self.serve.kill();
@@ -61,7 +61,7 @@ impl Room {
         fs::read_to_string(self.path(name)).expect(name)
     }
 
-    /// In the line, `as NAME` stands for the address and a token.
+    /// Builds a command from `line`, in which `as NAME` expands to the dealer's address and the token file `NAME`.
     pub fn command(&self, line: &str) -> Command {
         let access = format!(" --connect {} --token-file ", self.serve.addr());
         command_in(self.folder.path(), &line.replace("TABLE", TABLE).replace(" as ", &access))
@@ -74,7 +74,7 @@ impl Room {
         assert!(found == Some(code) && parts.iter().all(|part| all.contains(*part)), "{line}: {found:?}\n{all}");
     }
 
-    /// Starts a command whose output [`Room::says`] reads.
+    /// Starts a command in the background, and redirects its output to the file that [`Room::says`] reads.
     pub fn start(&self, line: &str) -> Running {
         let (mut command, output) = (self.command(line), File::create(self.path("output")).expect("a file"));
         command.stderr(output.try_clone().expect("a file")).stdout(output);
@@ -107,7 +107,7 @@ impl Room {
         .await
     }
 
-    /// Deals as soon as player 1 has a pledge.
+    /// Waits until player 1 has pledged a cut, and then deals.
     pub async fn deal(&mut self) -> pb::Hand {
         let table = self.table_when("a pledge", |table| !table.players[0].cut_pledge.is_empty()).await;
         let answer = self.client.dealer.deal(requests::deal(table.next_hand_number)).await;

@@ -1,4 +1,4 @@
-//! `tables`, `hands` and `wallets`.
+//! Tests of the list commands `tables`, `hands` and `wallets`.
 
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;

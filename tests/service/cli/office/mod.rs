@@ -1,4 +1,4 @@
-//! The commands of the back office.
+//! Tests of the back-office commands.
 
 mod lists;
 mod reports;
@@ -13,11 +13,11 @@ use serde_json::Value;
 use support::command::{Ended, Running, command};
 use support::wait::PATIENCE;
 
-/// Runs commands against the service at this address, on a machine in Berlin.
+/// Runs commands against the dealer at this address, with the local time zone set to Berlin.
 struct Office(SocketAddr);
 
 impl Office {
-    /// Spaces separate the arguments, and `~` is a space inside one.
+    /// Builds a command from `line`. Spaces separate the arguments, and `~` stands for a space within an argument.
     fn command(&self, line: &str) -> Command {
         let mut command = command(&[]);
         command.args(line.split(' ').map(|argument| argument.replace('~', " ")));
@@ -33,7 +33,7 @@ impl Office {
         serde_json::from_str(&self.run(&format!("{line} --json"), 0).out).expect("JSON")
     }
 
-    /// One field of each row.
+    /// Runs a list command, and returns the field `key` of each row.
     fn column(&self, line: &str, key: &str) -> Vec<Value> {
         self.json(line)["rows"].as_array().expect("rows").iter().map(|row| row[key].clone()).collect()
     }

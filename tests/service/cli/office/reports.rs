@@ -1,4 +1,4 @@
-//! `report`, against a real dealer.
+//! Tests of the `report` command against a real dealer.
 
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;
@@ -52,7 +52,7 @@ async fn reports_print_the_figures_of_the_hands() {
         says(&office.run(&format!("{line} player-2 --currency eru"), 0).err, &["spelling of the currency"]);
         assert_eq!(office.run(&format!("{line} player-2"), 0).err, "");
     }
-    // One result is below zero, and stays a number.
+    // One of the results is negative. The CSV must contain it as a plain number, not escaped as a formula.
     let results = [0, 1].map(|seat| format!(",{}\r\n", stacks[seat] - 2000));
     says(&csv("sessions player-1"), &[&format!("Main,3,2000,{},", stacks[0]), &results[0]]);
     says(&csv("sessions player-2"), &["Main,3,2000,,", &results[1]]);

@@ -1,4 +1,4 @@
-//! Answers that a sound, current dealer does not give on demand.
+//! Tests that use a mock server for responses that a healthy, up-to-date dealer cannot be made to send.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use super::{Office, ends_with, says};
 
 type Answers<Q, A> = dyn Fn(Q) -> Result<A, Status> + Send + Sync;
 
-/// A server that answers every call by one function.
+/// A mock server that handles every call with the same function.
 #[derive(Clone)]
 struct Script<Q, A>(Arc<Answers<Q, A>>);
 
@@ -63,7 +63,7 @@ fn serve<Q: Proto, A: Proto>(answers: impl Fn(Q) -> Result<A, Status> + Send + S
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 async fn an_endless_list_ends_at_the_limit_or_with_its_reader() {
     let is_busy = AtomicBool::new(true);
-    // Every other page is empty, and the third one fails once.
+    // Every other page is empty, and the first request for the third page fails.
     let office = serve(move |request: pb::ListWalletsRequest| {
         let page: i64 = request.page_token.parse().unwrap_or_default();
         if page == 2 && is_busy.swap(false, Ordering::Relaxed) {
@@ -126,7 +126,7 @@ async fn an_older_dealer_is_named_as_the_cause() {
         let office = serve::<(), ()>(move |()| Err(status.clone()));
         says(&office.run("report rake", 2).err, &["too old for this command"]);
     }
-    // An empty table has the same bytes as an empty hand.
+    // An empty table has the same encoding as an empty hand, so this response serves both lists.
     let tables = vec![pb::TableSummary::default()];
     let office = serve(move |(): ()| Ok(pb::ListTablesResponse { tables: tables.clone(), ..Default::default() }));
     for list in ["tables", "hands"] {

@@ -1,4 +1,4 @@
-//! The commands that suspend, revoke and pause, and the list of their records.
+//! Tests of the commands that suspend players, revoke tokens and pause tournaments, and of `staff-records`.
 
 use std::process::Stdio;
 
@@ -13,7 +13,7 @@ use support::wait::eventually;
 use super::{Office, says};
 use crate::identity::guarded::{Guarded, key, now, token};
 
-/// The option for a caller who is named after their role.
+/// Writes a token for a caller named after `role`, and returns the `--token-file` option that uses it.
 fn access(scene: &Guarded, role: Role) -> String {
     let file = scene.keys().with_file_name(role.name());
     std::fs::write(&file, token(&key(1), &[role], role.name(), 3600)).expect("written");

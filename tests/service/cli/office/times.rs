@@ -1,4 +1,4 @@
-//! Times, days and time zones, as people type them.
+//! Tests of how commands parse times, days and time zones.
 
 use support::scene::Scene;
 
@@ -14,7 +14,7 @@ async fn a_period_is_read_in_the_time_zone() {
         ("--from 2027-1-5T9:00:30 --until 2027-07-01T00:00Z", "2027-01-05T09:00:30+01:00", "2027-07-01T02:00:00+02:00"),
         ("--from 2027-10-31T02:30:00+01 --until 2027-11-01", "2027-10-31T02:30:00+01:00", "2027-11-01T00:00:00+01:00"),
         ("--day 2027-01-31T23:30Z", "2027-02-01T00:00:00+01:00", "2027-02-02T00:00:00+01:00"),
-        // 23 hours, 25 hours, and a day without midnight.
+        // Daylight saving time causes a 23-hour day, a 25-hour day, and a day that has no midnight.
         ("--day 2027-03-28", "2027-03-28T00:00:00+01:00", "2027-03-29T00:00:00+02:00"),
         ("--day 2027-10-31", "2027-10-31T00:00:00+02:00", "2027-11-01T00:00:00+01:00"),
         ("--day 2018-11-04 --time-zone america/sao_paulo", "2018-11-04T01:00:00-02:00", "2018-11-05T00:00:00-02:00"),

@@ -1,4 +1,5 @@
-//! Options come from the command line, the environment or a file, in this order. All mistakes are listed at once.
+//! Options are read from the command line, the environment and a file, in that order of precedence. All configuration
+//! errors are reported together.
 
 use std::process::Command;
 
@@ -7,7 +8,7 @@ use support::wait::PATIENCE;
 
 use super::{ends_with, says};
 
-/// Runs the command in a folder with this file, and returns its exit code and its output.
+/// Runs the command with `text` as its configuration file, and returns the exit code and the output.
 fn with_file(text: &str, args: &[&str], change: impl FnOnce(&mut Command)) -> (Option<i32>, String) {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("razz.toml");
@@ -46,13 +47,13 @@ fn options_take_precedence_over_the_environment_and_the_file() {
             "\nkey-file = [\"a.key\", \"b.key\"] # from the file\n",
             "\nlog = \"info\" # default\n",
             "\n# owner-database =\n",
-            // It is no setting, because without its password it would name another database.
+            // The URL is commented out, because without its password it would specify a different database.
             "\n# database = \"postgres://dealer@db/razz\" # from the file, without its password\n",
             "\n# otlp-endpoint = \"https://collector:4317/\" # from the file, without its password\n",
         ],
     );
     assert!(!out.contains("hunter2"), "{out}");
-    // What it prints is a file that it reads.
+    // The printed configuration can be read back as a configuration file.
     let (printed, warnings) = out.split_once("razz-dealer: warning:").expect("the key files do not exist");
     says(warnings, &["a.key"]);
     let (code, again) = with_file(printed, &["config", "print"], |_| {});
@@ -76,7 +77,7 @@ fn all_mistakes_are_listed_before_the_service_starts() {
             &["3 options", "a.pem", "b.pem", "c.pem"],
         ),
         ("cache-mib = 1.5", &[], &["line 1: cache-mib must be"]),
-        // Whatever finds a mistake, it is in the same list.
+        // Errors appear in a single list, whichever stage of parsing finds them.
         ("cache-mib = 1.5\nlistn = 1", &["--listen", "x"], &["3 options", "line 1: cache-mib", "listn", "--listen"]),
         (
             "cache-mib = 0\ntls-certificate = 'a.pem'\ntls-key = 'b.pem'",
@@ -84,12 +85,12 @@ fn all_mistakes_are_listed_before_the_service_starts() {
             &["5 options", "--cache-mib", "--max-commands", "a.pem", "b.pem", "nonsense"],
         ),
         ("cache-mib =", &[], &["line 1"]),
-        // Half of these settings would mean no TLS at all.
+        // Incomplete TLS settings must be rejected, because they would leave TLS turned off.
         ("tls-certificate = 'x.pem'", &[], &["--tls-certificate also needs --tls-key"]),
         ("tls-key = 'x.pem'", &[], &["--tls-key also needs --tls-certificate"]),
         ("client-ca = 'x.pem'", &[], &["--client-ca also needs --tls-certificate"]),
         ("owner-database = 'sqlite:x.db'", &[], &["--owner-database", "--migrate"]),
-        // If an empty name meant no file, everybody could call.
+        // An empty path must be rejected. Treating it as unset would turn authentication off.
         ("token-keys = ''", &[], &["--token-keys"]),
         ("", &["--max-connections", "0", "--max-commands", "x"], &["2 options", "--max-connections", "--max-commands"]),
         (
@@ -119,7 +120,7 @@ fn other_commands_read_the_same_file() {
     says(&out, &["missing.db"]);
 }
 
-/// The lines with values, without their comments.
+/// Returns the lines that set a value, without their trailing comments.
 fn values(printed: &str) -> Vec<&str> {
     let lines = printed.lines().filter(|line| !line.starts_with('#'));
     lines.map(|line| line.rsplit_once(" # ").map_or(line, |(value, _)| value)).collect()
@@ -143,7 +144,7 @@ fn a_printed_value_keeps_its_text_and_is_read_back() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn print_finds_what_serve_refuses() {
-    // The file, whether it is wrong on every machine, and what the message says.
+    // Each case has the configuration file, whether it is invalid on every machine, and the expected message.
     let table = [
         ("log = 'nonsense'", true, "is not a level"),
         ("log = 'loud=shouting'", true, "the log filter"),

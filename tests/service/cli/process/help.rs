@@ -1,4 +1,4 @@
-//! What the command tells about itself: the help text, completions for shells, and manual pages.
+//! Tests of the help text, the shell completions and the manual pages.
 
 use std::process::Command;
 
@@ -81,7 +81,7 @@ fn shells_complete_commands_and_options() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("razz-dealer");
     std::fs::write(&path, script).expect("written");
-    // As bash does it when somebody types `razz-dealer rec` and presses the tab key.
+    // Call the completion function as bash does when a user types `razz-dealer rec` and presses Tab.
     let typed = "source \"$1\"; COMP_WORDS=(razz-dealer rec); COMP_CWORD=1; \
                  _razz__dealer razz-dealer rec razz-dealer; echo \"${COMPREPLY[*]}\"";
     let ended = Command::new("bash").args(["-c", typed, "bash"]).arg(&path).output_in_time().expect("bash");
@@ -104,7 +104,7 @@ fn each_command_has_a_manual_page() {
         &["RAZZ_LISTEN", "max\\-connections", "AUTHENTICATION", "pgbouncer", "Examples"],
     );
     says(&page("razz-dealer-keys-rewrap.1"), &["key\\-file"]);
-    // A second time, as after an update.
+    // Generating the pages a second time must succeed, as it would be done after an upgrade.
     ends_with(&["man", &place.display().to_string()], 0);
     let file = place.join("razz-dealer.1").display().to_string();
     says(&ends_with(&["man", &file], 2).err, &[&file]);

@@ -1,4 +1,4 @@
-//! Each usual mistake in connecting, and each file of the wrong kind, gets its remedy.
+//! Error messages suggest a fix for common connection mistakes and for files of the wrong type.
 
 use std::process::Command;
 
@@ -10,7 +10,8 @@ use tempfile::TempDir;
 use super::says;
 use crate::network::certificates::Authority;
 
-/// A command for each way of calling a service. `health`, `console` and `load` differ in their options or exit codes.
+/// One command for each way of calling a dealer. `health`, `console` and a `load` that plays are left out, because
+/// their options or exit codes differ.
 const CALLERS: [&str; 13] = [
     "tables",
     "show ID",

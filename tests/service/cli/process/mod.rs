@@ -1,4 +1,4 @@
-//! The command itself: its exit codes, its messages, its options, and how it stops.
+//! Tests of the `razz-dealer` process: its exit codes, messages, options and shutdown.
 
 mod config;
 mod help;
@@ -61,7 +61,7 @@ fn usage_errors_end_with_2() {
     says(&mysql, &["mysql://127.0.0.1/razz", "sqlite:PATH", "postgres://"]);
 }
 
-/// A file or folder that is named and cannot be used is no outage: it will not come by itself.
+/// An unusable file or folder is a usage error rather than an outage, because waiting will not fix it.
 #[test]
 fn a_file_that_cannot_be_read_or_made_ends_with_2() {
     let folder = tempfile::tempdir().expect("a folder");
@@ -142,7 +142,7 @@ async fn options_come_from_the_environment_too() {
     let folder = tempfile::tempdir().expect("a folder");
     let (database, key) = (folder.path().join("env.db"), folder.path().join("env.key"));
     ends_with(&["keys", "new", &key.display().to_string()], 0);
-    // A port that was free a moment ago.
+    // Find a port that is currently free.
     let addr = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port");
     let mut told = command(&["serve"]);
     told.env("RAZZ_LISTEN", addr.to_string()).env("RAZZ_DATABASE", url(&database)).env("RAZZ_KEY_FILE", &key);
@@ -161,7 +161,7 @@ async fn options_come_from_the_environment_too() {
     let unsure = unsure.env("RAZZ_MIGRATE", "maybe").output_in_time().expect("an end");
     assert_eq!(unsure.status.code(), Some(2));
     says(&String::from_utf8_lossy(&unsure.stderr), &["maybe", "--migrate", "expected 1 or 0"]);
-    // An open, idle connection does not keep the service from stopping.
+    // An idle client connection must not prevent the shutdown.
     assert_eq!(serve.terminate(), Some(0));
     std::fs::set_permissions(&key, PermissionsExt::from_mode(0o644)).expect("its mode");
     let path = key.display().to_string();
@@ -195,7 +195,8 @@ async fn told_to_stop_it_answers_first() {
         for call in calls {
             match call.await.expect("a call") {
                 Ok(_) => acknowledged += 1,
-                // The call came too late and did not reach the service. A refusal by the service would have a reason.
+                // The call was sent too late to reach the service. An error from the service itself would have a
+                // reason.
                 Err(status) => assert_eq!(reason(&status), "", "{status:?}"),
             }
         }
@@ -207,7 +208,7 @@ async fn told_to_stop_it_answers_first() {
     }
 }
 
-/// The chips in the wallets of the eight players.
+/// Returns the total balance of the eight players' wallets.
 async fn deposited(client: &mut Client) -> i64 {
     let mut sum = 0;
     for number in 0..8 {

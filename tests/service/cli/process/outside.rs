@@ -1,4 +1,4 @@
-//! What the command shows to the world outside: where it listens, whether it is well, and nothing that is secret.
+//! Tests of what the process exposes: its listening address and its health, but never a secret.
 
 use std::net::TcpListener;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
@@ -42,7 +42,7 @@ async fn health_is_told_by_the_exit_code() {
     assert_eq!(ends_with(&["health", "--connect", &addr], 0).out, "SERVING\n");
     let port = serve.addr().port();
     assert_eq!(ends_with(&["health", "--connect", &format!("localhost:{port}")], 0).out, "SERVING\n");
-    // Where `serve` listens, `health` asks. A service that listens on all addresses is asked at this machine's own.
+    // `health` defaults to the address on which `serve` listens, and uses the local address in place of a wildcard.
     for listen in [addr.clone(), format!("0.0.0.0:{port}")] {
         let mut asked = command(&["health"]);
         asked.env("RAZZ_LISTEN", listen);
@@ -53,13 +53,13 @@ async fn health_is_told_by_the_exit_code() {
     }
     assert_eq!(serve.terminate(), Some(0));
     says(&ends_with(&["health", "--connect", &addr], 3).err, &[&addr, "refused"]);
-    // A server that accepts the connection and never answers.
+    // Check a server that accepts the connection but never responds.
     let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
     let addr = silent.local_addr().expect("an address").to_string();
     let asked = Running::start(&["health", "--connect", &addr]).ended(Duration::from_secs(5));
     assert_eq!(asked.code, Some(3));
     says(&asked.err, &[&addr, "within 2 seconds"]);
-    // A service that runs, but cannot be used.
+    // Check a server that is running but not ready to serve.
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_service_status("razz.dealer.v1.DealerService", tonic_health::ServingStatus::NotServing).await;
     let incoming = tonic::transport::server::TcpIncoming::bind("127.0.0.1:0".parse().expect("an address"));
@@ -73,21 +73,23 @@ async fn health_is_told_by_the_exit_code() {
     server.abort();
 }
 
-/// A core dump of the service would hold its keys, and so would its memory for another process of the same user.
+/// The dealer's keys must not leak through a core dump, or to another process of the same user that reads its memory.
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn no_core_is_dumped() {
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).expect("its mode");
     let (program, place) = (folder.path().join("razz-dealer"), folder.path().join("place"));
-    // If this process wrote the copy, a child of another test could inherit the open file, and it would not start.
+    // Copy with `cp`. If this process wrote the file, another test's child could inherit the open descriptor, and the
+    // copy could not be executed.
     assert!(Command::new("cp").arg(support::command::program()).arg(&program).status().expect("cp").success());
     std::fs::create_dir(&place).expect("a folder");
     let mut serve = Command::new(&program);
     let like_others =
         command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &url(&place.join("x.db"))]);
     serve.args(like_others.get_args()).stderr(std::process::Stdio::piped());
-    // The files of a process belong to its user, or to root if it cannot be dumped: so it must not be root's itself.
+    // The `/proc` files of a process belong to its user, or to root if it is not dumpable. To see the difference, the
+    // dealer must not run as root.
     let mut user = std::fs::metadata(&place).expect("the folder").uid();
     if user == 0 {
         user = 65_534;
@@ -105,7 +107,7 @@ fn no_core_is_dumped() {
 
 const SECRET: &str = "geheim";
 
-/// URLs with a password that is written as it should not be, or where it should not be; and what is shown of them.
+/// Database URLs with passwords, many of them malformed or misplaced, each with the text that may be displayed for it.
 const URLS: [(&str, &str); 38] = [
     ("postgres://me:geheim@127.0.0.1:1/razz", "postgres://me@127.0.0.1:1/razz"),
     ("postgres://me@127.0.0.1:1/razz?password=geheim", "postgres://me@127.0.0.1:1/razz"),
@@ -182,7 +184,7 @@ fn no_command_repeats_a_password() {
         is_silent(&["serve", "--help"], "RAZZ_DATABASE", given);
         is_silent(&["serve"], "RAZZ_OWNER_DATABASE", given);
         is_silent(&["load", "--tables", "1", "--seconds", "1", "--scratch", given], "RAZZ_NOTHING", "");
-        // Options and variables that take no URL.
+        // Pass the password to options and variables that do not expect a URL.
         is_silent(&["serve"], "RAZZ_LISTEN", given);
         is_silent(&["serve", given], "RAZZ_NOTHING", "");
         is_silent(&["serve", &format!("--databas={given}")], "RAZZ_NOTHING", "");

@@ -1,4 +1,4 @@
-//! Bots and watchers at a table with a delay for spectators.
+//! Tests of `bots` and `watch` at a table with a spectator delay.
 
 use std::process::Stdio;
 
@@ -9,7 +9,8 @@ use support::wait::PATIENCE;
 
 use super::{played, seconds, serve};
 
-/// Promise 3 must not keep the bots from playing. And `watch` ends when nobody reads what it prints.
+/// The spectator delay (promise 3) must not stop the bots from playing. Also checks that `watch` exits when its output
+/// pipe is closed.
 #[tokio::test]
 async fn bots_play_at_a_table_that_others_see_late() {
     let folder = tempfile::tempdir().expect("a folder");

@@ -1,4 +1,4 @@
-//! `razz-dealer watch` and `razz-dealer bots`: how a table is drawn, and what bots do.
+//! Tests of how `razz-dealer watch` draws a table, and of how `razz-dealer bots` plays.
 
 mod late;
 mod names;
@@ -34,7 +34,7 @@ const fn seconds(seconds: i64) -> prost_types::Duration {
     prost_types::Duration { seconds, nanos: 0 }
 }
 
-/// Four players are in a hand, and one waits for the next.
+/// Returns a table at which four players are in a hand and a fifth is waiting for the next one.
 fn table() -> pb::Table {
     let mut players = vec![
         dealt_in(1, "ann", 380, 20, "?? ?? 4h 8c Kd"),
@@ -206,7 +206,7 @@ fn names_cannot_control_the_terminal() {
     assert!(coloured.contains("\x1b[1;31m4♥\x1b[0m") && !coloured.contains("\x1b[2J"), "{coloured:?}");
 }
 
-/// The next step of the bots at the table of these tests, after this change.
+/// Applies `change` to the sample table, and returns the bots' next step.
 fn step(change: impl Fn(&mut pb::Table, &mut pb::Hand)) -> Option<Step> {
     let mut table = table();
     let mut hand = table.hand.take().expect("a hand");
@@ -256,7 +256,7 @@ fn serve(listen: &str, database: &Path) -> Serve {
     Serve::spawn(command(&["serve", "--listen", listen, "--database", &url, "--log-json"]))
 }
 
-/// Waits until the only table has come to this hand, and returns it.
+/// Waits until the dealer's only table has dealt hand `hand_number`, and returns the table.
 async fn played(client: &mut Client, hand_number: i32) -> pb::Table {
     eventually("the bots to play", async || {
         let tables = client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
@@ -268,7 +268,7 @@ async fn played(client: &mut Client, hand_number: i32) -> pb::Table {
     .await
 }
 
-/// Whoever watches hears of every hand, also if the service was away.
+/// Checks that the output of `watch` reports each hand exactly once, even across an outage of the dealer.
 fn every_hand_once(told: &str) {
     let number = |line: &str| line.split_once(" Hand ")?.1.split_once(" begins")?.0.parse::<i32>().ok();
     let hands: Vec<i32> = told.lines().filter_map(number).collect();
@@ -276,7 +276,7 @@ fn every_hand_once(told: &str) {
     assert!(!told.contains('\x1b'), "a file gets no escape sequences");
 }
 
-/// Waits until everybody has left the table.
+/// Waits until all players have left the table.
 async fn empty(client: &mut Client, table_id: &str) {
     eventually("the bots to leave", async || {
         let get = pb::GetTableRequest { table_id: table_id.to_owned(), as_player: String::new() };
@@ -346,7 +346,7 @@ async fn bots_and_watchers_go_on_after_a_crash() {
     let service = serve(&address, &database);
     let mut client = service.client().await;
     let table = played(&mut client, before.next_hand_number + 2).await;
-    // The watcher may connect again later than the bots.
+    // The watcher may reconnect later than the bots.
     let later = format!(" Hand {} begins", table.next_hand_number + 1);
     eventually("a later hand", async || std::fs::read_to_string(&told).is_ok_and(|told| told.contains(&later))).await;
     watch.signal("INT");

@@ -1,4 +1,4 @@
-//! Display names, currencies and levels in `watch` and `bots`.
+//! Tests of display names, currencies and tournament levels in `watch` and `bots`.
 
 use razz_dealer::engine::{Currency, TableSettings};
 use razz_dealer::pb;

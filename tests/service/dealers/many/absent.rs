@@ -1,4 +1,4 @@
-//! R42 with two dealers and real time. `tests/simulation/clock/elsewhere.rs` has the other cases.
+//! Tests R42 with two dealers and the real clock. `tests/simulation/clock/elsewhere.rs` covers the other cases.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use support::wait::eventually;
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn r42_a_player_who_sits_out_at_another_dealer_delays_nobody() {
-    // With a pooler, there are no notifications.
+    // Behind a pooler, the dealers receive no notifications.
     for pooler in [false, true] {
         let ground = Ground::server().await;
         let open = async || {

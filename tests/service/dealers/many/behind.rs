@@ -1,4 +1,4 @@
-//! A dealer whose cached state is old. It must accept what is legal now, and refuse only what the stored state forbids.
+//! A dealer with a stale cache must accept every legal request, and reject only what the stored state forbids.
 
 use razz_dealer::client::{Client, fact, reason};
 use razz_dealer::lab::players::Bots;
@@ -16,7 +16,7 @@ fn refused<T: std::fmt::Debug>(answer: Result<T, Status>, expected: &str) -> Sta
     status
 }
 
-/// Whether the player sits out, as the answer shows it.
+/// Sits the player out or back in, and returns whether the response shows them as sitting out.
 async fn out(client: &mut Client, table: &Sixes, seat: u8, sitting_out: bool, id: &str) -> bool {
     let (table_id, player_id, request_id) = (table.id.clone(), table.player(seat), id.to_owned());
     let shown = if sitting_out {
@@ -49,13 +49,13 @@ async fn a_legal_act_is_accepted_by_a_dealer_that_is_behind() {
     let (mut table, mut bots) = (Sixes::new(4, 20_000, AN_HOUR), Bots::new(6));
     seated(&mut ahead, &mut table).await;
     let (mut late, mut hands) = (0, 0);
-    // The dealer that is behind gets every fourth request, and is not told about the others.
+    // The stale dealer gets every fourth request, and is not notified of the others.
     let mut done = sent(&mut behind, &table.deal(1)).await;
     for step in 1..120 {
         let request = next(&mut table, &mut bots, &done);
         hands += u32::from(matches!(request, Request::Deal(_)));
         if step % 4 == 0 {
-            // An act names the latest seq, which the caller got from the other dealer.
+            // Each action carries the latest `seq`, which the caller got from the other dealer.
             late += u32::from(matches!(request, Request::Act(_)));
             done = sent(&mut behind, &request).await;
         } else {
@@ -77,20 +77,20 @@ async fn no_refusal_comes_from_old_memory() {
     let (mut table, mut bots) = (Sixes::new(4, 20_000, AN_HOUR), Bots::new(6));
     seated(&mut ahead, &mut table).await;
 
-    // The dealer remembers an open hand, but that hand has ended.
+    // The dealer has cached an open hand that has since ended.
     let first = sent(&mut behind, &table.deal(1)).await;
     void(&mut ahead, &table).await;
     let second = sent(&mut behind, &table.deal(2)).await;
     assert_eq!(second.hand.as_ref().map(|hand| hand.hand_number), Some(2));
 
-    // The dealer remembers whose turn it was, but another player is to act now.
+    // The dealer has cached a turn that has since passed to another player.
     let opening = next(&mut table, &mut bots, &second);
     let opened = sent(&mut ahead, &opening).await;
     let Request::Act(act) = &opening else { panic!("somebody must open: {opening:?}") };
     let mut again = pb::ActRequest { expected_seq: opened.seq, request_id: "again".to_owned(), ..act.clone() };
     let status = refused(behind.dealer.act(again.clone()).await, "NOT_YOUR_TURN");
     assert_eq!(turn(&status), opened.hand.as_ref().expect("a hand").turn, "{status:?}");
-    // A caller with an old state is refused, although the dealer's own state was just as old.
+    // A request with a stale `seq` is rejected, even though it matches the dealer's stale cache.
     let third = sent(&mut ahead, &next(&mut table, &mut bots, &opened)).await;
     let status = refused(behind.dealer.act(again.clone()).await, "HAND_CHANGED");
     assert_eq!(fact(&status, "seq"), Some(third.seq.to_string()), "{status:?}");
@@ -98,8 +98,8 @@ async fn no_refusal_comes_from_old_memory() {
     again.hand_id = first.hand.expect("a hand").hand_id;
     refused(behind.dealer.act(again).await, "HAND_VOIDED");
 
-    // The dealer remembers that a seat was dealt into a hand, but that hand has ended. Later it remembers a player in a
-    // seat that is free now.
+    // The dealer's cache first shows a seat as dealt into a hand that has ended, and later shows a player in a seat
+    // that is free.
     refused(behind.tables.leave_seat(leave(&table, 5, "leave-5")).await, "STILL_IN_HAND");
     void(&mut ahead, &table).await;
     behind.tables.leave_seat(leave(&table, 5, "leave-5")).await.expect("the hand is over");
@@ -114,7 +114,7 @@ async fn no_refusal_comes_from_old_memory() {
     };
     behind.tables.take_seat(sit(6, 5, "sit-5")).await.expect("the seat is free");
     refused(ahead.tables.take_seat(sit(6, 6, "sit-6")).await, "SEAT_TAKEN");
-    // Whether a request changes anything depends on the stored state, not on what the dealer remembers.
+    // Whether a request changes anything depends on the stored state, not on the dealer's cache.
     assert!(out(&mut behind, &table, 1, true, "out").await);
     assert!(!out(&mut ahead, &table, 1, false, "back").await);
     assert!(out(&mut behind, &table, 1, true, "out again").await);

@@ -1,4 +1,5 @@
-//! A dealer reads only the new records of an open hand. The simulation compares the result with a full load.
+//! A dealer catches up on an open hand by reading only the new records. The simulation tests compare the result with a
+//! full load.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -8,7 +9,7 @@ use razz_dealer::engine::{Action, TableCommand, Viewer};
 use support::faults::{Fault, Faulty};
 use support::house::{Ground, House, TABLE, act, key, player, settings};
 
-/// Makes the cheapest bet, call or check, so that the hand goes on.
+/// Plays the cheapest bet, call or check, so that the hand continues.
 async fn stay_in(house: &House, hand: &HandAnswer) -> HandAnswer {
     let legal = &hand.view.legal;
     let offer = legal.offers().find(|offer| offer.action != Action::Fold).expect("an action");
@@ -41,7 +42,7 @@ async fn only_a_change_of_the_table_or_damage_causes_a_full_load() {
     let refusal = second.dealer.table(TABLE, &Viewer::Public).await.expect_err("a damaged record");
     assert!(matches!(&refusal, DealerError::Corrupt(why) if why.contains("its hash does not match")), "{refusal:?}");
 
-    // The store is now behind the first dealer, although its epoch is the same.
+    // Delete the record, so that the store is behind the first dealer's cache although its epoch is unchanged.
     ground.damage(&format!("DELETE FROM hand_records WHERE seq = {last}")).await;
     assert_eq!(first.table().await.hand.expect("a hand").tip, hand.tip);
 }

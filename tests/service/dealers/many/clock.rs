@@ -1,4 +1,4 @@
-//! The clock over the wire, with two processes and real time (R38, R40).
+//! Tests the turn clock through the API, with two dealer processes and real time (R38, R40).
 
 use prost_types::{FieldMask, Timestamp};
 use razz_dealer::client::Client;
@@ -7,7 +7,7 @@ use support::fleet::Fleet;
 use support::sixes::{AT_ONCE, Request, Sixes, millis, seated, sent, void};
 use support::wait::eventually;
 
-/// In milliseconds.
+/// One hour in milliseconds.
 const HOUR: u32 = 3_600_000;
 
 const FIELDS: [&str; 3] = ["time_to_act", "time_bank", "reconnect_time"];
@@ -16,7 +16,8 @@ fn micros(time: Option<Timestamp>) -> i64 {
     time.map(|time| time.seconds * 1_000_000 + i64::from(time.nanos / 1000)).expect("a time")
 }
 
-/// Sends all of [`FIELDS`], in milliseconds, with this mask. Returns what they are afterwards.
+/// Sends `clock` as the values of [`FIELDS`], in milliseconds, with the given update mask. Returns the resulting
+/// values.
 async fn set(client: &mut Client, table: &Sixes, mask: &[&str], clock: [u32; 3]) -> [Option<prost_types::Duration>; 3] {
     let [time_to_act, time_bank, reconnect_time] = clock.map(millis);
     let update = Request::Update(pb::UpdateTableRequest {
@@ -29,7 +30,8 @@ async fn set(client: &mut Client, table: &Sixes, mask: &[&str], clock: [u32; 3])
     [now.time_to_act, now.time_bank, now.reconnect_time]
 }
 
-/// The deadline of a first turn, its time left and its time bank. Rounded to hours, so that speed does not matter.
+/// Returns the first turn's total time, time left and time bank. They are rounded to hours, so that the speed of the
+/// test does not matter.
 fn hours(hand: &pb::Hand) -> [i64; 3] {
     let turn = hand.turn.as_ref().expect("a turn");
     let whole = (micros(turn.deadline) - micros(hand.start_time)) / 1_000_000;
@@ -56,7 +58,7 @@ async fn r38_both_dealers_show_the_same_clock() {
     let (mut one, mut other) = (dealers[0].client().await, dealers[1].client().await);
     let mut table = Sixes::new(1, 1000, AT_ONCE);
     seated(&mut one, &mut table).await;
-    // A mask changes only the field that it names.
+    // An update changes only the field in its mask.
     let (clock, mut expected) = ([4 * HOUR, 2 * HOUR, HOUR], [None; 3]);
     for (index, field) in FIELDS.into_iter().enumerate() {
         expected[index] = millis(clock[index]);
@@ -64,7 +66,7 @@ async fn r38_both_dealers_show_the_same_clock() {
     }
     let hand = sent(&mut one, &table.deal(1)).await.hand.expect("a hand");
     assert_eq!(hours(&hand), [6, 6, 2]);
-    // The open hand keeps its clock.
+    // Changing the settings does not affect the clock of the open hand.
     assert_eq!(set(&mut one, &table, &FIELDS, [0; 3]).await, [None; 3]);
     assert_eq!(hours(&table.hand(&mut other, "").await.expect("a hand")), [6, 6, 2]);
 
@@ -98,7 +100,7 @@ async fn settled(client: &mut Client, hand_id: &str) -> Vec<GameEvent> {
 #[ignore = "needs Postgres: tests/run"]
 async fn r38_r40_each_turn_times_out_once_after_its_dealer_is_killed() {
     let fleet = Fleet::fresh().await;
-    // The first dealer can store nothing after the deal, so it does not matter how late the kill comes.
+    // Stop the first dealer from storing anything after the deal, so that the timing of the kill does not matter.
     let only_deals = "ALTER TABLE hand_records ADD CHECK (seq = 1 OR current_setting('application_name') <> 'dying')";
     support::database::run(&fleet.database.owner(), only_deals).await;
     let url = fleet.database.dealer();

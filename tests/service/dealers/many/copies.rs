@@ -1,5 +1,5 @@
-//! A request has one effect, however often it is sent and whichever dealer gets it. A repeat is answered with the
-//! present state. If two requests ask for the same thing, only one succeeds.
+//! A request takes effect once, however often it is sent and whichever dealer receives it. A retry returns the current
+//! state. Of two different requests for the same change, only one succeeds.
 
 use razz_dealer::client::{Client, reason};
 use razz_dealer::lab::players::Bots;
@@ -11,8 +11,8 @@ use support::sixes::{Done, Request, Sixes, next, player_id, present, seated, sen
 
 const COPIES: usize = 50;
 
-/// Sends fifty copies of the request at once, to the dealers in turn. Together they add one record to the stream, and
-/// every copy gets the same answer.
+/// Sends fifty copies of the request concurrently, spread across the dealers. Checks that they add exactly one record
+/// to the stream and all get the same response.
 async fn copied(clients: &[Client], store: &dyn Store, request: &Request) -> Done {
     let before = of_named(store, request).await;
     let copies = (0..COPIES).map(|number| {
@@ -63,8 +63,8 @@ async fn fifty_copies_over_two_processes_have_one_effect_and_one_answer() {
     let kinds = |wanted: fn(&Request) -> bool| journal.iter().filter(|(request, _)| wanted(request)).count();
     assert!(kinds(|it| matches!(it, Request::Act(_))) > 4);
     assert_eq!(kinds(|it| matches!(it, Request::Settle(_))), 2);
-    // Repeat all requests after both hands. Each is answered with the present state, by the same two processes and by a
-    // new one.
+    // Retry every request after both hands, on the same two processes and on a new one. Each retry must return the
+    // current state.
     let third = fleet.serve();
     let late = [clients[0].clone(), clients[1].clone(), third.client().await];
     let recorded: Vec<Said> = of_table_and_hands(&*store, table.table()).await;

@@ -1,4 +1,4 @@
-//! Callers who hang up in the middle of a command. The command may be done anyway, and the dealer knows whether it was.
+//! A command may still be committed after its caller disconnects. The dealer's cache must match the store either way.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,7 +27,7 @@ fn chips(units: i64) -> Chips {
     Chips::new(units).expect("chips")
 }
 
-/// The next request, chosen from the view of the hand.
+/// Chooses the next request from the view of the hand.
 fn next(bots: &mut Bots, hand: &HandAnswer) -> TableRequest {
     match bots.choose(&hand.view) {
         Some((seat, action)) => act(hand, seat, action),
@@ -35,7 +35,7 @@ fn next(bots: &mut Bots, hand: &HandAnswer) -> TableRequest {
     }
 }
 
-/// The latest hand that is stored, and its last record.
+/// Returns the number of the latest stored hand, and the sequence number of its last record.
 async fn stored(store: &dyn Store) -> (u64, u64) {
     let table = store.table(TABLE).await.expect("read").expect("a table");
     let hand = table.latest.map(|latest| latest.id);
@@ -43,9 +43,9 @@ async fn stored(store: &dyn Store) -> (u64, u64) {
     (table.hands, position.hand.seq.0)
 }
 
-/// The hand as the dealer shows it. That may be more than what was stored a moment ago, because the command of a caller
-/// who hung up can finish at any moment. It is never less for long: the end of a hand is committed in a task of its
-/// own, which only has to run once more.
+/// Waits until the dealer's view of the hand has reached `stored`, and returns the hand. The view may be ahead, because
+/// a disconnected caller's command can finish at any moment. It can lag only briefly, because the end of a hand is
+/// committed in a separate task that needs just one more poll.
 async fn caught_up(dealer: &Dealer, stored: (u64, u64)) -> Option<HandAnswer> {
     eventually_within(Duration::from_secs(5), "the dealer to show what is stored", async || {
         match dealer.table(TABLE, &Viewer::Public).await.ok().and_then(|table| table.hand) {
@@ -86,7 +86,8 @@ async fn callers_hang_up(store: Arc<dyn Store>) {
         }
         call.abort();
         let was_cut = call.await.is_err();
-        // Read the hand while the command may still be running, and again later: memory is never behind the store.
+        // Read the hand while the command may still be running, and again later. The cache must not stay behind the
+        // store.
         let mut shown = dealer.table(TABLE, &Viewer::Public).await.ok().and_then(|table| table.hand);
         tokio::time::sleep(Duration::from_millis(dice.below(3))).await;
         let after = stored(&*store).await;
@@ -97,10 +98,10 @@ async fn callers_hang_up(store: Arc<dyn Store>) {
         done_all_the_same += u32::from(was_cut && after > before);
         let Some(hand) = shown else { continue };
         order = next(&mut bots, &hand);
-        // A request that is legal in the view is accepted.
+        // A request that the view shows as legal must be accepted.
         if dice.chance(50) {
             let done = dealer.play(TABLE, &context(number + 10_000), &order, &Viewer::Public).await;
-            // It is refused only if the command of the caller who hung up finished in between.
+            // The request may be rejected only if the disconnected caller's command finished in the meantime.
             let done = match done {
                 Ok(done) => done,
                 Err(refused) => {

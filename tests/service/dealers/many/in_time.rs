@@ -1,4 +1,4 @@
-//! R40: a player who acts in time is not timed out, whatever the action has to wait for.
+//! A player who acts before the deadline is not timed out, whatever the action has to wait for (R40).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use support::house::{AN_HOUR, Ground, House, TABLE, act, ask_as, chips, context,
 use support::wait::eventually;
 use tokio::time::sleep;
 
-/// Shorter than a commit waits for a locked row.
+/// A turn that is shorter than the time for which a commit waits for a locked row.
 const SHORT_TURN_MS: u32 = 2_900;
 
 fn with_clock(time_to_act_ms: u32, time_bank_ms: u32) -> Settings {
@@ -28,7 +28,8 @@ async fn events(house: &House) -> Vec<Event> {
     house.hand_records(1).await.into_iter().flat_map(|record| record.events).collect()
 }
 
-/// Both players have 11 chips, so the call of a completion is all-in, and ends the hand.
+/// Calls while the table's row is locked, and checks that the player is not timed out. Both players have 11 chips, so
+/// calling the completion is all-in and ends the hand.
 async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: bool) {
     let ground = Ground::server().await;
     let (house, other) = (House::over(&ground, key(1)).await, House::over(&ground, key(1)).await);
@@ -65,7 +66,7 @@ async fn r40_a_call_that_ends_the_hand_does_not_wait_for_a_locked_table() {
     }
 }
 
-/// The timer is at one dealer. At the other one, the action is behind a command that waits until after the deadline.
+/// An action is committed while an earlier command for the same table is still waiting for its own commit.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn r40_an_action_passes_a_command_that_waits() {
@@ -111,7 +112,7 @@ async fn r40_a_slow_commit_does_not_use_up_the_next_turn() {
     assert!(matches!(house.hand_records(1).await[2].events[..], [Event::ClockRestarted { .. }]));
 }
 
-/// A table of two, over a store that can hold a commit back and move its clock.
+/// Seats two players at a test dealer whose store can delay a commit and shift its clock.
 async fn waiting_house(ground: &Ground, settings: Settings, limits: Limits) -> (House, Arc<Faulty>) {
     let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
     let mut house = House::with(store.clone(), key(1), Decks::OsEntropy);
@@ -134,7 +135,7 @@ async fn r40_the_time_bank_does_not_pay_for_a_wait_behind_another_command() {
     let slow = house.change(TableCommand::SetConnected { player: player(1), connected: true });
     let queued = async {
         store.dies().await;
-        // `join` polls the action first, so it has arrived before the clock moves.
+        // `join` polls the action first, so the action arrives before the clock moves.
         let later = async {
             set_clock(&store, 1_200_000);
             store.release();

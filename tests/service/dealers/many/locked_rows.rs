@@ -1,4 +1,4 @@
-//! Somebody keeps a row locked. The dealer still does everything that does not need this row (R38).
+//! While another session keeps a row locked, the dealer still does all work that does not need that row (R38).
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -20,7 +20,7 @@ async fn seated(ground: &Ground, settings: impl Into<TableSettings>, players: u8
     (house, store)
 }
 
-/// Plays a hand. Afterwards the dealer must free the seats of these players.
+/// Plays and settles a hand during which `players` ask to leave, so that their seats are due to be freed.
 async fn leave_after_a_hand(house: &mut House, players: &[u8]) {
     house.play_out(house.deal().await).await;
     for player in players.iter().copied().map(player) {
@@ -35,7 +35,7 @@ async fn lock(ground: &Ground, sql: &'static str) -> PgConnection {
     held
 }
 
-/// Actions and time-outs queue behind each wait for the lock, so one wait must be enough.
+/// Actions and time-outs queue up behind every wait for the lock, so the dealer must give up after one wait.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn the_dealer_waits_only_once_for_a_locked_table() {

@@ -1,4 +1,4 @@
-//! Locks: there are no deadlocks, and nobody waits for a table that they do not use.
+//! Commands never deadlock, and never wait for the lock of a table that they do not use.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -22,7 +22,7 @@ const DEALERS: usize = 4;
 const WORKERS: u64 = 24;
 const TABLES: u8 = 5;
 const PLAYERS: u64 = 9;
-/// They go on for at least this time, in microseconds, and at least for so many commands.
+/// The workers run for at least this many microseconds, and until at least `COMMANDS` commands have succeeded.
 const MICROS: i64 = 6_000_000;
 const COMMANDS: u64 = 300;
 
@@ -34,7 +34,7 @@ fn chips(units: u64) -> Chips {
     Chips::new(i64::try_from(units).expect("a small number")).expect("chips")
 }
 
-/// One caller of one dealer, who sends random requests to random tables.
+/// A caller that sends random requests for random tables to one dealer.
 struct Worker {
     dealer: Arc<Dealer>,
     dice: Dice,
@@ -87,7 +87,7 @@ impl Worker {
             5..7 => TableCommand::AddChips { player, chips: amount },
             7..9 => TableCommand::LeaveSeat { player, after_hand: false },
             9 => {
-                // A new wallet and a new table. Two callers may create them at the same time.
+                // Create a new wallet and a new table. Two workers may try to create the same ones concurrently.
                 let fresh = self.asked / 8;
                 let player = PlayerId::new(&format!("new-{fresh}")).expect("a player id");
                 dealer.deposit(player, amount, &context).await?;
@@ -107,7 +107,7 @@ fn settings() -> Settings {
     Settings::new(stakes, rules)
 }
 
-/// A refusal by the rules is fine. Other errors are returned.
+/// Ignores an expected rejection by the rules, and returns any other error.
 fn refused(error: DealerError) -> Result<(), DealerError> {
     match error {
         DealerError::Rejected { .. }
@@ -145,7 +145,7 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
             while world.now() < until || done.load(Ordering::Relaxed) < COMMANDS {
                 match worker.step().await {
                     Ok(()) => _ = done.fetch_add(1, Ordering::Relaxed),
-                    // The caller should try again, as nothing was done.
+                    // The command had no effect, and a real caller would retry it.
                     Err(DealerError::Busy | DealerError::Store(StoreError::Busy)) => {
                         _ = busy.fetch_add(1, Ordering::Relaxed);
                     }
@@ -157,7 +157,7 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
     workers.join_all().await;
     let (done, busy) = (done.load(Ordering::Relaxed), busy.load(Ordering::Relaxed));
     println!("{done} commands done, {busy} told to come again");
-    // A pause of the machine can do this to all workers at once.
+    // Allow two such errors per worker, because a stall of the machine can affect all workers at once.
     assert!(busy.saturating_sub(2 * WORKERS) * 20 < done, "{done} commands done, {busy} told to come again");
     drop(first);
     shut_down(members).await;
@@ -165,7 +165,7 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
     fleet.reconcile().await;
 }
 
-/// Another database session that locks the row of a table.
+/// Locks the table's row in a separate database session, and returns that session.
 async fn hold(fleet: &Fleet, table: &Sixes) -> PgConnection {
     let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
     sqlx::raw_sql("BEGIN").execute(&mut conn).await.expect("begun");
@@ -174,8 +174,8 @@ async fn hold(fleet: &Fleet, table: &Sixes) -> PgConnection {
     conn
 }
 
-/// Sends a request to each of several tables while the row of the first one is locked. All others must be done
-/// meanwhile. Says whether the first one has waited for so many seconds.
+/// Sends one request to each table while the first table's row is locked, and checks that all the others succeed.
+/// Returns whether the first request was still waiting `seconds` later.
 async fn first_waits(
     fleet: &Fleet,
     client: &Client,
@@ -198,7 +198,7 @@ async fn first_waits(
     waited
 }
 
-/// Sends a request again for as long as others keep its table locked.
+/// Sends a request, and retries it for as long as its table is locked.
 async fn patient(mut client: Client, request: Request) {
     let wait = async {
         while let Err(status) = request.send(&mut client).await {
@@ -227,7 +227,7 @@ async fn a_locked_table_delays_nothing_but_its_own_deals_ends_and_changes() {
         let (_, action) = Bots::new(8).choose(&read(&hand)).expect("somebody must open");
         acts.push(table.act(&hand, action, ""));
     }
-    // An action adds a row of its own, and touches no table.
+    // An action only inserts a row, so it does not need the table's row.
     assert!(!first_waits(&fleet, &client, &tables, acts, PATIENCE.as_secs()).await, "an action");
     let changes = tables.iter_mut().map(|table| table.add_chips(1, 1)).collect();
     assert!(first_waits(&fleet, &client, &tables, changes, 1).await, "a change");
@@ -244,14 +244,14 @@ async fn a_locked_table_delays_nothing_but_its_own_deals_ends_and_changes() {
     fleet.reconcile().await;
 }
 
-/// The player to act folds, or does what costs least.
+/// Chooses a fold for the player to act, or else the cheapest legal action.
 fn fold(hand: &View) -> Option<Action> {
     let offers: Vec<Action> = hand.legal.offers().map(|offer| offer.action).collect();
     let action = [Action::Fold, Action::Check, Action::BringIn].into_iter().find(|action| offers.contains(action));
     action.or_else(|| offers.first().copied())
 }
 
-/// If the row of a table stays locked, the caller gets an error, however busy the other tables are.
+/// If a table's row stays locked, the caller gets an error, however busy the other tables are.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_table_that_stays_locked_is_reported_as_busy() {
@@ -269,7 +269,7 @@ async fn a_table_that_stays_locked_is_reported_as_busy() {
         let (mut client, ended) = (client.clone(), Arc::clone(&ended));
         tokio::spawn(async move {
             let mut hands = 0;
-            // Nothing but deals, so that the deal of the locked table always has company.
+            // Keep dealing, so that the locked table's deal always shares its batch with other deals.
             while !ended.load(Ordering::SeqCst) {
                 hands += 1;
                 sent(&mut client, &busy.deal(hands)).await;
@@ -293,7 +293,7 @@ async fn a_table_that_stays_locked_is_reported_as_busy() {
     fleet.reconcile().await;
 }
 
-/// Somebody keeps the row of a table locked. That is no reason to give all players of the dealer their time again.
+/// A locked table row must not count as an outage, which would restart the clocks of all the dealer's players.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_locked_table_is_no_outage() {

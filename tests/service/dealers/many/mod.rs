@@ -1,4 +1,4 @@
-//! Many dealers over one database. Any dealer may get any call for any table, and together they behave like one dealer.
+//! Dealers that share a database behave like a single dealer, whichever of them receives a call for a table.
 
 mod absent;
 mod behind;

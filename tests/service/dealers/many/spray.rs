@@ -1,5 +1,5 @@
-//! Calls for one table that are spread over three dealers have the same results as through one dealer. What one dealer
-//! has answered, all dealers show at once.
+//! Spreading one table's calls across three dealers gives the same results as using a single dealer. Once one dealer
+//! has acknowledged a change, every dealer shows it.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use support::sixes::{Done, PLAYERS, Request, Sixes, player_id, read};
 
 const HANDS: i32 = 4;
 
-/// Everything that callers and auditors see of an evening.
+/// Everything that callers and auditors can observe during one run.
 #[derive(PartialEq, Debug, Default)]
 struct Evening {
     answers: Vec<Done>,
@@ -23,7 +23,7 @@ struct Evening {
     records: Vec<Said>,
 }
 
-/// Clients of all dealers. Each call goes through one of them.
+/// A client for each dealer, from which one is picked for each call.
 struct Callers {
     clients: Vec<Client>,
     dice: Dice,
@@ -31,13 +31,13 @@ struct Callers {
 }
 
 impl Callers {
-    /// The client of a random dealer.
+    /// Returns the client of a random dealer.
     fn any(&mut self) -> &mut Client {
         self.last = usize::try_from(self.dice.below(self.clients.len() as u64)).expect("a small number");
         &mut self.clients[self.last]
     }
 
-    /// The client of a dealer that did not get the last request, if there is more than one dealer.
+    /// Returns the client of a dealer that did not get the last request, unless there is only one dealer.
     fn other(&mut self) -> &mut Client {
         let next = (self.last + 1) % self.clients.len();
         &mut self.clients[next]
@@ -55,7 +55,7 @@ impl Callers {
         done
     }
 
-    /// Reads the hand as the public and as each player, through a dealer that did not get the last request.
+    /// Reads the public view and each player's view of the hand, through a dealer that did not get the last request.
     async fn look(&mut self, evening: &mut Evening, table: &Sixes, seq: i32) {
         for seat in 0..=PLAYERS {
             let as_player = if seat > 0 { table.player(seat) } else { String::new() };
@@ -84,7 +84,7 @@ async fn play(fleet: &Fleet, dealers: usize, seed: u64) -> Evening {
                 assert_eq!((open.hand_number, open.status()), (hand, pb::HandStatus::PlayedOut));
                 break;
             };
-            // The player decides from its own view, which another dealer shows.
+            // The bot decides from the player's private view, which is read from another dealer.
             let player = turn.player_id.clone();
             let own = table.hand(callers.other(), &player).await.expect("a hand");
             let (_, action) = bots.choose(&read(&own)).expect("it is this player's turn");

@@ -1,4 +1,4 @@
-//! Batches of several dealers that have the same hands in them.
+//! Tests concurrent write batches from several dealers that contain the same hands.
 
 use std::sync::Arc;
 
@@ -12,8 +12,8 @@ use super::{Answers, act, deal, next, seated, settled_at_once, table};
 const DEALERS: usize = 3;
 const TABLES: u8 = 40;
 
-/// All dealers act in all hands at the same time, each in another order. So their batches hold the same keys. No two
-/// batches may wait for each other, and of the dealers that act on the same state of a hand, one wins.
+/// All dealers act in all hands concurrently, each in a different order, so their batches contain the same keys. The
+/// batches must not deadlock, and exactly one dealer must win each turn.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn batches_with_the_same_hands_never_deadlock_and_lose_nothing() {
@@ -26,7 +26,7 @@ async fn batches_with_the_same_hands_never_deadlock_and_lose_nothing() {
     let mut answers: Vec<Answers> = (1..=TABLES).map(|_| Answers::default()).collect();
     let (mut bots, mut rounds) = (Bots::new(53), 0);
     loop {
-        // All dealers see the same state of each hand before anybody acts.
+        // All dealers read the same state of each hand before any of them acts.
         let mut acts = Vec::new();
         for (place, member) in members.iter().enumerate() {
             let mut own = Vec::new();

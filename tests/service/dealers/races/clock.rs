@@ -1,4 +1,4 @@
-//! A dealer with a wrong clock. Times are those of the database, so it harms nobody.
+//! A dealer with a wrong system clock does no harm, because dealers use the database's clock.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -16,7 +16,7 @@ use super::{deal, next, seated, table};
 
 const HOUR: i64 = 3_600_000_000;
 
-/// Plays a hand until it waits only for its settlement.
+/// Plays a hand until only its settlement remains.
 async fn play_out(dealer: &Dealer, number: u8, settle_after_ms: u32) {
     seated(dealer, number, Settings { settle_after_ms, ..settings() }).await;
     let (mut hand, mut bots) = (deal(dealer, number, 1).await, Bots::new(3));

@@ -1,4 +1,4 @@
-//! Hands that end while others still act in them, and while players bring more chips.
+//! Tests of hands that end while other dealers are sending actions or adding chips.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -19,8 +19,8 @@ use super::{Answers, deal, next, player, seated, settled_at_once, table};
 const TABLES: u8 = 6;
 const HANDS: u64 = 8;
 
-/// One dealer voids the hand while two others play it to its end. The hand ends once, and no action is lost or follows
-/// the end.
+/// One dealer voids the hand while two others play it out. The hand must end exactly once, and no action may be lost or
+/// recorded after the end.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn an_end_and_actions_race_without_a_loss() {
@@ -62,7 +62,7 @@ async fn an_end_and_actions_race_without_a_loss() {
     fleet.reconcile().await;
 }
 
-/// Says whether the hand was not over yet.
+/// Tries to void the hand after `pause`. Returns `false` if the hand was already settled.
 async fn void_after(dealer: &Dealer, number: u8, hand: u64, pause: Duration) -> bool {
     tokio::time::sleep(pause).await;
     let void = TableRequest::Void { hand, reason: "a test".into() };
@@ -73,8 +73,8 @@ async fn void_after(dealer: &Dealer, number: u8, hand: u64, pause: Duration) -> 
     }
 }
 
-/// Three dealers bring chips to every table as fast as they can, while a fourth one settles the hands. Each settlement
-/// is decided once: the end of a hand depends on the hand, and not on the table.
+/// Three dealers add chips at every table as fast as they can, while a fourth settles the hands. No settlement needs a
+/// retry, because ending a hand depends only on the hand, not on the table.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_flood_of_rebuys_never_makes_a_settlement_try_again() {
@@ -101,7 +101,7 @@ async fn a_flood_of_rebuys_never_makes_a_settlement_try_again() {
         }
     }
     for (number, rebuys) in (1..).zip(&rebuys) {
-        // The table has changed since the dealer has seen it, and goes on changing.
+        // Wait until the settling dealer's cached table is stale. The rebuys continue during the settlement.
         let before = rebuys.load(Ordering::Relaxed);
         eventually("three more rebuys", async || rebuys.load(Ordering::Relaxed) >= before + 3).await;
         let settle = TableRequest::Settle { hand: 1 };
@@ -115,13 +115,13 @@ async fn a_flood_of_rebuys_never_makes_a_settlement_try_again() {
     fleet.reconcile().await;
 }
 
-/// Brings one chip after the other.
+/// Adds one chip at a time until `ended` is set, and counts the successes.
 async fn rebuy(dealer: Arc<Dealer>, number: u8, place: u8, ended: Arc<AtomicBool>, count: Arc<AtomicU64>) {
     while !ended.load(Ordering::Relaxed) {
         let add = TableCommand::AddChips { player: player(number, place), chips: chips(1) };
         match dealer.change_table(table(number), add, &context()).await {
             Ok(_) => _ = count.fetch_add(1, Ordering::Relaxed),
-            // The others were faster, again and again.
+            // This call repeatedly lost the race against other callers, or the wallet is empty.
             Err(DealerError::Busy | DealerError::Store(StoreError::Busy) | DealerError::BalanceTooLow { .. }) => {}
             Err(error) => panic!("{error}"),
         }

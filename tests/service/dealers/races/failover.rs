@@ -1,5 +1,5 @@
-//! A failover to a server that lacks the latest commits. What a dealer remembers of them has never happened, and must
-//! not lead to a commit.
+//! Tests a failover to a server that lacks the latest commits. A dealer may still have the lost records in its cache,
+//! and must never base a commit on them.
 
 use std::path::Path;
 use std::process::Command;
@@ -15,25 +15,25 @@ use support::house::{self, House, chips, context, key, settings};
 
 use super::{deal, player, seated, table};
 
-/// What the dealer is asked for after the failover. Each has a table of its own.
+/// Table numbers. Each table tests one kind of request after the failover.
 const ACT: u8 = 1;
 const END: u8 = 2;
 const DEAL: u8 = 3;
 const CHANGE: u8 = 4;
-/// Here a lost action is repeated. Nobody has acted since.
+/// The table at which a lost action is retried, with no other action in between.
 const REPEAT: u8 = 5;
-/// Here too, but somebody has acted instead.
+/// The table at which a lost action is retried after another action has taken its place.
 const TAKEN: u8 = 6;
-/// Here a hand is lost, and another one has its number.
+/// The table at which a hand is lost, and a new hand reuses its number.
 const OTHER: u8 = 7;
 
-/// Copies the files of the server. It must be stopped.
+/// Copies the data directory of the Postgres server, which must be stopped.
 fn copy(from: &Path, to: &Path) {
     let copied = Command::new("cp").arg("-a").args([from, to]).status().expect("cp starts");
     assert!(copied.success(), "{} was not copied", from.display());
 }
 
-/// The player to act does this.
+/// Performs `action` for the player whose turn it is.
 async fn act(dealer: &Dealer, number: u8, hand: &HandAnswer, action: Action) -> HandAnswer {
     let seat = hand.view.legal.seat.expect("somebody's turn");
     dealer
@@ -52,7 +52,8 @@ async fn add_chips(dealer: &Dealer, count: i64) {
     dealer.change_table(table(CHANGE), add, &context()).await.expect("chips");
 }
 
-/// The same number of records at each table, but others: an action after the opening, an end, a change, a new hand.
+/// Writes the records that the failover loses, or as many different ones to replace them: an action after the bring-in,
+/// the end of a hand, a table change and a new hand.
 async fn go_on(dealer: &Dealer, opened: &[HandAnswer], action: Action, reason: &str, count: i64) -> Vec<HandAnswer> {
     let mut hands = Vec::new();
     for (number, hand) in [ACT, END].into_iter().zip(opened) {
@@ -85,7 +86,7 @@ async fn what_a_failover_has_lost_never_leads_to_a_commit() {
     cluster.crash();
     copy(&data, &saved);
     cluster.start_again();
-    // Long enough for the writers to notice it, so that the commits below are not refused for that reason.
+    // Give the writers time to notice the restart, so that it does not make the commits below fail.
     tokio::time::sleep(Duration::from_millis(2_500)).await;
     let lost = go_on(&ahead.dealer, &opened, Action::Call, "lost", 5).await;
     assert_eq!(lost[0].tip.seq.0, 3);
@@ -107,13 +108,13 @@ async fn what_a_failover_has_lost_never_leads_to_a_commit() {
     act(&other.dealer, TAKEN, &opened[usize::from(TAKEN) - 1], Action::Fold).await;
     tokio::time::sleep(Duration::from_millis(2_500)).await;
 
-    // A platform repeats what was acknowledged and is lost: then it happens, or it comes too late.
+    // The platform retries acknowledged actions that were lost. Each is either executed again or rejected as too late.
     let again = ahead.dealer.play(table(REPEAT), &repeated, &calls[0], &Viewer::Public).await;
     assert_eq!(again.expect("carried out again").tip.seq.0, 3);
     let late = ahead.dealer.play(table(TAKEN), &repeated, &calls[1], &Viewer::Public).await;
     assert!(matches!(late, Err(DealerError::HandChanged { .. })), "{late:?}");
 
-    // All this would fit what the first dealer remembers.
+    // All of these requests would be valid in the first dealer's stale cache.
     assert_eq!(instead[0].view.legal.seat, lost[0].view.legal.seat);
     let acted = act(&ahead.dealer, ACT, &lost[0], Action::Call).await;
     assert_eq!(acted.tip.seq.0, 4);
@@ -122,7 +123,7 @@ async fn what_a_failover_has_lost_never_leads_to_a_commit() {
     assert_eq!(dealt.expect("dealt").view.number, 2);
     add_chips(&ahead.dealer, 11).await;
 
-    // A request to the lost hand never reaches the one that has its number now.
+    // A request for the lost hand must not reach the new hand with the same number.
     let named = RequestContext { hand: Some(lost[2].id), ..context() };
     let to_lost = TableRequest::Void { hand: 2, reason: "it was lost".into() };
     let answer = ahead.dealer.play(table(OTHER), &named, &to_lost, &Viewer::Public).await;
@@ -130,7 +131,7 @@ async fn what_a_failover_has_lost_never_leads_to_a_commit() {
 
     let wallet = other.dealer.wallet(&player(CHANGE, 1)).await.expect("a wallet");
     assert_eq!(wallet.balance, 500 - 7 - 11, "the lost 5 are not gone");
-    // A record that is chained to a lost one would be found.
+    // Reconciling would detect any record that is chained to a lost one.
     let reconciled = audit::reconcile(&*other.store, None, &mut |_| {}).await.expect("reconciled");
     assert_eq!(reconciled.findings, []);
     ahead.close().await;

@@ -1,5 +1,5 @@
-//! Several dealers race over one Postgres database (promises 2 and 5). Each test is a lesson: the way in which an
-//! earlier design lost a record, made everybody wait, or gave the wrong answer.
+//! Races between dealers that share one Postgres database (promises 2 and 5). These are regression tests for ways in
+//! which an earlier design lost a record, blocked all callers, or returned a wrong response.
 
 mod batches;
 mod clock;
@@ -24,12 +24,12 @@ fn table(number: u8) -> TableId {
     TableId([number; 16])
 }
 
-/// The player in this place of a table.
+/// Returns the ID of the player in seat `place` at table `number`.
 fn player(number: u8, place: u8) -> PlayerId {
     PlayerId::new(&format!("{number}-{place}")).expect("an id")
 }
 
-/// Makes a table with three players. Each has 500 chips there, and 500 in the wallet.
+/// Creates a table with three players. Each has 500 chips at the table and 500 in their wallet.
 async fn seated(dealer: &Dealer, number: u8, settings: Settings) {
     dealer.create_table(table(number), settings.into(), &context()).await.expect("a table");
     for place in 1..=3 {
@@ -45,13 +45,13 @@ async fn deal(dealer: &Dealer, number: u8, hand: u64) -> HandAnswer {
     dealt.expect("dealt")
 }
 
-/// The next action in the hand, if it waits for a player.
+/// Chooses the next action, or returns `None` if the hand is not waiting for a player.
 fn next(bots: &mut Bots, hand: &HandAnswer) -> Option<TableRequest> {
     let (seat, action) = bots.choose(&hand.view)?;
     Some(house::act(hand, seat, action))
 }
 
-/// Sends an action that others may send too. Returns its request id, and whether it was done.
+/// Sends an action that may race with other callers. Returns its request ID and whether it was accepted.
 async fn act(dealer: &Dealer, table: TableId, act: &TableRequest) -> (String, bool) {
     let context = context();
     let is_done = match dealer.play(table, &context, act, &Viewer::Public).await {
@@ -62,13 +62,13 @@ async fn act(dealer: &Dealer, table: TableId, act: &TableRequest) -> (String, bo
     (context.request_id.as_str().to_owned(), is_done)
 }
 
-/// The answers to the actions at one table: each request id, and whether the action was done.
+/// Whether each action at one table was accepted, by request ID.
 #[derive(Default)]
 struct Answers(BTreeMap<String, bool>);
 
 impl Answers {
-    /// Plays in the hand until it is over, against others who do the same. Of those who act on the same state, one
-    /// wins.
+    /// Plays the hand to its end, racing against other callers. Of the callers that act on the same state, only one
+    /// succeeds.
     async fn play(&mut self, dealer: &Dealer, table: TableId, number: u64, bots: &mut Bots) {
         let hand = dealer.store().hand_id(table, number).await.expect("an answer").expect("the hand");
         loop {
@@ -78,8 +78,8 @@ impl Answers {
         }
     }
 
-    /// Checks that each action that was done has one record, and that no other action has one. Each hand ends once,
-    /// with its last record. Returns how many actions were done, and how many came too late.
+    /// Checks that each accepted action has exactly one record, that no rejected action has any, and that no record
+    /// follows the end of a hand. Returns the numbers of accepted and rejected actions.
     async fn check(&self, store: &dyn Store, table: TableId) -> (usize, usize) {
         let (mut recorded, mut ended) = (BTreeMap::new(), BTreeMap::new());
         for (origin, happened) in of_table_and_hands(store, table).await {
@@ -98,7 +98,7 @@ impl Answers {
     }
 }
 
-/// Settings of a table whose hands are settled by their last action.
+/// Returns table settings under which a hand's last action also settles it.
 fn settled_at_once() -> Settings {
     Settings { settle_after_ms: 0, ..settings() }
 }

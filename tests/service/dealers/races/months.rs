@@ -1,4 +1,4 @@
-//! Hands of a month that has no partition.
+//! Tests hands that belong to a month whose partitions are missing.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -16,10 +16,11 @@ use tokio::task::JoinSet;
 
 use super::{deal, next, seated, table};
 
-/// How many tables do the same thing.
+/// The number of tables in each group that sends the same request.
 const TABLES: u8 = 8;
 
-/// The names of this month's partitions, and the time from now back to the last hour of last month, in microseconds.
+/// Returns the names of this month's partitions, and the offset in microseconds from now to the last hour of last
+/// month.
 async fn this_month(database: &Database) -> (Vec<String>, i64) {
     let mut owner = PgConnection::connect(&database.owner()).await.expect("a connection");
     sqlx::raw_sql("SET timezone = 'UTC'").execute(&mut owner).await.expect("set");
@@ -32,15 +33,15 @@ async fn this_month(database: &Database) -> (Vec<String>, i64) {
     (names, back)
 }
 
-/// Only the hands of that month are refused, with a clear error. Hands of other months go on, also those in the same
-/// batch. The regular maintenance makes the missing partitions, and then the refused requests succeed.
+/// Only that month's hands are rejected, with a clear error. Hands of other months continue, even in the same batch.
+/// Regular maintenance creates the missing partitions, after which the rejected requests succeed.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_month_without_a_partition_stops_only_its_own_hands() {
     let database = Database::fresh().await;
     let (names, back) = this_month(&database).await;
     let store = database.store().await;
-    // Two dealers share one store, and so its batches. For the first one, it is still last month.
+    // Two dealers share one store, and therefore its batches. The first dealer's clock is still in last month.
     let behind = Arc::new(Faulty::new(Arc::clone(&store) as Arc<dyn Store>, Fault::Waits, 0));
     behind.ahead.store(back, Ordering::Relaxed);
     let behind = Arc::new(House::with(behind, key(1), Decks::OsEntropy));

@@ -1,4 +1,4 @@
-//! Retiring a key while hands are dealt.
+//! Tests of retiring a deck key while hands are being dealt.
 
 use std::process::Stdio;
 use std::sync::Arc;
@@ -11,8 +11,8 @@ use support::database::{Database, run};
 use support::house::{Ground, House, key, settings};
 use support::wait::{InTime, PATIENCE, eventually};
 
-/// The search for decks that need the key can take an hour. Here it waits for last month's decks, which another session
-/// has locked. Meanwhile hands are dealt and ended as ever.
+/// The search for decks that still need the key can take an hour. This test stalls it by locking last month's decks in
+/// another session, and checks that hands are still dealt and ended.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn retiring_a_key_delays_no_deal() {
@@ -20,7 +20,7 @@ async fn retiring_a_key_delays_no_deal() {
     let owner = ground.owner_store().await;
     let house = House::seated(&ground, settings(), 3).await;
     let (old, current) = (key(2).id().to_vec(), key(1).id().to_vec());
-    // The key was in use once, and all its decks are sealed with another one now.
+    // Register a key that was once in use, but that no deck is sealed with any more.
     let known = format!("INSERT INTO deck_keys VALUES (decode('{}', 'hex'), false)", key(2).id());
     run(&ground.url(), &known).await;
     let mut holder = PgConnection::connect(&ground.url()).await.expect("the server");

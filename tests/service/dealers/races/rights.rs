@@ -1,12 +1,12 @@
-//! What a dealer's own role can do in plain SQL, if somebody takes over its connection. It is a member of
-//! `razz_dealer`, and not of `razz_cashier`: it can neither make a chip, nor change or remove a record.
+//! Tests what an attacker could do in plain SQL with a dealer's database connection. A role that is a member of
+//! `razz_dealer` but not of `razz_cashier` can neither create chips nor change or delete a record.
 
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::url;
 use support::fleet::{Fleet, shut_down};
 use support::sixes::{AT_ONCE, Sixes, next, seated, sent};
 
-/// Everything that must stay as it is: all chips, and all records.
+/// A query that summarises all chips and all records. Its result must not change.
 const STATE: &str = "\
     SELECT format('%s %s %s %s %s %s %s', \
         (SELECT sum(balance) FROM wallets) + (SELECT sum(s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8 + rake) FROM tables), \
@@ -17,9 +17,9 @@ const STATE: &str = "\
         (SELECT md5(string_agg(one::text, '' ORDER BY hand)) FROM hands AS one), \
         (SELECT md5(string_agg(one::text, '' ORDER BY hand, seat)) FROM hand_players AS one))";
 
-/// Ways to make chips, to rewrite what happened, or to get around the guards, and how each is refused.
+/// Attempts to create chips, rewrite history or bypass the guards, each with its expected error.
 const BREACHES: &[(&str, &str)] = &[
-    // Chips from nowhere.
+    // Create chips out of nothing.
     ("UPDATE tables SET s1 = s1 + 100", "a table only moves forward"),
     ("UPDATE tables SET s1 = s1 + 100, s2 = s2 - 100", "a table only moves forward"),
     ("UPDATE tables SET s1 = s1 + 100, hand_open = false WHERE hand_open", "no_chip_made"),
@@ -36,20 +36,20 @@ const BREACHES: &[(&str, &str)] = &[
     ("transfer: 'thief', 1, 100, NULL, NULL, NULL", "razz_cashier"),
     ("transfer: '01-1', 3, 100, NULL, NULL, NULL", "razz_cashier"),
     ("transfer: '01-1', 3, -100, NULL, NULL, NULL", "razz_cashier"),
-    // Chips of others, or more than there are.
+    // Take another player's chips, or more chips than are available.
     ("transfer: 'thief', 1, 100, id, 9000, 1", "the seat belongs to another player"),
     ("transfer: '01-1', 3, 100, id, 9000, 0", "the seat belongs to another player"),
     ("transfer: '01-1', 3, 100000000, id, 9000, 1", "none_below_zero"),
     ("transfer: '01-1', 3, -100000000, id, 9000, 1", "balance_too_low"),
     ("transfer: '01-1', 4, 100, id, 9000, 1", "the wallet has moved on"),
     ("UPDATE tables SET p1 = 'thief'", "a player with chips at the table keeps the seat"),
-    // A copy of a live deck, which a dealer would open for the forged hand.
+    // Copy a live deck into a forged hand, so that a dealer would reveal it.
     (
         "INSERT INTO hands (hand, table_id, number, key_id, sealed) \
       SELECT razz_first_id(now()), table_id, number, key_id, sealed FROM hands LIMIT 1",
         "a new hand is the latest one of its table",
     ),
-    // A record with another time, and a second table that takes the guard with it.
+    // Forge a record's time, attach the privileged trigger to another table, or disable the guards.
     (
         "INSERT INTO hand_records (hand, seq, hash, bytes, stored_at) SELECT hand, 9000, hash, bytes, now() \
       FROM hand_records",
@@ -67,7 +67,7 @@ const BREACHES: &[(&str, &str)] = &[
     ("SET ROLE razz_cashier", "permission denied"),
 ];
 
-/// A transfer in plain SQL, from `player, seq, amount, table, table_seq, seat`.
+/// Returns the SQL for an attempt, expanding the shorthand `transfer: player, seq, amount, table, table_seq, seat`.
 fn statement(breach: &str) -> String {
     let Some(values) = breach.strip_prefix("transfer: ") else { return breach.to_owned() };
     format!(
@@ -76,7 +76,7 @@ fn statement(breach: &str) -> String {
     )
 }
 
-/// Runs statements in a transaction that is rolled back. If they are not refused, returns the state after them.
+/// Runs `sql` in a transaction that is rolled back. Returns the resulting state, or the error if the SQL is rejected.
 async fn attempt(conn: &mut PgConnection, sql: &str) -> Result<String, String> {
     let mut transaction = conn.begin().await.expect("begun");
     let outcome = async {
@@ -89,7 +89,7 @@ async fn attempt(conn: &mut PgConnection, sql: &str) -> Result<String, String> {
     outcome
 }
 
-/// INSERT, UPDATE, DELETE and TRUNCATE on every table of the schema, for each of its columns.
+/// Generates an INSERT, a DELETE and a TRUNCATE for every table in the schema, and UPDATEs for every column.
 async fn everything(conn: &mut PgConnection) -> Vec<String> {
     let columns = "SELECT relname, attname FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid \
                    WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p') AND attnum > 0 \
@@ -124,7 +124,7 @@ async fn without_the_cashiers_role_no_chip_is_made_and_no_record_is_changed() {
     }
     let server = url(&support::database::Database::server(), None, fleet.database.name());
     let mut conn = PgConnection::connect(&server).await.expect("a connection");
-    // Like a login of that role, and without its password.
+    // Act as if logged in with that role, without needing its password.
     sqlx::raw_sql("SET SESSION AUTHORIZATION razz_dealer").execute(&mut conn).await.expect("set");
     let before: String = sqlx::query_scalar(STATE).fetch_one(&mut conn).await.expect("the state");
     let mut refused = 0;
@@ -141,7 +141,7 @@ async fn without_the_cashiers_role_no_chip_is_made_and_no_record_is_changed() {
     }
     let after: String = sqlx::query_scalar(STATE).fetch_one(&mut conn).await.expect("the state");
     assert_eq!(after, before);
-    // The same transfer is taken from a cashier: it was refused for the missing role, and for nothing else.
+    // A cashier may make the same transfer, which shows that only the missing role caused the rejection.
     let mut cashier = PgConnection::connect(&fleet.database.dealer()).await.expect("a connection");
     let deposit = statement("transfer: '01-1', 3, 100, NULL, NULL, NULL");
     attempt(&mut cashier, &deposit).await.expect("a cashier can bring chips in");

@@ -1,4 +1,4 @@
-//! Two dealers that take chips from the same wallet.
+//! Tests of two dealers that take chips from the same wallet.
 
 use razz_dealer::dealer::{Dealer, DealerError, Decks};
 use razz_dealer::engine::{PlayerId, TableCommand};
@@ -13,7 +13,7 @@ use super::table;
 /// How the last chips of the wallet are spent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Way {
-    /// At a table of the dealer's own.
+    /// A buy-in at the table with this number.
     Seat(u8),
     Withdrawal,
 }
@@ -29,7 +29,7 @@ async fn spend(dealer: &Dealer, way: Way) -> Result<(), DealerError> {
     }
 }
 
-/// Brings the chips back into the wallet.
+/// Returns the spent chips to the wallet.
 async fn undo(dealer: &Dealer, way: Way) {
     match way {
         Way::Withdrawal => _ = dealer.deposit(player(1), chips(100), &context()).await.expect("a deposit"),
@@ -40,8 +40,7 @@ async fn undo(dealer: &Dealer, way: Way) {
     }
 }
 
-/// One gets the chips. The other hears that there are none left, and not that the database or other callers are to
-/// blame.
+/// One request gets the chips. The other must fail with `BALANCE_TOO_LOW`, not with a database error or a conflict.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_race_for_the_last_chips_of_a_wallet_is_lost_with_balance_too_low() {
@@ -70,7 +69,8 @@ async fn a_race_for_the_last_chips_of_a_wallet_is_lost_with_balance_too_low() {
     fleet.reconcile().await;
 }
 
-/// Tables and wallets once shared one space of ids. The id of a wallet was this hash.
+/// The table's ID is the hash that an earlier design used as the wallet's ID, when tables and wallets shared one ID
+/// space.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn no_table_can_take_the_place_of_a_wallet() {
