@@ -1,4 +1,4 @@
-//! `GetEvidence`: what the file has for each viewer.
+//! Tests what the evidence file from `GetEvidence` contains for each viewer.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub fn signer() -> Signer {
     Signer::new("tests.example/log", &[7; 32]).expect("a key")
 }
 
-/// A dealer that has started the log. It takes further turns only while it is [`served`].
+/// Creates a test dealer and starts its signed log. The log advances automatically only while the dealer is [`served`].
 pub async fn signing(ground: &Ground, keys: impl Into<SealingKeys>) -> House {
     let mut house = House::over(ground, key(1)).await;
     let dealer = Dealer::new(Arc::clone(&house.store), World::system(), keys, Decks::OsEntropy);
@@ -43,7 +43,7 @@ pub async fn served(house: &House) -> Scene {
     Scene::serve(Arc::clone(&house.store), Arc::clone(&house.dealer), Incoming::from).await
 }
 
-/// A hand in which nobody shows a card: all but one fold at the first chance.
+/// Plays a hand in which nobody shows a card, because all players but one fold at their first opportunity.
 pub async fn folded_hand(house: &House) -> HandAnswer {
     let mut hand = house.deal().await;
     let mut action = Action::BringIn;
@@ -63,7 +63,7 @@ pub fn opening() -> pb::OpenDeckOptions {
     pb::OpenDeckOptions { opened_by, reason, request_id: fresh(), quiet: false }
 }
 
-/// The first answer that is not `NOT_LOGGED_YET`.
+/// Calls `GetEvidence` until the result is not `NOT_LOGGED_YET`, and returns that result.
 pub async fn when_logged(client: &mut Client, ask: &pb::GetEvidenceRequest) -> Result<pb::GetEvidenceResponse, Status> {
     eventually("the hand to reach the signed log", async || match client.log.get_evidence(ask.clone()).await {
         Err(status) if reason(&status) == "NOT_LOGGED_YET" => None,
@@ -72,7 +72,8 @@ pub async fn when_logged(client: &mut Client, ask: &pb::GetEvidenceRequest) -> R
     .await
 }
 
-/// Reads a file, and checks that a signed checkpoint covers its records, which are all those of the hand.
+/// Parses an evidence file, and asserts that it contains all records of the hand and that a signed checkpoint covers
+/// them.
 pub fn checked(text: &str, hand: &HandAnswer) -> Value {
     let file: Value = serde_json::from_str(text).expect("JSON");
     assert_eq!((&file["format"], &file["hand_id"]), (&json!("razz.evidence.v1"), &json!(hand.id.to_string())));
@@ -87,7 +88,7 @@ pub fn checked(text: &str, hand: &HandAnswer) -> Value {
     file
 }
 
-/// Checks that `razz-dealer verify` accepts all these files.
+/// Asserts that `razz-dealer verify` accepts all of these evidence files.
 fn verify(texts: &[String]) {
     let folder = tempfile::tempdir().expect("a folder");
     for (number, text) in texts.iter().enumerate() {
@@ -106,13 +107,14 @@ fn base64(value: &Value) -> Vec<u8> {
     STANDARD.decode(value.as_str().expect("a text")).expect("base64")
 }
 
-/// The cards of a file, by position.
+/// Returns the position and value of each card that an evidence file proves.
 fn cards(file: &Value) -> Vec<(u64, String)> {
     let card = |card: &Value| Some((card["position"].as_u64()?, card["card"].as_str()?.to_owned()));
     list(&file["cards"]).iter().map(|proof| card(proof).expect("a card")).collect()
 }
 
-/// Promise 3. The file has what `GetCardProofs` has, less what the records reveal.
+/// Checks that the file proves the same cards as `GetCardProofs`, except those that the records already reveal (promise
+/// 3).
 async fn each_viewer_gets_exactly_their_hidden_cards(ground: &Ground) {
     let mut house = signing(ground, key(1)).await;
     let rules = with_mucked(settings().rules, MuckedHands::PlayersOfTheHand);
@@ -188,7 +190,7 @@ async fn an_opened_deck_is_recorded_once(ground: &Ground) {
         assert!(answer.confidential);
         decks.push(checked(&answer.evidence, &hand)["deck"].clone());
     }
-    // The same request to OpenDeck is a repeat too.
+    // Sending the same request to `OpenDeck` also counts as a retry.
     let pb::OpenDeckOptions { opened_by, reason, request_id, quiet } = ask.open_deck.expect("options");
     let again = pb::OpenDeckRequest { hand_id: ask.hand_id, opened_by, reason, request_id, quiet };
     let opened = scene.client.audits.open_deck(again).await.expect("a repeat").into_inner();
@@ -227,7 +229,7 @@ async fn only_hidden_cards_need_the_key_of_the_deck() {
     scene.stop().await;
 }
 
-/// Until the delay has passed, the refusal does not say that the hand exists.
+/// Until the spectator delay has passed, the error must not reveal that the hand exists.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_delay_hides_a_hand_from_spectators_but_not_from_its_players() {
     let ground = Ground::file();

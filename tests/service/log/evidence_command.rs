@@ -1,4 +1,4 @@
-//! `razz-dealer evidence`, and what it does with records that were changed.
+//! Tests `razz-dealer evidence`, including how it handles tampered records.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -18,7 +18,8 @@ use tokio::task::block_in_place;
 
 use super::evidence::{checked, folded_hand, list, served, signer, signing};
 
-/// An SQLite file whose dealer has stopped before it signed its one hand. Both keys lie beside it.
+/// An SQLite database whose dealer stopped before signing its only hand. The deck key and the log key are stored next
+/// to the database.
 struct Stopped {
     ground: Ground,
     hand: HandAnswer,
@@ -61,7 +62,7 @@ const OPEN: &[&str] = &["--open", "--reason", "complaint 17"];
 #[tokio::test(flavor = "multi_thread")]
 async fn the_command_signs_what_a_stopped_dealer_has_left() {
     let stopped = Stopped::new().await;
-    // What the umask leaves of a file for everybody.
+    // Create an ordinary file to learn the default permissions under the current umask.
     fs::write(stopped.path("any"), "").expect("written");
     let mode = |name: &str| fs::metadata(stopped.path(name)).expect("a file").permissions().mode() & 0o777;
     let quiet = &["--deck", "--auditor", "board", "--reason", "collusion", "--quiet"];
@@ -121,13 +122,13 @@ async fn a_refused_command_leaves_no_file_and_no_record() {
     assert_eq!(fs::read_to_string(stopped.path("old.json")).expect("the file"), "kept");
 }
 
-/// Bytes as a literal of SQLite.
+/// Formats `bytes` as an SQLite blob literal.
 fn blob(bytes: &[u8]) -> String {
     let digits: Vec<String> = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     format!("x'{}'", digits.concat())
 }
 
-/// Promise 5. `GetHandRecords` still gives what is stored.
+/// Checks that tampered records yield no evidence (promise 5), but that `GetHandRecords` still returns them as stored.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn changed_records_give_no_evidence() {
@@ -181,7 +182,8 @@ async fn changed_records_give_no_evidence() {
     }
 }
 
-/// The dealer that serves has no key for the log. Another one signs, but only after the commands have asked.
+/// The serving dealer has no log key. A second dealer signs the hand, but only after both commands have requested the
+/// evidence.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn the_command_waits_until_the_hand_is_signed() {
@@ -205,7 +207,7 @@ async fn the_command_waits_until_the_hand_is_signed() {
     house.close().await;
 }
 
-/// The commands are taken from the page. Only the names and the address are those of the test.
+/// Runs the commands from `docs/audit/investigate.md`, substituting only the test's names and address.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_manual_leads_from_a_complaint_to_a_verified_file() {
     let stopped = Stopped::new().await;

@@ -1,4 +1,4 @@
-//! The signed log, the feed and evidence.
+//! Tests the signed log, the feed, webhooks and evidence files.
 
 mod commands;
 pub mod evidence;

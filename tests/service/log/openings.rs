@@ -1,4 +1,4 @@
-//! `ListDeckOpenings`: every opening once, the newest first, whatever the filter and the size of the pages.
+//! Tests that `ListDeckOpenings` returns each opening once, newest first, for any filter and page size.
 
 use razz_dealer::client::Client;
 use razz_dealer::dealer::{RequestContext, TableRequest};
@@ -16,7 +16,7 @@ support::on_both! {
 
 const OTHER: TableId = TableId([4; 16]);
 
-/// The reasons on each page.
+/// Lists all matching deck openings, and returns their reasons, grouped by page.
 async fn pages(client: &mut Client, table_id: &str, hand_id: &str, page_size: i32) -> Vec<Vec<String>> {
     let (table_id, hand_id, mut pages) = (table_id.to_owned(), hand_id.to_owned(), Vec::new());
     let mut ask = pb::ListDeckOpeningsRequest { table_id, hand_id, page_size, page_token: String::new() };
@@ -34,7 +34,7 @@ async fn open(house: &House, table: TableId, hand: u64, reason: &str) {
     house.dealer.open_deck(table, hand, "board".into(), reason.into(), &context()).await.expect("opened");
 }
 
-/// A second table with one voided hand.
+/// Creates a second table with one voided hand.
 async fn other_table(house: &House) {
     house.dealer.create_table(OTHER, settings().into(), &context()).await.expect("a table");
     for number in 1..=2 {
@@ -46,7 +46,7 @@ async fn other_table(house: &House) {
     }
 }
 
-/// The log has no key here. The list does not need one.
+/// This dealer has no log key, because listing the openings does not need one.
 async fn each_opening_is_listed_once(ground: &Ground) {
     let house = House::seated(ground, settings(), 2).await;
     let first = folded_hand(&house).await.id.to_string();
@@ -100,7 +100,7 @@ async fn each_opening_is_listed_once(ground: &Ground) {
     scene.stop().await;
 }
 
-/// A gap in the indexes stands for a long log. Neither it nor a damaged record hides the openings before it.
+/// Simulates a long log with a gap in the leaf indexes. Neither the gap nor a damaged record may hide earlier openings.
 #[tokio::test(flavor = "multi_thread")]
 async fn one_call_searches_a_limited_part_of_the_log() {
     let ground = Ground::file();

@@ -1,4 +1,4 @@
-//! A quiet opening of a deck is recorded, and nothing that the table's watchers get shows it.
+//! Tests that a quiet deck opening is recorded, but is never revealed to the table's watchers.
 
 use prost::Message;
 use razz_dealer::dealer::{DealerError, TablePlace, TableRequest, TableWatch};
@@ -23,21 +23,21 @@ async fn open_quietly(house: &House) {
     house.change(quietly()).await.expect("opened");
 }
 
-/// The events of the next message, and the record of the table that it names. Its resume token must name the same.
+/// Returns the events and the table tip of the next update. Asserts that the update's resume position has the same tip.
 async fn next(watch: &mut TableWatch) -> (Vec<What>, Tip) {
     let update = watch.next().in_time("an update").await.expect("an update");
     assert_eq!(update.table.tip, update.place.table);
     (update.events.iter().map(|event| event.what.clone()).collect(), update.place.table)
 }
 
-/// A watcher that has got its first message, and the cursor in it.
+/// Starts watching the table, and returns the stream with the resume position from its first update.
 async fn watcher(house: &House) -> (TableWatch, TablePlace) {
     let mut watch = house.watch(&Viewer::Public, None).await;
     let cursor = watch.next().in_time("an update").await.expect("the table").place;
     (watch, cursor)
 }
 
-/// An empty message would come before the one that is expected, so the test needs no waiting.
+/// The test does not need to sleep, because an unwanted empty update would arrive before the expected update.
 async fn watchers_are_not_told(ground: &Ground) {
     let mut house = House::seated(ground, settings(), 3).await.feeding();
     house.whole_hand().await;
@@ -61,7 +61,7 @@ async fn watchers_are_not_told(ground: &Ground) {
         watches.push(resumed);
     }
 
-    // The first record of this hand builds on a quiet record.
+    // The first record of this hand refers to the table record of a quiet opening.
     house.deal().await;
     open_quietly(&house).await;
     for dealer in &dealers {
@@ -86,7 +86,7 @@ async fn watchers_are_not_told(ground: &Ground) {
     ground.reconcile().await;
 }
 
-/// There are more of them than one read returns.
+/// The test makes more quiet openings than a single read of the store returns.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn many_quiet_openings_are_skipped_after_a_restart() {
@@ -106,7 +106,7 @@ async fn many_quiet_openings_are_skipped_after_a_restart() {
     house.close().await;
 }
 
-/// Such a stream begins at the record of the table that the hidden hand builds on.
+/// A delayed stream starts at the table record that the still hidden hand refers to.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_spectator_with_a_delay_starts_before_the_opening() {
     let ground = Ground::file();
@@ -135,7 +135,7 @@ async fn a_quiet_opening_is_another_request_than_a_public_one() {
     assert!(matches!(public, Err(DealerError::RequestIdReused)));
     assert_eq!(house.table_records().await.len(), before + 1);
 
-    // Older dealers can read a public opening, and must refuse a quiet one.
+    // Older dealers can read the record of a public opening, but must reject the record of a quiet opening.
     house.dealer.open_deck(TABLE, 1, "board".into(), "collusion".into(), &ask_as("new")).await.expect("opened");
     let format = |record: &TableRecord| pb::TableRecord::decode(&record.encode()[..]).expect("a record").format;
     assert_eq!(house.table_records().await[before..].iter().map(format).collect::<Vec<_>>(), [3, 1]);
@@ -156,7 +156,7 @@ async fn quiet_openings_wait_for_the_end_of_an_upgrade() {
     assert_eq!(razz_dealer::client::reason(&refused), "UPGRADE_NOT_FINISHED");
     assert!(refused.message().contains("migrate --finish"), "{refused}");
 
-    // The next call could reach an older dealer, so the command does not even ask.
+    // The command must not even send the request, because its next call could reach an older dealer.
     let serve = ground.serve();
     let show = ["show", &hand, "--connect", &serve.addr().to_string(), "--open", "--reason", "collusion", "--quiet"];
     let shown = command::run(&show);

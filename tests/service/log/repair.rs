@@ -1,4 +1,5 @@
-//! The owner damages leaves, and leaves their hashes alone. Dealers notice it, and only a new log gets past it.
+//! Tests that dealers detect leaves that the database owner has damaged without updating their hashes, and that only
+//! starting a new log repairs the damage.
 
 use razz_dealer::evidence::{Leaf, Signer};
 use razz_dealer::tlog::{Log, LogError};
@@ -9,7 +10,7 @@ use support::witness::{KEY, start_log};
 
 support::on_both!(only_a_key_of_a_new_name_repairs_the_log);
 
-/// More than one tile.
+/// Enough leaves to fill more than one tile of 256.
 const LEAVES: u64 = 260;
 
 async fn as_owner(ground: &Ground, sql: &str) {
@@ -42,7 +43,8 @@ async fn a_running_dealer_does_not_forget_a_fork() {
     log.start().await.expect("started");
     let first = Leaf::decode(&log.leaves(0..1).await.expect("a leaf")[0]).expect("a leaf");
 
-    // A turn reads no old leaf, until a reader has failed on one.
+    // Advancing the log does not reread old leaves, so the damage goes unnoticed until a reader fails on the damaged
+    // leaf.
     let flip = "UPDATE tlog_leaves SET leaf = set_byte(leaf, 20, 255 - get_byte(leaf, 20)) WHERE n = 7";
     as_owner(&ground, flip).await;
     log.catch_up().await.expect("nothing to do");
@@ -51,7 +53,7 @@ async fn a_running_dealer_does_not_forget_a_fork() {
     as_owner(&ground, flip).await;
     log.catch_up().await.expect("the true log is back");
 
-    // New leaves fill the gap.
+    // Delete the last leaf. The fork must still be reported after new leaves have filled the gap.
     as_owner(&ground, &format!("DELETE FROM tlog_leaves WHERE n = {LEAVES} - 1")).await;
     for count in [0, 1, 2] {
         deposit(&house, count).await;

@@ -1,5 +1,5 @@
-//! `razz-dealer verify` and the verifier in Python, which shares no code with it, give the same
-//! answer for real evidence and for damaged files.
+//! Tests that `razz-dealer verify` and the independent Python verifier give the same verdicts on real evidence and on
+//! damaged files.
 //!
 //! To test another verifier on the same files, write them with [`Cases::write`], and pass its command to
 //! [`Cases::check`].
@@ -18,17 +18,17 @@ use support::command::{OutputInTime, command, command_of};
 use tempfile::TempDir;
 
 const PROVED: &str = "PROVED";
-/// Stands for an error on stderr, which has no first word.
+/// The placeholder verdict for a file that causes an error on stderr, because such errors have no verdict word.
 const UNREADABLE: &str = "UNREADABLE";
 
-/// The card key of a player, and its secret key.
+/// A player's public card key. The next constant is the matching secret key.
 const CARD_KEY: &str = "07a37cbc142093c8b755dc1b10e86cb426374ad16aa853ed0bdfc0b2b86d1c7c";
 const SECRET_CARD_KEY: &str = "0102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f20";
 
-/// What is special about a file, its bytes, and the first word of the answer.
+/// A test case: its description, the file's contents, and the first word of the expected verdict.
 type Case = (String, Vec<u8>, &'static str);
 
-/// The key of the log, with seed 1, or a stranger's key of the same name.
+/// Returns the log's key for seed 1. Any other seed gives an untrusted key with the same name.
 fn signer(seed: u8) -> Signer {
     Signer::new("poker.example/razz/1", &[seed; 32]).expect("a key")
 }
@@ -41,13 +41,13 @@ fn from_hex(text: &str) -> [u8; 32] {
     std::array::from_fn(|index| u8::from_str_radix(&text[2 * index..][..2], 16).expect("hex digits"))
 }
 
-/// The name of a file, and the first word of its answer.
+/// A file name, and the first word of the expected verdict.
 type Expected = (String, &'static str);
 
-/// Files, each with the answer that the specification gives.
+/// A folder of evidence files, each with the verdict that the specification requires.
 pub struct Cases {
     folder: TempDir,
-    /// The first one is true evidence.
+    /// The files and their expected verdicts. The first file is genuine evidence.
     files: Vec<Expected>,
 }
 
@@ -70,7 +70,8 @@ impl Cases {
         Cases { folder, files }
     }
 
-    /// Runs a verifier that takes `FILE... --verifier-key KEY --card-key FILE`.
+    /// Runs a verifier on all files, and asserts that its verdicts are correct. The verifier must accept
+    /// `FILE... --verifier-key KEY --card-key FILE`.
     pub fn check(&self, verifier: impl Fn() -> Command) {
         let key = signer(1).verifier().to_string();
         let options = ["--verifier-key", &key, "--card-key", "card.key"];
@@ -78,7 +79,8 @@ impl Cases {
         let mut wrong = Vec::new();
         for code in 0..=2 {
             let files: Vec<_> = self.files.iter().filter(|(_, word)| code_of(word) == code).cloned().collect();
-            // True files come from different logs of one name, so they contradict each other.
+            // Verify the valid files one at a time. They come from different logs with the same name, so they
+            // contradict each other.
             wrong.extend(files.chunks(if code == 0 { 1 } else { files.len() }).flat_map(|files| with_key(files, code)));
         }
         let unchecked: Vec<_> = self.files[..2].iter().map(|(name, _)| (name.clone(), "UNCHECKED")).collect();
@@ -86,7 +88,7 @@ impl Cases {
         assert!(wrong.is_empty(), "{:?}:\n{}", verifier(), wrong.join("\n"));
     }
 
-    /// Returns the wrong answers.
+    /// Runs `verifier` on `files`, and returns a message for each wrong verdict and for a wrong exit code.
     fn run(&self, verifier: &mut Command, files: &[Expected], code: i32) -> Vec<String> {
         verifier.env_remove("RAZZ_VERIFIER_KEY").current_dir(self.folder.path());
         let ended = verifier.args(files.iter().map(|(name, _)| name)).output_in_time().expect("it runs");
@@ -127,12 +129,12 @@ async fn both_verifiers_give_the_answers_of_the_specification() {
     cases.check(|| command(&["verify"]));
     for (name, expected) in &cases.files {
         let file = fs::read(cases.folder.path().join(name)).expect("a file");
-        // Like the players' page, this has no card key.
+        // Like the players' page, this verifier has no card key, so it cannot detect damage to sealed cards.
         let (word, _) = support::verifiers::answer_with(&file, signer(1).verifier());
         assert!(word == *expected || (name.contains("sealed") && word == PROVED), "{name}: {word}");
     }
 
-    // The verifier of proofs passes evidence on.
+    // `verify_proof.py` must delegate an evidence file to the evidence verifier.
     let key = signer(1).verifier().to_string();
     let file = cases.folder.path().join(&cases.files[0].0);
     let ended = python("verify_proof.py").args(["--verifier-key", &key, "--proof"]).arg(file).output_in_time();

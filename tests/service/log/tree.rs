@@ -1,4 +1,5 @@
-//! The tree and its proofs against the definitions of RFC 6962, and the formats of keys, notes and proofs.
+//! Tests the Merkle tree and its proofs against the definitions in RFC 6962, and the text formats of keys, notes and
+//! proofs.
 
 use razz_dealer::evidence::tree::{consistency_ranges, inclusion_ranges};
 use razz_dealer::evidence::{Checkpoint, Frontier, Head, Inclusion, SignatureError, Signer, TreeHash, Verifier};
@@ -7,7 +8,7 @@ fn split(size: usize) -> usize {
     size.next_power_of_two() / 2
 }
 
-/// `MTH` of section 2.1.
+/// Computes `MTH` as defined in section 2.1 of RFC 6962.
 pub fn root(leaves: &[Vec<u8>]) -> TreeHash {
     match leaves {
         [] => Head::default().root,
@@ -16,7 +17,7 @@ pub fn root(leaves: &[Vec<u8>]) -> TreeHash {
     }
 }
 
-/// `PATH` of section 2.1.1.
+/// Computes `PATH` as defined in section 2.1.1 of RFC 6962.
 fn path(index: usize, leaves: &[Vec<u8>]) -> Vec<TreeHash> {
     let (left, right) = leaves.split_at(split(leaves.len()));
     match leaves {
@@ -26,7 +27,7 @@ fn path(index: usize, leaves: &[Vec<u8>]) -> Vec<TreeHash> {
     }
 }
 
-/// `SUBPROOF` of section 2.1.2.
+/// Computes `SUBPROOF` as defined in section 2.1.2 of RFC 6962.
 fn subproof(old: usize, leaves: &[Vec<u8>], is_whole: bool) -> Vec<TreeHash> {
     let (left, right) = leaves.split_at(split(leaves.len()));
     match is_whole {
@@ -37,7 +38,7 @@ fn subproof(old: usize, leaves: &[Vec<u8>], is_whole: bool) -> Vec<TreeHash> {
     }
 }
 
-/// The proof with each hash changed, with each hash missing, and with one more.
+/// Returns every copy of `proof` with one hash changed or removed, and a copy with an extra hash.
 fn damaged(proof: &[TreeHash]) -> Vec<Vec<TreeHash>> {
     let with = |at: usize, new: &[TreeHash]| [&proof[..at], new, &proof[at + 1..]].concat();
     let other = [TreeHash([9; 32])];

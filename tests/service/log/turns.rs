@@ -1,4 +1,5 @@
-//! The turns of the log on real databases: what they hash and sign, and when they refuse (promise 5).
+//! Tests how dealers advance the signed log on real databases: what they hash and sign, and when they refuse to
+//! (promise 5).
 
 use std::sync::Arc;
 
@@ -64,7 +65,7 @@ async fn each_record_has_one_leaf_and_a_proof(ground: &Ground) {
     logged(ground).await.is_complete();
 }
 
-/// More than 256², so the tree has subtrees of level 2.
+/// More than 256² leaves, so that the tree has subtrees at level 2.
 const MANY: u64 = 66_000;
 
 async fn proofs_hold_across_three_levels_of_tiles(ground: &Ground) {
@@ -83,7 +84,7 @@ async fn proofs_hold_across_three_levels_of_tiles(ground: &Ground) {
         }
     }
     let store = ground.store().await;
-    // The second process goes on from the stored hashes.
+    // The second `Log` acts as a new process, which continues from the stored hashes.
     log_of(&store, &[&KEY]).start().await.expect("started");
     let log = log_of(&store, &[&KEY]);
     log.catch_up().await.expect("hashed");
@@ -104,7 +105,8 @@ async fn a_key_is_replaced_without_a_gap(ground: &Ground) {
     let [old, both, new] = [&[&*KEY][..], &[&KEY, &next], &[&next]].map(|keys| log_of(&house.store, keys));
     old.start().await.expect("started");
     assert!(matches!(new.start().await, Err(LogError::OtherKey(_))));
-    // The dealer, whether somebody plays before its turn, and whether each key has then signed all leaves.
+    // Each step lists the dealer's log, whether a deposit is made before it advances, and whether each key has then
+    // signed all leaves.
     let steps = [
         (&new, true, [false, false]),
         (&old, false, [true, false]),
@@ -146,7 +148,7 @@ async fn a_late_commit_is_not_skipped_and_a_rollback_leaves_no_leaf() {
     house.close().await;
 }
 
-/// What a dealer does with its next turn.
+/// What a dealer does the next time it advances the log.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Reaction {
     Signs,
@@ -184,8 +186,8 @@ async fn no_dealer_signs_a_log_that_it_knows_to_be_rewritten() {
 
     let change = "UPDATE tlog_leaves SET leaf = set_byte(leaf, 20, 255 - get_byte(leaf, 20)) WHERE n = 1;";
     let hash_again = format!("{change} UPDATE tlog_head SET size = 0, root = sha256('')");
-    // What the owner does, and the reactions of a running dealer and of a new one. Only a watcher outside can see what
-    // a new one signs here.
+    // Each case lists the owner's SQL, and the reactions of a running dealer and of a newly started dealer. Where the
+    // new dealer signs a rewritten log, only an external log watcher can detect that.
     let cases = [
         (copy("old", "tlog"), Stops, Signs),
         (change.to_owned(), Signs, Stops),

@@ -1,4 +1,4 @@
-//! `migrate` gives a database its log while a dealer that knows nothing of the log plays on.
+//! Tests that `migrate` adds the signed log to a database while a dealer that is unaware of the log keeps playing.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,8 +13,8 @@ use support::house::{Ground, House, key, settings};
 use support::wait::eventually;
 use support::witness::{KEY, Logged};
 
-/// Goes back to schema 2. The dealer that plays meanwhile is of this build, and needs the later migrations. So they
-/// stay, and count as applied once the log is there.
+/// SQL that reverts the database to schema 2. The dealer that plays during the test is from this build and needs the
+/// later migrations, so their changes stay in place. A trigger marks them as applied once the log exists.
 const WITHOUT_LOG: &str = "\
     DROP TABLE tlog_queue, tlog_leaves, tlog_hashes, tlog_head; \
     DROP FUNCTION razz_queue_leaf, razz_tlog_append, razz_leaf, razz_leaf_key CASCADE; \
@@ -33,7 +33,7 @@ async fn version(conn: &mut PgConnection) -> i64 {
 #[ignore = "needs Postgres: tests/run"]
 async fn old_and_new_records_get_one_leaf_each_although_a_table_is_locked() {
     let ground = Ground::server().await;
-    // It takes no turns.
+    // Like an older dealer, this dealer never advances the log.
     let mut old = House::with(ground.store().await, key(1), Decks::OsEntropy);
     run(&ground.url(), WITHOUT_LOG).await;
     old.sit(settings(), 3).await;
@@ -52,7 +52,7 @@ async fn old_and_new_records_get_one_leaf_each_although_a_table_is_locked() {
     };
     let unlocks = async {
         eventually("the fourth migration", async || version(&mut other).await >= 4).await;
-        // Longer than the migration waits for its lock.
+        // Hold the lock for longer than the migration's lock timeout.
         tokio::time::sleep(Duration::from_millis(800)).await;
         assert_eq!(version(&mut other).await, 4);
         other.execute("COMMIT").await.expect("unlocked");

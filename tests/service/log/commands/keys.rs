@@ -1,4 +1,4 @@
-//! Keys of the log: their files, their mistakes, the start of a log, and rotation.
+//! Tests log keys: key files, configuration errors, starting a log, and key rotation.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;

@@ -1,4 +1,4 @@
-//! The commands of the log, and what `serve` does for it.
+//! Tests the `tlog` commands, and how `serve` maintains the signed log.
 
 mod keys;
 mod old_keys;
@@ -16,7 +16,7 @@ use support::requests::deposit;
 use support::wait::eventually;
 use tempfile::TempDir;
 
-/// A folder for the files of a test. Its database is `x.db`.
+/// A temporary folder for a test's files. The database in it is called `x.db`.
 struct Files(TempDir);
 
 impl Files {
@@ -44,7 +44,7 @@ impl Files {
         std::fs::remove_file(self.path(name)).expect("removed");
     }
 
-    /// Creates a key of a log, and returns its verifier key.
+    /// Creates a log key, and returns its verifier key.
     fn new_key(&self, file: &str, name: &str) -> String {
         ends_with(&["tlog", "new-key", &self.arg(file), "--name", name], 0).out.trim_end().to_owned()
     }
@@ -70,7 +70,7 @@ async fn logs(serve: &Serve, part: &str) {
     eventually(part, async || serve.log().contains(part)).await;
 }
 
-/// Adds one leaf for each deposit.
+/// Adds `count` leaves to the log by making deposits.
 async fn add_leaves(serve: &Serve, count: usize) {
     let mut client = serve.client().await;
     for _ in 0..count {
@@ -83,7 +83,7 @@ async fn latest(serve: &Serve) -> Option<Checkpoint> {
     Some(answer.into_inner().checkpoint.parse().expect("a checkpoint"))
 }
 
-/// Waits until the checkpoint has this size.
+/// Waits until the latest checkpoint covers exactly `size` leaves.
 async fn signed(serve: &Serve, size: u64) {
     eventually("a checkpoint", async || latest(serve).await.is_some_and(|latest| latest.head().size == size)).await;
 }

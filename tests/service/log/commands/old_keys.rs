@@ -1,4 +1,5 @@
-//! After the manual's rotation and restore, the house still publishes the keys that older evidence needs.
+//! Tests that the house still publishes the verifier keys for older evidence after a key rotation or a restore as
+//! described in the manual.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -23,7 +24,7 @@ fn serve(files: &Files, key_files: &[&str]) -> Serve {
     Serve::spawn(serve)
 }
 
-/// The keys in the console's link to the players' page.
+/// Returns the verifier keys in the console's link to the players' page.
 fn linked(serve: &Serve) -> Vec<String> {
     let between = |text: &str, start: &str, end: char| {
         text.split_once(start).and_then(|(_, rest)| rest.split_once(end)).expect(start).0.to_owned()
@@ -66,10 +67,10 @@ async fn sqlite_publishes_the_current_keys_and_the_older_ones() {
     publishes(&["second"], &[second, first]).await;
     says(&start("third").out, &["Older evidence needs the verifier key"]);
     publishes(&["third"], &[third, first, second]).await;
-    // 0.1.0 has the older keys only in the second file.
+    // Version 0.1.0 stores the older keys only in the `.pub.old` file.
     fs::write(files.path(PUBLIC), third).expect("written");
     publishes(&["third"], &[third, first, second]).await;
-    // The first key was stolen.
+    // Remove the first key from both files, as an operator would after its theft.
     for file in [PUBLIC, OLD] {
         fs::write(files.path(file), files.read(file).replace(first, "")).expect("written");
     }

@@ -1,4 +1,4 @@
-//! Keys and checkpoints as people keep them: changed by editors and mail, and under any name.
+//! Tests reading saved keys and checkpoints that editors or email have reformatted, or that have arbitrary file names.
 
 use std::fs;
 
@@ -8,7 +8,7 @@ use support::wait::{PATIENCE, eventually};
 
 use super::{Files, add_leaves, ends_with, latest, says, signed};
 
-/// With letters from both ranges of Windows-1252.
+/// A log name with non-ASCII letters from both the Latin-1 range and the 0x80-0x9F range of Windows-1252.
 const NAME: &str = "café.example/œil/1";
 
 type Form = (&'static str, fn(&str) -> Vec<u8>);
@@ -52,7 +52,8 @@ fn around(text: &str, before: &str, after: &str) -> Vec<u8> {
     text.lines().flat_map(|line| [before, line, after]).collect::<String>().into()
 }
 
-/// A dealer, and the checkpoints of its log by size. The auditor has the file `key` and the folder `out`.
+/// A running dealer and the checkpoints of its log, indexed by size. The auditor uses the file `key` and the folder
+/// `out`.
 struct House {
     serve: Serve,
     files: Files,
@@ -214,7 +215,7 @@ async fn the_list_of_compared_checkpoints_hides_no_fork() {
     assert_eq!(house.watch(0).err, "");
     house.put("theirs", house.fork(5));
     house.watch(1);
-    // The other watcher's list was copied too.
+    // The fork must also be found if the other watcher's `.compared` list was copied with its checkpoint.
     house.put(".compared", format!("5:{}\n", TreeHash([7; 32])));
     house.watch(1);
 }

@@ -1,4 +1,4 @@
-//! With SQLite, `serve` creates the key and starts the log, but only once.
+//! Tests that `serve` on SQLite creates the log key and starts the log, but only once.
 
 use std::fs;
 
@@ -14,7 +14,7 @@ const PUBLIC: &str = "x.db.tlog-key.pub";
 const PERMIT: &str = "x.db.tlog-key.start";
 const ERASE: &str = "UPDATE tlog_head SET checkpoint = NULL";
 
-/// A house with two signed leaves, whose dealer has stopped.
+/// Creates a database with two signed leaves, and stops its dealer.
 async fn house() -> Files {
     let files = Files::new();
     let serve = files.serve();
@@ -44,7 +44,7 @@ async fn a_new_house_is_signed_from_its_start_to_its_last_call() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn only_a_key_that_has_never_signed_starts_the_log() {
     type Change = fn(&Files);
-    // What lies beside a database without a checkpoint, and whether `serve` starts the log.
+    // Each case sets up the files next to a database that has no checkpoint, and says whether `serve` starts the log.
     let table: [(&str, Change, bool); 6] = [
         ("no key", |files| files.remove(KEY), true),
         ("a crash before the key", |files| (files.copy(PUBLIC, PERMIT), files.remove(KEY)).1, true),
@@ -89,7 +89,7 @@ async fn play_goes_on_without_the_key() {
         says(&serve.log(), &["does not sign the log", message]);
         add_leaves(&serve, 1).await;
         stop(serve);
-        // No new key takes its place.
+        // `serve` must not create a new key to replace the missing one.
         assert_eq!(fs::remove_file(files.path(KEY)).is_ok(), message.starts_with("restore"));
     }
     files.copy("backup", KEY);
@@ -99,7 +99,7 @@ async fn play_goes_on_without_the_key() {
 #[tokio::test(flavor = "multi_thread")]
 async fn play_goes_on_if_no_key_can_be_written() {
     let files = Files::new();
-    // Permissions would not stop a test that runs as root.
+    // Block the permit file with a directory, because permissions would have no effect if the test runs as root.
     fs::create_dir(files.path(PERMIT)).expect("a folder");
     let serve = files.serve();
     says(&serve.log(), &["no key can be created", "--tlog-key-file"]);

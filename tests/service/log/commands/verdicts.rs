@@ -1,10 +1,10 @@
-//! What a watcher makes of each kind of answer.
+//! Tests the log watcher's verdict on each kind of response from a dealer.
 
 use razz_dealer::evidence::tree::consistency_ranges;
 use razz_dealer::evidence::{Checkpoint, Frontier, Head, Signer};
 use razz_dealer::tlog::watcher::{Answer, Verdict, judge};
 
-/// The tree with one leaf for each letter.
+/// Returns the head of a tree with one leaf for each letter.
 fn head(letters: &str) -> Head {
     let mut tree = Frontier::default();
     for letter in letters.bytes() {
@@ -18,7 +18,7 @@ fn note(letters: &str, keys: &[&Signer]) -> String {
     Checkpoint::sign(head(letters), &keys).expect("a key")
 }
 
-/// The proof that a dealer with these leaves gives.
+/// Returns the consistency proof from `old_size` that a dealer with these leaves would send.
 fn proof(letters: &str, old_size: u64) -> Vec<Vec<u8>> {
     let index = |number| usize::try_from(number).expect("small");
     let ranges = consistency_ranges(old_size, letters.len() as u64);
@@ -33,7 +33,8 @@ fn only_a_signed_and_proved_extension_is_kept() {
     let with = |proof| Answer::Signed { note: note("abcde", &[&own]), proof };
     let text = |note| Answer::Signed { note, proof: proof("abcde", 3) };
     let cut = proof("abcde", 3).into_iter().map(|hash| hash[1..].to_vec()).collect();
-    // The kept leaves, the answer, the result, and whether the watcher waits before it raises an alarm.
+    // Each row lists the leaves of the saved checkpoint, the dealer's response, the expected verdict, and whether the
+    // watcher waits before it raises an alarm.
     let table = [
         (None, by("abc", &[&own]), "grown", false),
         (None, Answer::Unsigned, "not started", false),

@@ -1,4 +1,4 @@
-//! `tlog watch` against real dealers: outages, a restored database, and its folder.
+//! Tests `tlog watch` against real dealers: outages, a restored database, and the watcher's output folder.
 
 use std::fs::{self, File};
 use std::time::{Duration, SystemTime};
@@ -18,7 +18,7 @@ fn once(files: &Files, serve: &Serve, more: &[&str], code: i32) -> Ended {
     ends_with(&[&["tlog", "watch", "--once", "--out", &out, "--connect", &address], more].concat(), code)
 }
 
-/// Starts the dealer, and waits until it has signed `size` leaves, of which it adds `more`.
+/// Starts the dealer, adds `more` leaves, and waits until `size` leaves in total are signed.
 async fn grown(files: &Files, more: usize, size: u64) -> Serve {
     let serve = files.serve();
     add_leaves(&serve, more).await;
@@ -96,7 +96,7 @@ async fn a_restore_is_an_alarm_until_the_log_is_started_anew() {
     assert!(!files.path(&name(4)).exists());
     stop(serve);
 
-    // The steps of the guide to restoring.
+    // Follow the manual's steps for starting a new log after a restore.
     files.remove("x.db.tlog-key");
     let key = files.new_key("x.db.tlog-key", "poker.example/razz/2");
     says(&ends_with(&["tlog", "start", "--database", &files.arg("x.db")], 0).out, &["tell the watchers"]);
@@ -132,7 +132,7 @@ async fn of_old_checkpoints_one_in_an_hour_stays() {
     let files = Files::new();
     let serve = grown(&files, 103, 103).await;
     once(&files, &serve, &[], 0);
-    // These empty files are 25 minutes apart.
+    // Create empty checkpoint files whose modification times are 25 minutes apart.
     for size in 0..103 {
         let file = File::create(files.path(&name(size))).expect("a file");
         file.set_modified(SystemTime::UNIX_EPOCH + Duration::from_mins(25 * size)).expect("its time");

@@ -1,4 +1,5 @@
-//! A platform that saves the token with its bookings books each entry exactly once, wherever it is stopped.
+//! Tests that a platform that saves the resume token together with its bookings books each entry exactly once, wherever
+//! it is interrupted.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ use super::{Reader, play, size};
 
 support::on_both!(a_platform_that_is_stopped_anywhere_has_the_right_balances: slow);
 
-/// What an entry adds to each account.
+/// Returns the amount that `entry` adds to each account.
 fn bookings(entry: &pb::LogEntry) -> Vec<(String, i64)> {
     match entry.kind.as_ref().expect("a known kind") {
         Kind::Transfer(transfer) => vec![(format!("wallet {}", transfer.player_id), transfer.amount)],
@@ -33,7 +34,8 @@ fn bookings(entry: &pb::LogEntry) -> Vec<(String, i64)> {
     }
 }
 
-/// One life of the platform. It is stopped after so many steps, and returns `None`, unless it reaches `size` before.
+/// Runs the platform until it has booked `size` entries. Returns `None` if it is interrupted first, which happens after
+/// `steps` steps.
 async fn live(client: &Client, books: &mut SqliteConnection, size: i64, mut steps: u32) -> Option<()> {
     let mut step = || steps.checked_sub(1).map(|left| steps = left);
     let token: String = query_scalar("SELECT token FROM cursor").fetch_one(&mut *books).await.expect("a token");
@@ -70,7 +72,7 @@ async fn a_platform_that_is_stopped_anywhere_has_the_right_balances(ground: &Gro
     let mut books = SqliteConnection::connect("sqlite::memory:").await.expect("a database");
     let schema = "CREATE TABLE bookings (account, amount); CREATE TABLE cursor AS SELECT '' AS token";
     raw_sql(schema).execute(&mut books).await.expect("a schema");
-    // Each life is one step longer until an entry is committed. So each entry is interrupted at each of its steps.
+    // Allow one more step in each run until an entry is committed, so that every entry is interrupted at every step.
     let (mut steps, mut saved) = (0, String::new());
     while live(&scene.client, &mut books, size, steps).in_time("more entries").await.is_none() {
         let token: String = query_scalar("SELECT token FROM cursor").fetch_one(&mut books).await.expect("a token");

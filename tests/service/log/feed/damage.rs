@@ -1,4 +1,5 @@
-//! An entry whose records cannot be read is never booked, never skipped, and does not stop the feed.
+//! Tests that an entry with unreadable records is reported as unreadable instead of being booked or skipped, and does
+//! not stop the feed.
 
 use prost::Message;
 use razz_dealer::client::reason;
@@ -19,10 +20,10 @@ support::on_both!(
     entries_of_wallets_name_their_currency
 );
 
-/// The records of hand number `HAND`.
+/// An SQL condition that selects the records of hand number `HAND`.
 const OF_HAND: &str = "hand = (SELECT hand FROM hands WHERE number = HAND)";
 
-/// The SQL, and the entry that it makes unreadable: its stream, its number, and the reason.
+/// An SQL statement, and the stream, number and reason of the entry that it makes unreadable, if any.
 type Damage = (&'static str, Option<(&'static str, i32, Reason)>);
 
 #[rustfmt::skip]
@@ -30,7 +31,7 @@ const DAMAGE: [Damage; 10] = [
     ("DELETE FROM wallet_records WHERE player = 'player-1' AND seq = 1", Some(("player-1", 1, Reason::Missing))),
     ("UPDATE wallet_records SET bytes = (SELECT bytes FROM wallet_records WHERE player = 'player-2' AND seq = 2) \
       WHERE player = 'player-2' AND seq = 1", Some(("player-2", 1, Reason::Changed))),
-    // A stored hash is not needed, so the record and the next one are read.
+    // The feed does not need the stored hash, so this record and the next remain readable.
     ("UPDATE wallet_records SET hash = (SELECT root FROM tlog_head) WHERE player = 'player-3' AND seq = 1", None),
     ("DELETE FROM table_records WHERE seq = 1", Some(("table", 1, Reason::Missing))),
     ("UPDATE table_records SET bytes = substr(bytes, 2) WHERE seq = 3", Some(("table", 3, Reason::Changed))),
@@ -38,11 +39,11 @@ const DAMAGE: [Damage; 10] = [
     ("DELETE FROM hand_records WHERE OF_2 AND seq = 2", Some(("hand", 2, Reason::Changed))),
     ("UPDATE hand_records SET bytes = substr(bytes, 2) WHERE OF_3 AND seq = 1", Some(("hand", 3, Reason::Changed))),
     ("UPDATE hand_records SET hash = (SELECT root FROM tlog_head) WHERE OF_4", None),
-    // The store cannot return this row. Only SQLite lets its owner skip the check of the length.
+    // The store cannot return this row. Only SQLite lets the owner bypass the constraint on the hash's length.
     ("UPDATE hand_records SET hash = x'00' WHERE OF_5 AND seq = 1", Some(("hand", 5, Reason::Changed))),
 ];
 
-/// The stream, the number and the reason of an unreadable entry.
+/// Returns the stream, number and reason of `entry` if it is unreadable.
 fn unreadable(entry: &pb::LogEntry) -> Option<(&str, i32, Reason)> {
     let Some(Kind::Unreadable(entry)) = &entry.kind else { return None };
     let stream = match (entry.hand_id.as_str(), entry.table_id.as_str()) {
@@ -82,7 +83,7 @@ async fn only_a_logged_record_can_be_too_new(ground: &Ground) {
     let newer = pb::record::WalletRecord { format: 99, ..Default::default() }.encode_to_vec();
     let (mut sql, mut leaves) = (Vec::new(), vec![b"W\x01x".to_vec()]);
     leaves.extend(unknown_leaves(1));
-    // Each deposit gets other bytes, and a second leaf that matches them.
+    // Replace the record of each deposit, and append a second leaf that matches the new bytes.
     for (number, bytes) in [(1, &b"no record"[..]), (2, &newer)] {
         scene.deposit(number, 5).await;
         let player = PlayerId::new(&player(number)).expect("an id");
@@ -106,7 +107,7 @@ async fn only_a_logged_record_can_be_too_new(ground: &Ground) {
 
 async fn entries_of_wallets_name_their_currency(ground: &Ground) {
     let mut scene = Scene::over(ground.store().await).await;
-    // The longest key that a leaf can have.
+    // Use the longest wallet key that a leaf can contain.
     let (owner, currency) = ("p".repeat(64), "z".repeat(40));
     for reference in ["lost", "hand 7"] {
         let (player_id, currency, reference) = (owner.clone(), currency.clone(), reference.to_owned());

@@ -1,4 +1,4 @@
-//! Everything comes exactly once and in order, and says what the lists say.
+//! Tests that the feed delivers every entry exactly once and in order, and agrees with the list calls.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -29,7 +29,7 @@ fn changes(entries: &[pb::LogEntry]) -> Vec<&pb::TableChange> {
     kinds.filter_map(|kind| if let Kind::TableChange(change) = kind { Some(change) } else { None }).collect()
 }
 
-/// A result without the winning hands.
+/// Removes the descriptions of the winning hands from a hand's result.
 fn without_cards(result: &str) -> String {
     let word_of_result = |word: &&str| {
         let word = word.trim_end_matches([':', ',', '.']).to_lowercase();
@@ -39,7 +39,8 @@ fn without_cards(result: &str) -> String {
     words.collect::<Vec<_>>().join(" ")
 }
 
-/// Compares the hands, transfers and tables of the feed with those of the lists.
+/// Asserts that the hands, transfers and table changes in `entries` match what `ListHands`, `ListTransfers` and
+/// `GetTable` return.
 async fn assert_equals_lists(mut client: Client, entries: &[pb::LogEntry]) {
     assert!(entries.iter().map(|entry| entry.index).eq((0..).take(entries.len())));
     let (mut hands, mut transfers) = (Vec::new(), Vec::new());
@@ -55,7 +56,7 @@ async fn assert_equals_lists(mut client: Client, entries: &[pb::LogEntry]) {
     let mut listed = client.histories.list_hands(list).await.expect("a list").into_inner().hands;
     listed.retain(|hand| hand.end_time.is_some());
     assert!(listed.iter().any(|hand| hand.result.contains(" with ")), "some hand is won at the showdown");
-    // The sorts are stable, so they keep the order of each stream in the feed.
+    // The sorts are stable, so each stream's entries stay in feed order.
     listed.sort_by_key(|hand| (hand.table_id.clone(), hand.hand_number));
     hands.sort_by_key(|hand| hand.table_id.clone());
     for hand in hands.iter_mut().filter(|hand| hand.status() == pb::HandStatus::Settled) {
@@ -83,7 +84,7 @@ async fn assert_equals_lists(mut client: Client, entries: &[pb::LogEntry]) {
     }
 }
 
-/// Changes the table in all ways that need no clock, and voids a hand.
+/// Makes every kind of table change that needs no timer, and voids a hand.
 async fn change_everything(scene: &mut Scene) {
     scene.update(pb::TableSettings { display_name: "Rio".into(), ..Default::default() }, &["display_name"]).await;
     let mut client = scene.client.clone();
@@ -113,7 +114,7 @@ async fn change_everything(scene: &mut Scene) {
 }
 
 async fn all_comes_once_and_resumes_anywhere(ground: &Ground) {
-    // The entries of the play lie on both sides of the first full tile.
+    // Pad the log so that the entries from play span the end of the first tile.
     const FILLED: usize = 240;
     ground.store().await.close().await;
     tamper(ground, &append(ground, &unknown_leaves(FILLED as u64))).await;
@@ -149,7 +150,7 @@ async fn all_comes_once_and_resumes_anywhere(ground: &Ground) {
     scene.stop().await;
 }
 
-/// This dealer does not have the key of those decks.
+/// The feed must work although this dealer does not have the key to the old decks.
 async fn data_from_before_the_log_is_in_the_feed(ground: &Ground) {
     let unpack = |file: &str| {
         let file = support::root().join("tests/compat/00c8bfa").join(file);
@@ -175,7 +176,7 @@ async fn data_from_before_the_log_is_in_the_feed(ground: &Ground) {
     scene.stop().await;
 }
 
-/// Each token is used at once at the other dealer, which has seldom seen that head yet.
+/// Each resume token is used immediately at the other dealer, which usually has not seen that head yet.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_reader_can_change_dealers_at_any_entry() {

@@ -1,4 +1,4 @@
-//! A token works only in a log that has all entries before it.
+//! Tests that a resume token is valid only in a log that contains all the entries before it.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -12,7 +12,7 @@ use super::{Reader, all, append, blob, size, tamper, unknown_leaves};
 
 support::on_both!(wrong_tokens_are_refused, a_reader_goes_back_after_a_restore, a_changed_leaf_is_never_sent);
 
-/// A scene whose log has one deposit of each of these players.
+/// Starts a test server, makes one deposit for each of `players`, and returns the server and all log entries.
 async fn with_deposits(ground: &Ground, players: &[i32]) -> (Scene, Vec<pb::LogEntry>) {
     let mut scene = Scene::over(ground.store().await).await;
     for player in players {
@@ -22,7 +22,7 @@ async fn with_deposits(ground: &Ground, players: &[i32]) -> (Scene, Vec<pb::LogE
     (scene, entries)
 }
 
-/// SQL that leaves what a restore to the first deposit would.
+/// Returns SQL that simulates restoring a backup taken just after the first deposit.
 fn restore(ground: &Ground, first: &pb::LogEntry) -> String {
     let mut tree = Frontier::default();
     tree.push(&first.leaf);
@@ -74,7 +74,7 @@ async fn a_reader_goes_back_after_a_restore(ground: &Ground) {
     let (scene, before) = with_deposits(ground, &[1, 2, 3]).await;
     scene.stop().await;
     tamper(ground, &restore(ground, &before[0])).await;
-    // The new entry has the index of the first lost one.
+    // The new entry gets the same index as the first lost entry.
     let (scene, after) = with_deposits(ground, &[4]).await;
     for lost in &before[1..] {
         refusal(&scene, &lost.resume_token).await;
@@ -85,7 +85,7 @@ async fn a_reader_goes_back_after_a_restore(ground: &Ground) {
     scene.stop().await;
 }
 
-/// Nobody can change a SQLite file under its dealer.
+/// Runs only on Postgres, because an SQLite file cannot be modified while its dealer is running.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_fork_ends_an_open_stream() {
@@ -96,13 +96,13 @@ async fn a_fork_ends_an_open_stream() {
     tamper(&ground, &restore(&ground, &entries[0])).await;
     let (more, end) = reader.end().await;
     assert_eq!((more, reason(&end).as_str()), (Vec::new(), "RESUME_TOKEN_INVALID"));
-    // This token is still good, but this dealer hashes nothing any more.
+    // This token is still valid, but the dealer has stopped hashing because of the fork.
     let (more, end) = Reader::open(&scene.client, &entries[0].resume_token).await.expect("a stream").end().await;
     assert_eq!((more, reason(&end).as_str()), (Vec::new(), "LOG_FORKED"));
     scene.stop().await;
 }
 
-/// A turn never reads a full tile again, so only the reader can notice this.
+/// Advancing the log never rereads a full tile, so only the feed's reader can detect the changed leaf.
 async fn a_changed_leaf_is_never_sent(ground: &Ground) {
     ground.store().await.close().await;
     let leaves = unknown_leaves(260);

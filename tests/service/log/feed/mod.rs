@@ -1,4 +1,4 @@
-//! The feed: `WatchLog`.
+//! Tests the feed that `WatchLog` serves.
 
 mod books;
 mod damage;
@@ -20,7 +20,7 @@ use support::search::hex;
 use support::wait::InTime;
 use tonic::{Status, Streaming};
 
-/// An open stream.
+/// An open `WatchLog` stream.
 struct Reader(Streaming<pb::WatchLogResponse>);
 
 impl Reader {
@@ -39,7 +39,7 @@ impl Reader {
         Ok(message)
     }
 
-    /// Reads whole messages until the log has this size.
+    /// Reads whole messages until the entry with index `size - 1` has arrived, and returns their entries.
     async fn until(&mut self, size: i64) -> Vec<pb::LogEntry> {
         let mut entries: Vec<pb::LogEntry> = Vec::new();
         let read = async {
@@ -51,7 +51,7 @@ impl Reader {
         entries
     }
 
-    /// The remaining entries, and the error after them.
+    /// Reads the stream to its end, and returns the remaining entries and the final error.
     async fn end(&mut self) -> (Vec<pb::LogEntry>, Status) {
         let mut entries = Vec::new();
         let read = async {
@@ -67,19 +67,20 @@ impl Reader {
     }
 }
 
-/// The size of the log when all that is committed is hashed.
+/// Hashes everything that is committed, and returns the size of the log.
 async fn size(scene: &Scene) -> i64 {
     scene.dealer.log().catch_up().await.expect("hashed");
     scene.dealer.log().status().size.cast_signed()
 }
 
-/// All entries of the log.
+/// Reads all entries of the log.
 pub async fn all(scene: &Scene) -> Vec<pb::LogEntry> {
     let size = size(scene).await;
     Reader::open(&scene.client, "").await.expect("a stream").until(size).await
 }
 
-/// An auditor's entries as a platform or a webhook must get them.
+/// Removes the actors from entries that an auditor received, which gives the entries that a platform or a webhook must
+/// receive.
 pub fn without_actors(mut entries: Vec<pb::LogEntry>) -> Vec<pb::LogEntry> {
     for kind in entries.iter_mut().filter_map(|entry| entry.kind.as_mut()) {
         match kind {
@@ -92,7 +93,7 @@ pub fn without_actors(mut entries: Vec<pb::LogEntry>) -> Vec<pb::LogEntry> {
     entries
 }
 
-/// Plays at a raked table of three.
+/// Creates a raked table with three players, and plays `hands` hands.
 pub async fn play(scene: &mut Scene, hands: u32) {
     let rake = Some(pb::Rake { amount: 1, step: 10, ..pb::Rake::default() });
     scene.create(pb::TableSettings { rake, ..settings(pb::RulesPreset::Pokerstars) }).await;
@@ -106,12 +107,13 @@ pub async fn play(scene: &mut Scene, hands: u32) {
     }
 }
 
-/// The URL of the superuser.
+/// Returns the URL that connects to `database` as the superuser.
 fn superuser(database: &Database) -> String {
     database::url(&Database::server(), None, database.name())
 }
 
-/// Runs SQL as the owner, without the guards. A SQLite file must be closed.
+/// Runs SQL as the database owner, bypassing the triggers that protect the records. An SQLite database must be closed
+/// first.
 pub async fn tamper(ground: &Ground, sql: &str) {
     match ground {
         Ground::File(_) => database::tamper(Path::new(&ground.url()), sql).await,
@@ -122,7 +124,7 @@ pub async fn tamper(ground: &Ground, sql: &str) {
     }
 }
 
-/// Bytes in the SQL of this store.
+/// Formats `bytes` as an SQL literal for the test database.
 pub fn blob(ground: &Ground, bytes: &[u8]) -> String {
     match ground {
         Ground::File(_) => format!("x'{}'", hex(bytes)),
@@ -130,7 +132,7 @@ pub fn blob(ground: &Ground, bytes: &[u8]) -> String {
     }
 }
 
-/// SQL that appends these leaves to the log.
+/// Returns SQL that appends `leaves` to the log.
 pub fn append(ground: &Ground, leaves: &[Vec<u8>]) -> String {
     leaves.iter().fold(String::new(), |mut sql, leaf| {
         let next = "SELECT coalesce(max(n) + 1, 0) FROM tlog_leaves";
@@ -139,7 +141,7 @@ pub fn append(ground: &Ground, leaves: &[Vec<u8>]) -> String {
     })
 }
 
-/// Leaves of a kind that no version knows.
+/// Returns `count` leaves of a kind that no version of the dealer recognises.
 pub fn unknown_leaves(count: u64) -> Vec<Vec<u8>> {
     (1..=count).map(|number| [&b"?\x01x"[..], &number.to_be_bytes(), &[7; 32]].concat()).collect()
 }

@@ -1,4 +1,4 @@
-//! The stream itself: where it begins, its heartbeat, its end, and readers that do not read.
+//! Tests the `WatchLog` stream: its starting point, heartbeats, shutdown, and stalled readers.
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
@@ -22,7 +22,7 @@ async fn from_now_leaves_out_the_past(ground: &Ground) {
     scene.deposit(2, 7).await;
     let entries = reader.until(2).await;
     assert!(matches!(&entries[..], [pb::LogEntry { kind: Some(Kind::Transfer(it)), .. }] if it.amount == 7));
-    // A platform can always set it: its token comes first.
+    // A platform can always set `from_now`, because a resume token takes precedence.
     let mut resumed = Reader::ask(&scene.client, from_now(&first.resume_token)).await.expect("a stream");
     assert_eq!(resumed.until(2).await, entries);
     drop((reader, resumed));
@@ -41,7 +41,7 @@ async fn an_idle_stream_has_heartbeats_and_ends_with_its_dealer() {
     assert_eq!(reason(&end), "STREAM_CLOSED");
 }
 
-/// There are more of them than permits for reads, and each stops with pages left to read.
+/// Opens more streams than there are read permits, and stalls each one while it still has pages to read.
 async fn readers_that_do_not_read_hold_nothing(ground: &Ground) {
     ground.store().await.close().await;
     tamper(ground, &append(ground, &unknown_leaves(300))).await;

@@ -1,4 +1,4 @@
-//! What anybody can do to an evidence file, without the key of the log.
+//! Builds test cases from changes that anyone can make to an evidence file without the log key.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -26,7 +26,7 @@ fn flip_last_byte(value: &mut Value) {
     *value = json!(STANDARD.encode(bytes));
 }
 
-/// The proof of a card that was not dealt, from the deck in the file.
+/// Builds a proof of a card that was never dealt, using the deck in `file`.
 fn undealt_card(file: &Value) -> Value {
     let text = |field: &str| file["deck"][field].as_str().expect("a text");
     let seed = Seed::new(from_hex(text("seed")));
@@ -40,7 +40,7 @@ fn undealt_card(file: &Value) -> Value {
 
 type Edit = fn(&mut Value, &Real);
 
-/// Changes to the fields of "fold with deck".
+/// Edits to the evidence file "fold with deck".
 const WITH_DECK: &[(&str, Edit, &str)] = &[
     ("card that was never dealt", |file, _| file["cards"] = json!([undealt_card(file)]), "NOT_DEALT"),
     ("deck of another hand", |file, real| file["deck"] = real["showdown with deck"]["deck"].clone(), "OTHER_HAND"),
@@ -52,14 +52,14 @@ const WITH_DECK: &[(&str, Edit, &str)] = &[
     ("null deck", |file, _| file["deck"] = Value::Null, UNREADABLE),
 ];
 
-/// Changes to the fields of "void with sealed cards".
+/// Edits to the evidence file "void with sealed cards".
 const SEALED: &[(&str, Edit, &str)] = &[
     ("changed sealed cards", |file, _| flip_last_byte(&mut file["sealed_cards"]), "NOT_OPENED"),
     ("short sealed cards", |file, _| file["sealed_cards"] = json!("AAAA"), "WRONG_LENGTH"),
     ("sealed paths swapped", |file, _| list(&mut file["sealed_paths"]).swap(0, 1), "ROOT_MISMATCH"),
 ];
 
-/// Changes to the fields of "fold", which is the view of seat 1.
+/// Edits to the evidence file "fold", which is the view of seat 1.
 const FIELDS: &[(&str, Edit, &str)] = &[
     ("cards in another order", |file, _| list(&mut file["cards"]).reverse(), PROVED),
     ("no cards", |file, _| file["cards"] = json!([]), PROVED),
@@ -98,7 +98,7 @@ fn rename(object: &mut Value, old: &str, new: &str) {
     object[new] = object.as_object_mut().and_then(|fields| fields.remove(old)).expect("a field");
 }
 
-/// Other texts for the field `ended`.
+/// Returns variants of the inclusion proof in the `ended` field, each with a name and the expected verdict.
 fn of_the_log(ended: &str) -> Vec<(&'static str, String, &'static str)> {
     let inclusion: Inclusion = ended.parse().expect("a proof");
     let (index, head) = (inclusion.index(), inclusion.checkpoint().head());
@@ -135,7 +135,7 @@ fn of_the_log(ended: &str) -> Vec<(&'static str, String, &'static str)> {
     ]
 }
 
-/// Other ways to write the file.
+/// Returns valid and invalid encodings of `file`, each with a name and the expected verdict.
 fn of_the_text(file: &Value) -> Vec<(&'static str, Vec<u8>, &'static str)> {
     let text = file.to_string();
     let marked = format!("\u{feff}{text}");

@@ -1,4 +1,4 @@
-//! What a house can do with the key of the log: it changes the records of a hand, and signs them.
+//! Builds test cases in which a dishonest house changes the records of a hand and signs them with the log key.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use super::{Case, PROVED, UNREADABLE, signer};
 
 type Records = Vec<HandRecord>;
 
-/// The first part of an event that `pick` finds.
+/// Returns the first value that `pick` extracts from an event in `records`.
 fn find<'a, T>(records: &'a mut Records, pick: impl FnMut(&'a mut Event) -> Option<T>) -> T {
     records.iter_mut().flat_map(|record| &mut record.events).find_map(pick).expect("the hand has such an event")
 }
@@ -36,7 +36,7 @@ fn stacks(records: &mut Records) -> &mut [(Seat, Chips)] {
     find(records, |event| if let Event::HandSettled { stacks, .. } = event { Some(stacks) } else { None })
 }
 
-/// The seat, the position and the card of the `CardDealt` with this position.
+/// Returns the seat, position and card of the `CardDealt` event for deck position `at`.
 fn dealt(records: &mut Records, at: u8) -> (&mut Seat, &mut u8, &mut Option<Card>) {
     find(records, |event| match event {
         Event::CardDealt { seat, position, card } if *position == at => Some((seat, position, card)),
@@ -62,7 +62,7 @@ fn common_card_to_seat_1(records: &mut Records) {
     *common = Event::CardDealt { seat: seat(1), position, card: Some(card) };
 }
 
-/// Seats 1 and 2 show each other's down cards.
+/// Makes seats 1 and 2 show each other's down cards.
 fn swap_shown_cards(records: &mut Records) {
     for event in records.iter_mut().flat_map(|record| &mut record.events) {
         if let Event::HandShown { seat: shower, .. } = event
@@ -75,10 +75,10 @@ fn swap_shown_cards(records: &mut Records) {
 
 const ONE: Chips = Chips::new(1).expect("a chip");
 const OPEN: &str = "open all-in and deck";
-/// Its file has no cards of a player.
+/// The name of a showdown file that contains no player's hidden cards.
 const SHOWDOWN: &str = "showdown for everybody";
 
-/// What is special, the real file, the change, and the answer.
+/// A forgery: its description, the name of the genuine file, the change to make, and the expected verdict.
 type Forgery<T> = (&'static str, &'static str, fn(&mut T), &'static str);
 
 const EVENTS: &[Forgery<Records>] = &[
@@ -123,7 +123,7 @@ fn erase_main_pot(records: &mut Records) {
     }
 }
 
-/// Changes to the bytes of the second record. They begin with the tag and the value of `format`.
+/// Changes to the bytes of the second record, which begins with the tag and value of `format`.
 const BYTES: &[Forgery<Vec<u8>>] = &[
     ("unknown field", SHOWDOWN, |record| record.extend([0x78, 1]), "BAD_RECORD"),
     ("long varint", SHOWDOWN, |record| drop(record.splice(1..2, [0x81, 0])), "BAD_RECORD"),
@@ -142,7 +142,7 @@ fn decoded(file: &Value) -> Records {
     stored(file).iter().map(|bytes| HandRecord::decode(bytes).expect("a record")).collect()
 }
 
-/// The file with these records, signed.
+/// Returns a copy of `file` that contains `records` and a validly signed inclusion proof for them.
 fn signed(file: &Value, records: &[Vec<u8>]) -> Vec<u8> {
     let leaf = forger::leaf(hand_id(file["hand_id"].as_str().expect("an id")), records);
     let mut file = file.clone();

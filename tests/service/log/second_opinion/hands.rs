@@ -1,4 +1,4 @@
-//! Evidence from a real dealer, of a hand of each kind.
+//! Plays each kind of hand on a real dealer, and collects the evidence files.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,26 +19,26 @@ use uuid::Uuid;
 
 use super::{CARD_KEY, from_hex, signer};
 
-/// Evidence files by name.
+/// Genuine evidence files, by name.
 pub type Real = BTreeMap<&'static str, Value>;
 
-/// A player takes the first of these that is legal.
+/// A playing style. Each player takes the first legal action in the list.
 const CALLS: &[Action] = &[Check, Call, BringIn, Muck];
 const FOLDS: &[Action] = &[Fold, BringIn];
 const RAISES: &[Action] = &[Raise, Bet, Complete, Call, BringIn, Check, Muck];
 
-/// For three seats. Seats 1 and 2 tie, and seat 2 has the higher suit. Seat 3 loses.
+/// A deck for three seats. Seats 1 and 2 tie, seat 2 has the higher suit, and seat 3 loses.
 const TIE: &str = "Ac As 6d  2c 2s 7d  3c 3s 8d  4c 4s 9d  5c 5s Td  Kc Ks Jd  Qc Qs Qd";
 
-/// A table with one hand, on a dealer of its own.
+/// A table with one hand, on a dedicated dealer.
 struct Table {
     scene: Scene,
     hand: pb::Hand,
 }
 
 impl Table {
-    /// `number` gives its id and its random numbers. `top` is the first cards of a scripted deck. Without any, the deck
-    /// comes from a seed.
+    /// Creates a table and deals a hand. `number` determines the table's ID and seeds its random numbers. `top` lists
+    /// the first cards of a scripted deck. If it is empty, the deck is shuffled from a seed.
     async fn deal(number: u64, settings: pb::TableSettings, stacks: &[i64], top: &str, card_key: &[u8]) -> Table {
         let mut order: Vec<Card> = top.split_whitespace().map(|card| card.parse().expect("a card")).collect();
         order.extend(Card::all().filter(|card| !top.contains(&card.to_string())));
@@ -74,7 +74,7 @@ impl Table {
         self
     }
 
-    /// As the player in this seat sees it. Seat 0 is everybody.
+    /// Returns the evidence for the player in `seat`, or the public evidence if `seat` is 0.
     async fn evidence(&mut self, seat: i32) -> Value {
         self.scene.dealer.log().catch_up().await.expect("the log is signed");
         let as_player = if seat == 0 { String::new() } else { player(seat) };
@@ -83,7 +83,7 @@ impl Table {
         serde_json::from_str(&answer.into_inner().evidence).expect("JSON")
     }
 
-    /// As an auditor gets it.
+    /// Returns the evidence with the opened deck, as an auditor would get it.
     fn evidence_with_deck(&self) -> Value {
         let folder = tempfile::tempdir().expect("a folder");
         let (path, address) = (folder.path().join("hand.json").display().to_string(), self.scene.address().to_string());
@@ -128,7 +128,7 @@ pub async fn play() -> Real {
     real.insert("void", table.evidence(2).await);
     real.insert("void with sealed cards", table.evidence(1).await);
 
-    // Without antes, all can fold before there is a pot.
+    // Without antes, the players can fold before there is a pot.
     let stakes = Some(pb::Stakes { small_bet: 10, ante: Some(0), bring_in: 2 });
     let rules = Some(pb::HouseRules { bring_in_may_fold: Some(true), ..usual().rules.expect("rules") });
     let mut table = Table::deal(7, pb::TableSettings { stakes, rules, ..usual() }, &[200; 2], "", &[]).await;

@@ -1,4 +1,5 @@
-//! Steps of the database's clock. Moving all stored times forward is the same as setting the clock back.
+//! Tests webhooks when the database's clock jumps. The tests simulate setting the clock back by moving all stored times
+//! forward.
 
 use support::house::Ground;
 use support::wait::eventually;
@@ -14,7 +15,8 @@ support::on_both! {
 
 const LAG: &str = "razz_webhook_lag_seconds";
 
-/// What a dealer finds in the row at its start, and the lag that it must show.
+/// SQL assignments that set up the webhook's row before the dealer starts, and a check of the lag that the dealer must
+/// report.
 type Case = (&'static str, fn(u64) -> bool);
 
 const CASES: [Case; 7] = [
@@ -48,7 +50,7 @@ async fn no_stored_time_or_end_stops_a_webhook(ground: &Ground) {
     }
 }
 
-/// Nobody can change a SQLite file under its dealer.
+/// Runs only on Postgres, because an SQLite file cannot be modified while its dealer is running.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
 async fn a_running_dealer_keeps_the_pause_and_the_lag() {
@@ -72,7 +74,7 @@ async fn a_running_dealer_keeps_the_pause_and_the_lag() {
     shows(&serve, LAG, |lag| (6..600).contains(&lag)).await;
     reply.send("503 Later\r\nretry-after: 3\r\ncontent-length: 0").expect("sent");
     shows(&serve, LAG, |lag| lag >= 8).await;
-    // This pause could also be one that the receiver has asked for.
+    // The receiver could have requested a pause of this length, so the stored row alone does not reveal the jump.
     set_back(5).await;
     assert_eq!(receiver.answer(OK).await.id(), first.id());
     shows(&serve, LAG, |lag| lag == 0).await;

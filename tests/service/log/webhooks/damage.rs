@@ -1,4 +1,5 @@
-//! A damaged value costs at most its own entry, and the same one in the feed, a webhook and the reports.
+//! Tests that a damaged value makes at most its own entry unreadable, and that the feed, webhooks and reports agree on
+//! which entry that is.
 
 use prost::Message;
 use razz_dealer::client::reason;
@@ -29,7 +30,8 @@ fn bad_times(ground: &Ground) -> [&'static str; 5] {
     }
 }
 
-/// Assignments for any table of records. `KEY` is the column of its stream.
+/// Returns SQL assignments that damage a row in any table of records. `KEY` is a placeholder for the column that
+/// identifies the stream.
 fn assignments(ground: &Ground) -> Vec<String> {
     let mut all = bad_times(ground).map(|time| format!("stored_at = {time}")).to_vec();
     all.extend(["seq = -seq", "seq = seq + 65536", "bytes = substr(bytes, 2)", "bytes = ''"].map(str::to_owned));
@@ -42,7 +44,7 @@ fn assignments(ground: &Ground) -> Vec<String> {
     all
 }
 
-/// A failing disk respects no constraint.
+/// Drops constraints from the tables of records, because a failing disk would not respect them.
 async fn drop_constraints(ground: &Ground) {
     let sql = match ground {
         Ground::File(_) => "PRAGMA writable_schema = ON; \
@@ -56,7 +58,7 @@ async fn drop_constraints(ground: &Ground) {
     tamper(ground, &sql).await;
 }
 
-/// The indexes of the unreadable entries, after checking that all readers agree.
+/// Asserts that the feed, the reports and a webhook agree, and returns the indexes of the unreadable entries.
 async fn unreadable(ground: &Ground) -> Vec<i64> {
     let mut scene = Scene::over(ground.store().await).await;
     let entries = without_actors(all(&scene).await);
@@ -90,7 +92,7 @@ async fn each_column_is_damaged(ground: &Ground) {
     scene.stop().await;
     let (mut sql, mut expected) = (Vec::new(), Vec::new());
     for entry in sound {
-        // Each damaged record of a table or wallet has a sound one after it.
+        // Damage only every second record of a table or wallet, so that an intact record follows each damaged one.
         let (table, key, row, case) = match Leaf::decode(&entry.leaf).expect("a leaf").subject {
             Subject::Hand { number, .. } => {
                 ("hand", "hand", format!("seq = 2 AND hand = (SELECT hand FROM hands WHERE number = {number})"), number)
@@ -105,7 +107,7 @@ async fn each_column_is_damaged(ground: &Ground) {
         };
         let Some(assignment) = assignments.get(usize::try_from(case - 1).expect("small")) else { continue };
         sql.push(format!("UPDATE {table}_records SET {} WHERE {row};", assignment.replace("KEY", key)));
-        // Only a transfer shows its stored time.
+        // A damaged `stored_at` affects only transfers, because no other entry includes the stored time.
         if table == "wallet" || !assignment.starts_with("stored_at") {
             expected.push(entry.index);
         }
@@ -116,7 +118,8 @@ async fn each_column_is_damaged(ground: &Ground) {
     assert_eq!(unreadable(ground).await, expected);
 }
 
-/// Changes records, and logs them again. Both the old and the new leaf are then unreadable.
+/// Gives records an out-of-range timestamp, and appends new leaves for them. Both the old and the new entries are then
+/// unreadable.
 async fn a_logged_time_is_out_of_range(ground: &Ground) {
     let mut scene = Scene::over(ground.store().await).await;
     play(&mut scene, 3).await;
@@ -161,7 +164,8 @@ async fn a_logged_time_is_out_of_range(ground: &Ground) {
     assert_eq!(unreadable(ground).await.len(), 6);
 }
 
-/// The log has no key, so the call can only get as far as the proof.
+/// Asserts that `GetEvidence` can replay the hand. The log has no key, so the call must then fail at the inclusion
+/// proof.
 async fn assert_is_replayed(scene: &mut Scene, hand: &str) {
     let refused = scene.client.log.get_evidence(evidence(hand, "")).await.expect_err("no key");
     assert_eq!(reason(&refused), "LOG_NOT_SIGNED", "{refused}");

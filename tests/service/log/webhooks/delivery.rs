@@ -1,4 +1,4 @@
-//! What is posted, when, and what an operator sees of it.
+//! Tests what webhooks post and when, and the metrics and log lines that an operator sees.
 
 use std::path::Path;
 
@@ -25,7 +25,7 @@ async fn metrics(serve: &Serve) -> String {
     page
 }
 
-/// Waits for a value of the webhook `default`.
+/// Waits until the value of `metric` for the webhook `default` satisfies `holds`.
 pub async fn shows(serve: &Serve, metric: &str, holds: fn(u64) -> bool) {
     let is_it = |line: &str| {
         let value = line.rsplit(' ').next().and_then(|value| value.parse().ok());
@@ -95,7 +95,7 @@ async fn only_a_2xx_counts_and_credentials_go_only_to_the_receiver() {
     let first = receiver.answer("307 Moved\r\nlocation: /elsewhere\r\ncontent-length: 0").await;
     let second = receiver.answer("429 Later\r\nretry-after: 3\r\ncontent-length: 0").await;
     add_entries(&serve, 1).await;
-    // This body never comes.
+    // The receiver never sends the body that this response announces.
     let third = receiver.answer("200 OK\r\ncontent-length: 9000000000").await;
     for post in [&first, &second, &third] {
         assert_eq!((post.path.as_str(), post.id(), &post.body), ("/hidden?token=hidden", first.id(), &first.body));
@@ -123,7 +123,7 @@ async fn a_hanging_receiver_stops_no_command_and_shows_on_every_dealer() {
         shows(serve, "razz_webhook_lag_seconds", |seconds| seconds >= 2).await;
     }
     assert!(receiver.is_idle(), "one dealer posts at a time");
-    // The lease is longer than this test waits, so it must be released.
+    // The lease outlasts the test's timeout, so the retry arrives only if shutdown releases the lease.
     assert_eq!(holder.terminate(), Some(0));
     let retry = receiver.answer(OK).await;
     assert_eq!((retry.path.as_str(), retry.id()), ("/new", hanging.id()));
@@ -143,7 +143,7 @@ async fn a_restore_goes_on_with_new_ids_and_a_lost_cursor_stops_only_its_webhook
     let mut posts = Vec::new();
     for _ in 0..2 {
         std::fs::copy(&backup, &file).expect("restored");
-        // The option does not apply again, so this entry is not skipped.
+        // `--webhook-from-now` applies only to a new webhook, so this entry is not skipped.
         add_entries(&ground.serve(), 1).await;
         let serve = receiver.dealer(&ground, "/", &["--webhook-from-now"]);
         posts.push(receiver.answer(OK).await);

@@ -1,4 +1,4 @@
-//! A receiver that fails at random gets every entry in order, while dealers are killed.
+//! Tests that a randomly failing receiver gets every entry in order, even when dealers are killed.
 
 use std::collections::BTreeMap;
 
@@ -22,12 +22,12 @@ enum Fate {
     Refused,
     Disconnected,
     TimedOut,
-    /// The receiver has booked the post, and the dealer never learns it.
+    /// The receiver books the post, but the dealer is killed before it gets a response.
     KilledBeforeAnswer,
     KilledAfterAnswer,
 }
 
-/// Each fate twice, in a random order. There are enough successes to keep the backoff short.
+/// Returns each outcome at least twice, in random order. There are enough successes to keep the backoff short.
 fn fates(seed: u64) -> Vec<Fate> {
     use Fate::{Accepted, Disconnected, KilledAfterAnswer, KilledBeforeAnswer, Refused, TimedOut};
     let mut fates =

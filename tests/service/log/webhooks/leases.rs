@@ -1,4 +1,4 @@
-//! A dealer that has lost its lease changes nothing.
+//! Tests that a dealer that has lost its lease cannot change a webhook's stored state.
 
 use std::time::Duration;
 

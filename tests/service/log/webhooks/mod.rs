@@ -1,4 +1,4 @@
-//! Webhooks.
+//! Tests the delivery of the feed to webhooks.
 
 mod clock;
 mod damage;
@@ -18,7 +18,7 @@ fn secret(byte: u8) -> String {
     format!("whsec_{}", STANDARD.encode([byte; 32]))
 }
 
-/// Adds one entry for each deposit.
+/// Adds `count` entries to the log by making deposits.
 async fn add_entries(serve: &Serve, count: usize) {
     let mut client = serve.client().await;
     for _ in 0..count {

@@ -1,4 +1,4 @@
-//! The options of webhooks. `config print` runs the checks of `serve`, and connects to nothing.
+//! Tests the webhook options. `config print` validates them as `serve` does, without connecting to anything.
 
 use support::command::{Running, command};
 use support::wait::PATIENCE;

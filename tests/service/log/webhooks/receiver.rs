@@ -1,4 +1,4 @@
-//! A receiver on 127.0.0.1, with TLS. The test takes each post, and decides on the answer.
+//! A webhook receiver that listens on 127.0.0.1 with TLS. The test receives each post and chooses the response.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -50,7 +50,8 @@ impl Post {
     }
 }
 
-/// Takes a status, and perhaps headers. If it is dropped, the connection is closed.
+/// Sends the response to a post: an HTTP status, optionally followed by headers. Dropping the sender closes the
+/// connection.
 pub type Reply = oneshot::Sender<&'static str>;
 
 pub struct Receiver {
@@ -92,7 +93,7 @@ impl Receiver {
         format!("https://user:hidden%40+&=@127.0.0.1:{}{path}", self.port)
     }
 
-    /// A dealer that posts to this path. Its timeout and its lease outlast any wait of a test.
+    /// Starts a dealer that posts to `path` on this receiver. Its timeout and lease are longer than any wait in a test.
     pub fn dealer(&self, ground: &Ground, path: &str, more: &[&str]) -> Serve {
         let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--metrics-listen", "127.0.0.1:0", "--log-json"]);
         serve.args(["--database", &ground.dealer_url(), "--log", "debug"]).args(more);
@@ -120,7 +121,8 @@ impl Receiver {
         self.posts.is_empty()
     }
 
-    /// For each post so far, whether `standardwebhooks` accepts it with this secret.
+    /// Returns, for each post received so far, whether the `standardwebhooks` library accepts its signature with
+    /// `secret`.
     pub fn verified(&self, secret: &str) -> Vec<bool> {
         let (tests, file) = (support::root().join("tests"), self.folder.path().join("posts.json"));
         let posts: Vec<_> = self.taken.iter().map(|post| (&post.headers, &post.body)).collect();

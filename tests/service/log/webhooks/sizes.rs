@@ -1,4 +1,4 @@
-//! A receiver that cannot take large posts gets smaller ones.
+//! Tests that the dealer sends smaller posts to a receiver that rejects large ones.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ async fn a_backlog_arrives_in_smaller_posts(ground: &Ground) {
     add_backlog(ground, 150).await;
     let mut receiver = Receiver::start().await;
     let _serve = receiver.dealer(ground, "/", &[]);
-    // Without an answer, it may have been booked.
+    // The receiver may have booked a post that got no response, so the dealer must retry it unchanged.
     let unanswered = receiver.next().await.0;
     assert_eq!(receiver.answer(TOO_LARGE).await.id(), unanswered.id());
     let (mut booked, mut bodies) = (Vec::new(), BTreeMap::new());
