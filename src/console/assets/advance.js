@@ -1,13 +1,17 @@
-// Actions in advance. They exist only in this page: when the turn comes, it presses the real button.
+// Lets a player choose an action in advance. The choice exists only in this page, which clicks the real button when the
+// player's turn begins.
 
 import { byId } from "./dom.js";
 
-/** An instant action would tell the others that it was chosen in advance. */
+/** The minimum delay before the click. An instant action would reveal that the player chose it in advance. */
 const MIN_DELAY_MS = 700;
 const DELAY_RANGE_MS = 1000;
 
 const region = byId("actions");
-/** What the player chose, and what the bar showed then. @type {{ kind: string, terms: string } | undefined} */
+/**
+ * The action that the player chose in advance, and the result of `terms` at that moment.
+ * @type {{ kind: string, terms: string } | undefined}
+ */
 let choice;
 let mucks = false;
 let timer = 0;
@@ -19,7 +23,8 @@ const find = (selector) => /** @type {HTMLElement | null} */ (region.querySelect
 const action = (name) => find(`[value="ACTION_TYPE_${name}"]`);
 
 /**
- * What must stay the same for a choice to hold. "Check/fold" pays nothing, so it fits any wager.
+ * Returns the state that must stay the same for a choice to remain valid. "Check/fold" costs nothing, so it does not
+ * depend on the amount to call.
  * @param {string} kind
  */
 function terms(kind) {
@@ -28,17 +33,17 @@ function terms(kind) {
   return kind === "call" ? `${round} ${price} ${call?.dataset.chips}` : `${round}`;
 }
 
-/** The dealer offers to muck only a hand that has lost. */
+/** Returns the button of the chosen action. Mucking is safe, because the dealer offers it only for a losing hand. */
 function chosenButton() {
   if (action("MUCK")) return mucks ? action("MUCK") : null;
   return choice && (choice.kind === "call" ? action("CALL") : (action("CHECK") ?? action("FOLD")));
 }
 
-/** Call it after each change of the bar. */
+/** Discards an outdated choice, or schedules the click for a valid one. Call it whenever the action bar changes. */
 export function checkAdvance() {
   clearTimeout(timer);
   const hasTurn = find('[name="seq"]') !== null;
-  // The player may have used the turn on another device.
+  // Also discard the choice when the turn ends, because the player may have acted on another device.
   if (choice && (choice.terms !== terms(choice.kind) || (hadTurn && !hasTurn))) choice = undefined;
   hadTurn = hasTurn;
   for (const toggle of region.querySelectorAll("[data-advance]")) {
@@ -48,7 +53,7 @@ export function checkAdvance() {
   const button = chosenButton();
   if (!button) return;
   button.classList.add("chosen");
-  // The form names the state of the hand that this button was drawn for, so the dealer refuses it after any change.
+  // A late click is safe: the form carries the hand's sequence number, so the dealer rejects it after any change.
   const press = () => {
     button.removeAttribute("aria-disabled");
     button.click();
@@ -64,7 +69,7 @@ export function dropAdvance() {
 }
 
 region.addEventListener("submit", dropAdvance);
-// Whoever touches the buttons in their turn has changed their mind, even if the tap itself is ignored.
+// Touching the buttons during the player's turn cancels the choice, even if the tap itself is ignored.
 for (const type of ["pointerdown", "keydown"]) region.addEventListener(type, () => hadTurn && dropAdvance());
 region.addEventListener("click", ({ target }) => {
   const kind = target instanceof HTMLElement && target.dataset.advance;

@@ -1,11 +1,11 @@
-// Announces the player's turns and the end of the token, on every page.
+// Notifies the player of their turns and of their token's expiry, on every page.
 
 import "./awake.js";
 import { byId, here, stopwatch, stored } from "./dom.js";
 import { listen } from "./tabs.js";
 /** @import { News, Status } from "./stream.js" */
 
-/** How many minutes before its end the token is mentioned. */
+/** The times at which to show a warning, in minutes before the token expires. */
 const WARNINGS = [0, 5, 30];
 
 const { left, plays, signIn } = byId("alerts").dataset;
@@ -19,7 +19,10 @@ let seats = {};
 /** @type {AudioContext | undefined} */
 let audio;
 
-/** A screen reader would repeat a text that is set again. @param {string} id @param {string} text */
+/**
+ * Sets an element's text only if it has changed, because a screen reader would otherwise repeat it.
+ * @param {string} id @param {string} text
+ */
 function say(id, text) {
   if (byId(id).textContent !== text) byId(id).textContent = text;
 }
@@ -44,7 +47,7 @@ function ring() {
   tone.stop(now + 0.6);
 }
 
-/** A browser may keep a page silent until it is touched. */
+/** Starts or resumes audio, which a browser may block until the user interacts with the page. */
 function wakeAudio() {
   if (!sound?.checked) return;
   audio ??= new AudioContext();
@@ -54,13 +57,13 @@ function wakeAudio() {
 function showTurns() {
   const turns = Object.entries(seats).flatMap(([table, seat]) => (seat?.turn ? [{ table, ...seat.turn }] : []));
   const links = turns.filter(({ table }) => here.toLowerCase() !== `/tables/${table}`).map(({ link }) => link);
-  // The link stays while it is due, so it does not change under the player's finger.
+  // Keep the current link until its turn ends, so that it does not change just as the player taps it.
   const first = links.find((link) => banner.startsWith(link)) ?? links[0] ?? "";
   const html = links.length > 1 ? `${first} <span>and ${links.length - 1} more</span>` : first;
   if (html !== banner) byId("turns").innerHTML = html;
   banner = html;
   document.title = turns.length ? `Your turn · ${title}` : title;
-  // Another tab may have rung for this turn.
+  // Play the sound only once per turn, across all tabs.
   const rung = stored("localStorage", "razz-rung");
   if (!sound?.checked || audio?.state !== "running" || turns.every(({ id }) => rung.includes(`${id};`))) return;
   if (stored("localStorage", "razz-rung", `${rung}${turns.map(({ id }) => `${id};`).join("")}`.slice(-4000))) ring();
@@ -71,7 +74,7 @@ function take(news) {
   if (news.kind === "update") return;
   if (news.kind === "status") {
     const { status } = news;
-    // A new stream does not know all tables at once.
+    // A new stream reports the tables gradually, so keep the previous state of those that it has not reported yet.
     const known = Object.entries(status.seats).map(([table, seat]) => [table, seat ?? seats[table]]);
     seats = { ...(status.isListed ? {} : seats), ...Object.fromEntries(known) };
     token = { millisLeft: status.millisLeft ?? Infinity, since: stopwatch() };

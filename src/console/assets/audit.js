@@ -22,7 +22,7 @@ async function run(event) {
       else progress.value = update.checked / Math.max(update.total, 1);
     });
   } catch {
-    // The outcome says so.
+    // `outcome` already holds the error message.
   }
   byId("outcome").innerHTML = outcome;
   progress.hidden = true;

@@ -25,7 +25,7 @@ function queueUpdate() {
 if (navigator.wakeLock && showsTable()) {
   // A hidden page loses its lock, and Safari may grant one only after a gesture.
   for (const type of ["visibilitychange", "pageshow", "click", "touchend"]) addEventListener(type, queueUpdate, true);
-  // When the table's stream ends for good, a notice replaces the table.
+  // Release the lock when a notice replaces the table, which happens when the table's stream ends permanently.
   new MutationObserver(queueUpdate).observe(byId("main"), { childList: true });
   queueUpdate();
 }

@@ -1,4 +1,4 @@
-// What the scripts of the console share. All HTML that they insert was rendered and escaped by the server.
+// Helpers shared by the console's scripts. All HTML that the scripts insert is rendered and escaped by the server.
 
 /**
  * @param {string} id
@@ -10,7 +10,7 @@ export function byId(id) {
   return element;
 }
 
-/** The path of this page, without a final slash. */
+/** The path of this page, without a trailing slash. */
 export const here = location.pathname.replace(/\/+$/, "");
 
 /**
@@ -63,7 +63,7 @@ export async function readLines(response, take) {
 }
 
 /**
- * Reads a stored value, or writes it. A browser may refuse both, and the pages work without.
+ * Writes `value` if given, and returns the stored value. Returns "" if the browser blocks storage, which is optional.
  * @param {"localStorage" | "sessionStorage"} storage
  * @param {string} key
  * @param {string} [value]
@@ -79,7 +79,8 @@ export function stored(storage, key, value) {
 }
 
 /**
- * Measures milliseconds from now. The steady clock can stop while a phone sleeps, and the other one can be set back.
+ * Returns a function that reports the milliseconds elapsed since this call. It uses two clocks, because the monotonic
+ * clock can stop while a phone sleeps, and the wall clock can be set back.
  * @returns {() => number}
  */
 export function stopwatch() {

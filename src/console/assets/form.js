@@ -1,4 +1,5 @@
-// Gives the answer to a POST the URL of its empty form. Otherwise "Back" would lead to an error of the browser.
+// Replaces the history entry of a POST response with the URL of the empty form. Otherwise "Back" would lead to a
+// browser error page.
 
 import { byId } from "./dom.js";
 

@@ -1,4 +1,4 @@
-// Adds the player who is picked from the list to the field above it.
+// Adds the player selected in the list to the input field above the list.
 
 import { byId } from "./dom.js";
 

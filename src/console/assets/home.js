@@ -1,4 +1,4 @@
-// Keeps the first page of a player without a seat up to date, so that a new table appears by itself.
+// Polls the home page of a player who has no seat, so that new tables appear automatically.
 
 import { byId } from "./dom.js";
 
@@ -12,12 +12,12 @@ async function look(pause) {
     const timeout = new AbortController();
     setTimeout(() => timeout.abort(), 30_000);
     const response = await fetch(location.href, { signal: timeout.signal });
-    // The visitor is no longer signed in.
+    // A redirect means that the visitor is no longer signed in.
     if (response.redirected) location.reload();
     const fresh = new DOMParser().parseFromString(await response.text(), "text/html").getElementById("home");
     if (fresh && fresh.textContent !== byId("home").textContent) byId("home").replaceWith(fresh);
   } catch {
-    // The next look may work.
+    // Ignore the error, because the next poll may succeed.
   } finally {
     setTimeout(look, pause, Math.min(pause * 1.1, LONGEST_PAUSE_MS));
   }

@@ -1,4 +1,4 @@
-// The live table: it draws the updates, runs the clocks, and sends the clicks.
+// Drives the live table: renders updates, runs the clocks, and submits the player's actions.
 
 import { checkAdvance, dropAdvance } from "./advance.js";
 import { byId, here, post, stopwatch, stored } from "./dom.js";
@@ -10,19 +10,19 @@ import { guardTaps } from "./taps.js";
 /** @import { Change, News } from "./stream.js" */
 
 const MAX_EVENTS = 300;
-/** When the page says that a click has no answer, and lets the player click again. */
+/** How long to wait for the response to a click before showing a warning and letting the player click again. */
 const CLICK_MS = 3000;
 const NO_ANSWER = "There was no answer, so your click may not have arrived. Try again: nothing is done twice.";
 
 const table = here.slice(here.lastIndexOf("/") + 1).toLowerCase();
-/** Under this key lies a resume token from before the events of the latest hand. */
+/** The storage key of the resume token from which a reloaded page receives the latest hand's events again. */
 const rewindKey = `razz-rewind-${table}`;
 const isReload = performance.getEntriesByType("navigation").some((entry) => "type" in entry && entry.type === "reload");
 const watch = { table, resume: isReload ? stored("sessionStorage", rewindKey) : "", attempt: 0 };
 const offlineText = byId("offline").innerHTML;
 /** @type {Map<string, string>} */
 const drawn = new Map();
-/** How long ago each clock was drawn. @type {WeakMap<Element, () => number>} */
+/** The time elapsed since each clock was rendered. @type {WeakMap<Element, () => number>} */
 const clocks = new WeakMap();
 let silence = stopwatch();
 let click = new AbortController();
@@ -30,12 +30,12 @@ let isSending = false;
 let hasEnded = false;
 
 /**
- * Replaces a region, and keeps the keyboard's place.
+ * Replaces the content of a region, and preserves the keyboard focus.
  * @param {string} id
  * @param {string} html
  */
 function replace(id, html) {
-  // A new stream sends all regions again.
+  // Skip unchanged content, because a new stream sends all regions again.
   if (hasEnded || drawn.get(id) === html) return;
   const region = byId(id);
   const focused = region.contains(document.activeElement) ? document.activeElement?.outerHTML : undefined;
@@ -52,7 +52,7 @@ function replace(id, html) {
   } else if (id === "felt") withMotion(redraw);
   else redraw();
   if (!focused) return;
-  // No new action gets the focus: a late key must not bet.
+  // Never move the focus to a new action button, because a late key press could place a bet.
   const same = [...region.querySelectorAll("*")].find((element) => element.outerHTML === focused);
   (id !== "actions" && same instanceof HTMLElement ? same : byId("bar")).focus({ preventScroll: true });
 }
@@ -74,7 +74,7 @@ function draw(change) {
 const drawInTurn = paced(replace, draw);
 
 /**
- * Remembering the folded cards is part of the game, so the events must not list them either.
+ * Hides the cards of folded hands in the list of events, because remembering them is part of the game.
  * @param {HTMLElement} log
  */
 function hideFoldedCards(log) {
@@ -99,7 +99,7 @@ function showConnection(isLive, why = offlineText) {
   replace("offline", why);
 }
 
-/** Asks for a new stream, from the last update that was drawn. */
+/** Requests a new stream that resumes after the last update that this page accepted. */
 function askAgain() {
   watch.attempt++;
   ask(hasEnded ? undefined : watch);
@@ -150,7 +150,7 @@ async function play(event) {
   event.preventDefault();
   if (isSending) return;
   isSending = true;
-  // Clicks without an answer must not use up the browser's connections.
+  // Abort the previous request, so that unanswered requests cannot exhaust the browser's connections.
   click.abort();
   click = new AbortController();
   const [{ signal }, refusal] = [click, byId("refusal")];

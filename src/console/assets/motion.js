@@ -1,11 +1,11 @@
-// Moves new cards and chips briefly, so that the eye finds what has changed.
+// Briefly animates new cards and chips, to draw attention to what has changed.
 
 import { byId } from "./dom.js";
 
 const TIMING = { duration: 250, easing: "ease-out" };
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** The cards and chips on the table, by a key that stays the same when the table is drawn again. */
+/** Returns the cards and chips on the table, each under a key that is stable across redraws. */
 function pieces() {
   /** @type {Map<string, Element>} */
   const found = new Map();
@@ -17,7 +17,7 @@ function pieces() {
   return found;
 }
 
-/** @param {() => void} redraw Changes the table. */
+/** @param {() => void} redraw A callback that redraws the table. */
 export function withMotion(redraw) {
   const before = pieces();
   redraw();

@@ -1,4 +1,4 @@
-// The replayer. The slider holds the step, and the URL follows it.
+// The hand replayer. The slider holds the current step, and the URL is updated to match.
 
 import { byId, here, request } from "./dom.js";
 
@@ -27,21 +27,21 @@ function mark(step) {
     if (!link.dataset.step) continue;
     const isCurrent = Number(link.dataset.step) === step;
     link.ariaCurrent = isCurrent ? "step" : null;
-    // The list is one stop for the Tab key, and the arrows move in it.
+    // The whole list is a single tab stop, and the arrow keys move within it.
     link.tabIndex = isCurrent ? 0 : -1;
     if (isCurrent) list.scrollTop = link.offsetTop - list.clientHeight / 2;
   }
   slider.ariaValueText = byId("caption").textContent;
 }
 
-/** Draws the slider's step. Only one request runs at a time, however fast the slider moves. */
+/** Renders the step selected by the slider. Only one request runs at a time, however fast the slider moves. */
 async function draw() {
   const step = slider.valueAsNumber;
   const frame = frames.get(step);
   if (frame) {
     byId("frame").innerHTML = frame;
     mark(step);
-    // Browsers limit how often a page may change its URL.
+    // Debounce the URL update, because browsers limit how often a page may change its URL.
     clearTimeout(urlTimer);
     urlTimer = window.setTimeout(() => history.replaceState(null, "", `?step=${step}`), 150);
     return;

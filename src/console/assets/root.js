@@ -1,4 +1,4 @@
-// Shows the deck root that this browser has kept of a hand.
+// Shows the deck root that this browser saved while the hand was being played.
 
 import { seenRoot } from "../verify/roots.js";
 import { byId } from "./dom.js";
@@ -14,7 +14,7 @@ if (seen) {
   note.append(`. ${use}`);
   if (!isSame) {
     note.prepend("The house now shows another root. ");
-    // The console's verdict knows nothing of the kept root.
+    // Override the console's verdict, which does not take the saved root into account.
     document.querySelector("#evidence .notice.good")?.remove();
     Object.assign(byId("verdict"), { className: "button bad", textContent: "The deck root has changed" });
   }

@@ -1,4 +1,5 @@
-// Shows the streets after an all-in one by one, and holds the result back meanwhile. The dealer does not wait for that.
+// After an all-in, shows the remaining streets one by one and delays the result until the last has been shown. The
+// dealer does not wait for this animation.
 
 /** @import { Change } from "./stream.js" */
 
@@ -6,7 +7,7 @@ const STREET_MS = 700;
 const DEALING = '<span class="prompt">Dealing the last cards.</span>';
 
 /**
- * Returns the function that takes each change.
+ * Returns a handler that draws each change, or queues it while the remaining streets are being shown.
  * @param {(id: string, html: string) => void} replace Draws one region.
  * @param {(change: Change) => void} draw Draws a whole change.
  * @returns {(change: Change) => void}
@@ -34,10 +35,10 @@ export function paced(replace, draw) {
     bar = actions ?? bar;
     if (held.length > 0 && rest.hand && rest.hand !== held[0].hand) finish();
     held.push({ regions, ...rest });
-    // After a reload, the page has the showdown before it gets the events.
+    // Skip the animation if the result is known: a reloaded page shows the showdown before it receives the events.
     const isKnown = rest.isFirst || document.querySelector(`[data-hand="${rest.hand}"] .shown`);
     if (held.length === 1) show(isKnown || document.hidden ? [] : (rest.runout ?? []));
-    // Nobody loses time to act: a turn never waits, and a new hand ends the delay.
+    // The delay must not cost a player time to act, so a turn is shown immediately, and a new hand ends the delay.
     if (held.length > 0) replace("actions", bar.includes('name="seq"') ? bar : DEALING);
   };
 }

@@ -1,5 +1,5 @@
-// Signs in with the token in the fragment of an invitation. The token stays in this script, so no entry of the tab's
-// history has it, not even as a form to send again.
+// Signs in with the token in the URL fragment of an invitation link. The token stays inside this script, so the tab's
+// history never contains it, not even as form data to resubmit.
 
 import { byId } from "./dom.js";
 
@@ -7,7 +7,7 @@ const main = byId("main");
 const form = byId("sign-in");
 const unreachable = byId("unreachable");
 const { next = "/", check } = form.dataset;
-/** Counts the attempts. Only the answer to the newest one is shown. */
+/** The number of sign-in attempts. Only the response to the latest attempt is shown. */
 let attempts = 0;
 
 /** @param {HTMLElement} panel */
@@ -18,7 +18,7 @@ function show(panel) {
 }
 
 /**
- * Without a token, it only asks whether the browser is signed in.
+ * Sends a sign-in request. Without a token, the request only checks whether the browser is already signed in.
  * @param {Record<string, string>} values
  * @returns {Promise<void>}
  */
@@ -31,7 +31,7 @@ async function send(values) {
     if (response.status === 204) return location.replace(next);
     answer = new DOMParser().parseFromString(await response.text(), "text/html").querySelector("section");
   } catch {
-    // The panel `unreachable` says so.
+    // The code below reports a failed sign-in by showing the `unreachable` panel.
   }
   if (attempt !== attempts) return;
   show(values.token ? (answer ?? unreachable) : form);
@@ -39,10 +39,10 @@ async function send(values) {
   if (button) button.onclick = () => send({ ...values, [button.name]: "1" });
 }
 
-/** @returns {boolean} whether the address had a token */
+/** @returns {boolean} Whether the URL contained a token. */
 function takeToken() {
   const token = location.hash.slice(1);
-  // "Skip to the content" leads to #main.
+  // The fragment #main is not a token, but the target of the "Skip to the content" link.
   if (!token || token === main.id) return false;
   history.replaceState(null, "", location.pathname + location.search);
   void send({ token });

@@ -5,7 +5,7 @@ import { keepRoot } from "../verify/roots.js";
 import { readLines } from "./dom.js";
 /** @import { SeenRoot } from "../verify/roots.js" */
 
-/** @typedef {{ table: string, resume: string, attempt: number }} Watch What the page of a table asks for. */
+/** @typedef {{ table: string, resume: string, attempt: number }} Watch A table page's subscription. */
 /** @typedef {{ turn?: { id: string, link: string }, deck?: SeenRoot, isUnknown?: boolean }} Seat */
 /** @typedef {{ signIn: string, millisLeft?: number, seats: Record<string, Seat | null>, isListed: boolean }} Status */
 /**
@@ -25,7 +25,7 @@ export const SILENCE_MS = 10_000;
 const MAX_PAGES = 32;
 
 /**
- * Follows these pages until `stop`. It moves their resume tokens on.
+ * Streams updates for the pages in `watches` until `stop` is aborted, and advances their resume tokens.
  * @param {string} signIn
  * @param {Map<string, Watch>} watches
  * @param {AbortSignal} stop
@@ -45,7 +45,7 @@ export async function readStream(signIn, watches, stop, tell) {
       if ("resume" in message.update) watch.resume = message.update.resume;
       return tell({ kind: "update", after, ...message });
     }
-    // Another tab has signed in with another token.
+    // A mismatch means that another tab has signed in with a different token.
     if (message.signIn !== signIn) return tell({ kind: "signed-out" });
     for (const [table, seat] of Object.entries(message.seats)) {
       if (seat?.deck && seat.deck.handId !== seats[table]?.deck?.handId) keepRoot(seat.deck);
@@ -71,7 +71,7 @@ export async function readStream(signIn, watches, stop, tell) {
         pause = 100;
       });
     } catch {
-      // Whatever has ended the stream, the next one resumes it.
+      // Whatever the error, the next iteration reconnects and resumes the stream.
     }
     abort();
     clearTimeout(silence);

@@ -1,7 +1,9 @@
-// Over HTTP/1.1 a browser has six connections for all its tabs. So one tab, the leader, reads a stream for all of them.
+// Shares one stream between tabs, because over HTTP/1.1 a browser has only six connections for all its tabs. One tab,
+// the leader, reads the stream and forwards its messages to the others.
 //
-// Plain HTTP has no Web Locks, and phones may have no shared workers. So each tab pings the leader, and takes over if
-// it gets no answer. The latest claim wins. Two leaders do no harm: a page takes only the update that follows its last.
+// Web Locks are unavailable over plain HTTP, and phones may lack shared workers. Each tab therefore pings the leader,
+// and takes over if it gets no response. The latest claim wins. Having two leaders is harmless, because a page accepts
+// an update only if it directly follows the page's previous one.
 
 import { byId, stopwatch } from "./dom.js";
 import { readStream } from "./stream.js";
@@ -16,12 +18,12 @@ import { readStream } from "./stream.js";
  */
 
 const PING_MS = 2000;
-/** The timers of a hidden tab may run only once a minute. */
+/** How long a tab may be silent before the leader drops it. The timers of a hidden tab may run only once a minute. */
 const FORGET_MS = 150_000;
-/** A new stream makes a call for each table, and a player has 20 calls a second. */
+/** Throttles restarts, because a new stream makes one call per table, and a player is limited to 20 calls a second. */
 const RESTART_MS_PER_TABLE = 100;
 
-/** The id of this page. */
+/** The random ID of this page. */
 export const page = [...crypto.getRandomValues(new Uint32Array(4))]
   .map((part) => part.toString(16).padStart(8, "0"))
   .join("");
@@ -37,7 +39,7 @@ let leader = { page: "", term: 0, isHidden: false };
 let answers = 0;
 let isSignedOut = false;
 
-// Only the leader uses these.
+// State that only the leader uses.
 /** @type {Map<string, Watch>} */
 const watches = new Map();
 /** How long each page has been silent. @type {Map<string, () => number>} */
@@ -105,7 +107,7 @@ function forget(other) {
   if (watches.delete(other)) restart();
 }
 
-/** The old stream goes on while the pings for the new one are collected. */
+/** Reopens the stream after a short delay. The old stream keeps running while the leader collects the tabs' pings. */
 function restart() {
   if (isRestarting || !leads()) return;
   isRestarting = true;
@@ -149,7 +151,10 @@ export function listen(listener) {
   if (!channel) join();
 }
 
-/** Asks for a table, or for none. A new `attempt` gets a new stream. @param {Watch | undefined} watch */
+/**
+ * Subscribes this page to a table, or unsubscribes it if `watch` is undefined. A new `attempt` restarts the stream.
+ * @param {Watch | undefined} watch
+ */
 export function ask(watch) {
   own = watch;
   send({ kind: "ping", page, watch });
@@ -157,7 +162,7 @@ export function ask(watch) {
 
 setInterval(() => {
   for (const [other, silence] of silences) if (silence() > FORGET_MS) forget(other);
-  // A phone may freeze a hidden tab without telling it.
+  // A visible tab takes over from a hidden leader, because a phone may freeze a hidden tab without notice.
   if (leader.isHidden && !document.hidden && !leads()) claim();
   else ping(PING_MS);
 }, PING_MS);

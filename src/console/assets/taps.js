@@ -1,18 +1,21 @@
-// Keeps a tap that was aimed at one button from hitting the button that has just replaced it.
+// Prevents a tap that was aimed at one button from hitting the button that has just replaced it.
 
 import { byId } from "./dom.js";
 
-/** A little more than the time that a person needs to notice a change, and to stop their finger. */
+/** How long a replacement button ignores taps: slightly longer than a person needs to notice the change and stop. */
 const GUARD_MS = 700;
 
-/** The buttons that have vanished within that time. @type {Set<{ label: string, box: DOMRect }>} */
+/** The buttons that were removed within the last `GUARD_MS`. @type {Set<{ label: string, box: DOMRect }>} */
 const vanished = new Set();
 let isPressing = false;
 
 const region = byId("actions");
 const buttons = () => [...region.querySelectorAll("button, a")];
 
-/** A tap on a chosen action in advance cancels it. @param {Element} button */
+/**
+ * Returns a label for what a tap on the button does. Tapping an action that was chosen in advance cancels it.
+ * @param {Element} button
+ */
 const meaning = (button) => `${button.getAttribute("aria-pressed") === "true" ? "Not " : ""}${button.textContent}`;
 
 /** @type {(one: DOMRect, other: DOMRect) => boolean} */
@@ -27,11 +30,11 @@ function markGuarded() {
   }
 }
 
-/** @param {() => void} redraw Changes the bar. */
+/** @param {() => void} redraw A callback that redraws the action bar. */
 export function guardTaps(redraw) {
   const old = buttons().map((button) => ({ label: meaning(button), box: button.getBoundingClientRect() }));
   const forget = () => {
-    // A slow press counts from its beginning.
+    // Extend the guard while a press is in progress, because the press may have begun while the guard was active.
     if (isPressing) return void setTimeout(forget, 100);
     for (const button of old) vanished.delete(button);
     markGuarded();
@@ -51,7 +54,7 @@ for (const type of ["pointerdown", "pointerup", "pointercancel", "contextmenu", 
 /** @param {MouseEvent} event */
 function ignoreAccident(event) {
   if (!(event.target instanceof Element)) return;
-  // The second half of a double click could hit a button of the next turn.
+  // Ignore the second click of a double click, which could hit a button of the next turn.
   const isRepeated = event.detail > 1 && event.target.closest("#bar form, #felt");
   if (!isRepeated && !event.target.closest('[aria-disabled="true"]')) return;
   event.preventDefault();

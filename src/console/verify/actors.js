@@ -1,4 +1,4 @@
-// Check 12: who may give which command.
+// Check 12: verifies that each command came from an actor who is allowed to issue it.
 import { commandOf, eventText, seatOf } from "./events.js";
 import { check } from "./faults.js";
 /** @import { Hand } from "./records.js" */
@@ -23,7 +23,7 @@ function whoMayGive(command, { dealtIn }) {
   return seated ? [byPlayer(seated.playerId), BY_PLATFORM] : [BY_PLATFORM];
 }
 
-/** @param {Hand} hand It has passed check 11. */
+/** @param {Hand} hand A hand that has passed check 11. */
 export function checkActors({ records, opening }) {
   for (const [index, record] of records.entries()) {
     const [command, who] = [commandOf(record), whoIs(record.origin.actor)];

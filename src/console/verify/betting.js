@@ -4,10 +4,13 @@ import { NOT_HEADS_UP } from "./schema.js";
 /** @import { Play, Player } from "./play.js" */
 /** @import { HandEvent, Wager } from "./schema.js" */
 
-/** The total of the round that takes the player's last chip. @param {Player} player */
+/** Returns the player's total wager in this round if they go all-in. @param {Player} player */
 const reachOf = ({ stack, putIn, wager }) => stack - putIn + wager;
 
-/** A player who has less goes all-in (R18). @param {Player} player @param {number} total @returns {Wager} */
+/**
+ * Returns a wager of `total`, or an all-in wager if the player has fewer chips (R18).
+ * @param {Player} player @param {number} total @returns {Wager}
+ */
 function wagerUpTo(player, total) {
   return { seat: player.seat, to: Math.min(total, reachOf(player)), allIn: Number(reachOf(player) <= total) };
 }
@@ -18,9 +21,9 @@ export class Round {
   fullBets = 0;
   /** The total of the last bet or raise, full or not. */
   lastBet = 0;
-  /** What the opener has posted as the bring-in. */
+  /** The amount that the opener posted as the bring-in. */
   posted = 0;
-  /** Who has acted since the betting was last reopened (R19). @type {Set<Player>} */
+  /** The players who have acted since the betting was last reopened (R19). @type {Set<Player>} */
   acted = new Set();
 
   /** @param {Play} play */
@@ -31,14 +34,20 @@ export class Round {
     this.cap = isUncapped ? Infinity : 1 + play.rules.maxRaises;
   }
 
-  /** The first player from this seat on who has to act. Nobody, if the round ends (R20, R22). @param {number} seat */
+  /**
+   * Returns the next player to act, starting at `seat`, or `undefined` if the round has ended (R20, R22).
+   * @param {number} seat
+   */
   nextFrom(seat) {
     const { live, able } = this.play;
     if (live.length === 1) return undefined;
     return clockwise(able, seat).find((player) => this.#owes(player) || (able.length > 1 && !this.acted.has(player)));
   }
 
-  /** The legal actions. The first is what a time-out does (R38). @param {Player} player @returns {HandEvent[]} */
+  /**
+   * Returns the player's legal actions. The first is the action taken on a time-out (R38).
+   * @param {Player} player @returns {HandEvent[]}
+   */
   actionsOf(player) {
     const [{ seat }, { street, rules }] = [player, this.play];
     const fold = { folded: { seat } };
@@ -48,7 +57,7 @@ export class Round {
     return [{ checked: { seat } }, ...increases, ...(rules.foldWithoutBet ? [fold] : [])];
   }
 
-  /** @param {Player} player @param {HandEvent} action A legal one. */
+  /** @param {Player} player @param {HandEvent} action One of the player's legal actions. */
   apply(player, action) {
     const increase = action.completed ?? action.betMade ?? action.raised;
     const wager = increase ?? action.broughtIn ?? action.called;
@@ -60,7 +69,10 @@ export class Round {
     this.acted.add(player);
   }
 
-  /** With the exception for a short bring-in (R14). @param {Player} player */
+  /**
+   * Returns the total that the player must match, which can be lower after a short bring-in (R14).
+   * @param {Player} player
+   */
   #priceFor(player) {
     const { live, able } = this.play;
     const hasNoMore = (/** @type {Player} */ other) => other === player || other.wager <= this.posted;

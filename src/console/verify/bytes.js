@@ -1,4 +1,4 @@
-// Bytes, their spellings and their hash.
+// Helpers for byte arrays: encoding, decoding and hashing.
 import { expect, Unreadable } from "./faults.js";
 
 /** @typedef {Uint8Array<ArrayBuffer>} Bytes */
@@ -17,7 +17,7 @@ export const same = (one, other) => one.length === other.length && other.every((
 /** @param {unknown[]} values */
 export const areDistinct = (values) => new Set(values).size === values.length;
 
-/** Big-endian. @param {bigint | number} number */
+/** Encodes a number as 8 big-endian bytes. @param {bigint | number} number */
 export const u64 = (number) => fromHex(number.toString(16).padStart(16, "0"), 8);
 
 /** @param {Bytes} bytes @param {number} size */
@@ -32,7 +32,7 @@ export function fromHex(text, length) {
   return new Uint8Array(length).map((_, at) => Number.parseInt(text.slice(2 * at, 2 * at + 2), 16));
 }
 
-/** Takes only the one spelling that an encoder writes. @param {unknown} text */
+/** Decodes base64, and accepts only the canonical encoding. @param {unknown} text */
 export function fromBase64(text) {
   expect(typeof text === "string" && text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text), "standard base64");
   const binary = atob(text);
@@ -40,7 +40,7 @@ export function fromBase64(text) {
   return new Uint8Array(binary.length).map((_, at) => binary.charCodeAt(at));
 }
 
-/** Keeps a byte order mark. @param {Bytes} bytes */
+/** Decodes text without stripping a byte order mark. @param {Bytes} bytes */
 export function toText(bytes, encoding = "UTF-8") {
   try {
     return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);

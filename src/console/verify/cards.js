@@ -1,4 +1,4 @@
-// Checks 6 to 10: each card against the root of the deck, and against the seat that it was dealt to.
+// Checks 6 to 10: verifies each card against the deck root, and against the seat that it was dealt to.
 import { areDistinct, chunks, same, toHex } from "./bytes.js";
 import { checkCut, checkReceipts } from "./cut.js";
 import { check } from "./faults.js";
@@ -39,7 +39,11 @@ async function checkHidden(hand, file, revealed) {
   }
 }
 
-/** @param {Hand} hand @param {Evidence} file @param {Bytes | null} root The kept one. @param {Receipt[]} receipts */
+/**
+ * @param {Hand} hand @param {Evidence} file
+ * @param {Bytes | null} root The deck root that the player saved, if any.
+ * @param {Receipt[]} receipts
+ */
 export async function checkCards(hand, file, root, receipts) {
   const revealed = hand.records.flatMap((record) => {
     const salts = chunks(record.salts, 16);

@@ -1,4 +1,4 @@
-// Tells evidence from receipts by their content, so that it does not matter where the player puts a file.
+// Classifies files as evidence or receipts by their content, so that the player can add a file to either input.
 import { Unreadable } from "./faults.js";
 import { encodingOf, MAX_FILE_BYTES } from "./json.js";
 import { MAX_RECEIPTS_BYTES, readReceipts } from "./receipts.js";
@@ -7,7 +7,10 @@ import { MAX_RECEIPTS_BYTES, readReceipts } from "./receipts.js";
 /** @typedef {{ name: string, receipts: Receipt[], torn: number, fault?: string }} ReceiptsFile */
 /** @typedef {{ evidence: File[], kept: ReceiptsFile[] }} Chosen */
 
-/** Reads one byte more than the limit, so that a reader can tell. @param {File} file @param {number} limit */
+/**
+ * Reads up to `limit + 1` bytes, so that the caller can detect a file that is too large.
+ * @param {File} file @param {number} limit
+ */
 export async function bytesOf(file, limit) {
   try {
     return new Uint8Array(await file.slice(0, limit + 1).arrayBuffer());
@@ -23,7 +26,7 @@ async function hasReceipts(file, inDoubt) {
   return !/"format"\s*:\s*"razz\.(evidence|proof)\./.test(text) && (inDoubt || text.includes('"hand_number"'));
 }
 
-/** It is read at once, because the cutting program may append to it. @param {File} file */
+/** Reads a receipts file immediately, because the cutting program may append to it later. @param {File} file */
 function receiptsFileOf(file) {
   const reading = bytesOf(file, MAX_RECEIPTS_BYTES).then(readReceipts);
   return reading.then(
@@ -33,8 +36,10 @@ function receiptsFileOf(file) {
 }
 
 /**
- * New evidence replaces the old. Receipts add up, even under one name: each device has its own file.
- * @param {Chosen} before @param {File[]} files @param {boolean} areForReceipts Where the player has put them.
+ * Adds `files` to the selection. New evidence replaces the old. Receipts files accumulate, even if they have the same
+ * name, because each device has its own file.
+ * @param {Chosen} before @param {File[]} files
+ * @param {boolean} areForReceipts Whether the player added the files to the receipts input.
  * @returns {Promise<Chosen>}
  */
 export async function withFiles(before, files, areForReceipts) {

@@ -1,4 +1,4 @@
-// Checks 7a and 7b, and the grade of a hand: docs/audit/cut-format.md.
+// Checks 7a and 7b, and the grading of a hand's cut. See docs/audit/cut-format.md.
 import { same, sha256, toHex } from "./bytes.js";
 import { check } from "./faults.js";
 import { orderOf } from "./shuffle.js";
@@ -7,9 +7,12 @@ import { orderOf } from "./shuffle.js";
 /** @import { Hand } from "./records.js" */
 /** @import { Opening } from "./schema.js" */
 
-/** @typedef {"notCut" | "noReceipt" | "noPledge" | "notSent" | "leftOut" | "usedTwice"} Lack Why a grade is none. */
+/**
+ * The reason why a cut is graded `none`.
+ * @typedef {"notCut" | "noReceipt" | "noPledge" | "notSent" | "leftOut" | "usedTwice"} Lack
+ */
 
-/** In hex, by seat. @param {Opening} opening */
+/** Returns the pledges in hex, keyed by seat. @param {Opening} opening */
 export function pledgesOf({ dealtIn }) {
   return new Map(dealtIn.filter((one) => one.cutPledge.length).map((one) => [one.seat, toHex(one.cutPledge)]));
 }
@@ -61,7 +64,7 @@ export function checkReceipts(hand, receipts) {
   }
 }
 
-/** @param {Hand} hand It has passed checks 7a and 7b. @param {Receipt[]} receipts */
+/** @param {Hand} hand A hand that has passed checks 7a and 7b. @param {Receipt[]} receipts */
 export function gradeOf(hand, receipts) {
   const [pledges, firstHash] = [pledgesOf(hand.opening), toHex(hand.firstHash)];
   const own = receipts.filter(({ handId }) => handId === hand.handId);

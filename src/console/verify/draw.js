@@ -1,4 +1,4 @@
-// Draws a result. All text goes through `element`, so none becomes markup.
+// Renders the result of a check. All text goes through `element`, so it is never interpreted as markup.
 import { toHex } from "./bytes.js";
 import { timeOutsOf } from "./events.js";
 import { amountText, countText, stakesText, timeText } from "./phrases.js";
@@ -16,7 +16,7 @@ const RANK_SIGNS = "A 2 3 4 5 6 7 8 9 10 J Q K".split(" ");
 const RANK_NAMES = "ace 2 3 4 5 6 7 8 9 10 jack queen king".split(" ");
 const SUIT_NAMES = ["clubs", "diamonds", "hearts", "spades"];
 
-/** Spells out what could hide or reorder text. @param {string} text */
+/** Escapes characters that could hide or reorder text. @param {string} text */
 function printable(text) {
   return text.replace(/[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu, (sign) => `\\u{${sign.charCodeAt(0).toString(16)}}`);
 }
@@ -40,7 +40,7 @@ function drawCard({ seat, isUp }, card) {
   } else {
     const [rank, suit] = [card >> 2, card % 4];
     drawn.classList.add(SUIT_NAMES[suit]);
-    // U+FE0E keeps a phone from drawing the suit as an emoji.
+    // U+FE0E prevents phones from rendering the suit as an emoji.
     drawn.append(RANK_SIGNS[rank], element("i", `${"♣♦♥♠"[suit]}\ufe0e`));
     drawn.title = `${RANK_NAMES[rank]} of ${SUIT_NAMES[suit]}, ${seat ? (isUp ? "face up" : "face down") : "common"}`;
   }
@@ -48,7 +48,7 @@ function drawCard({ seat, isUp }, card) {
   return drawn;
 }
 
-/** How the hand ended for a player who got no chips from it. @param {Hand} hand @param {Player} player */
+/** Describes how the hand ended for a player who got no chips from it. @param {Hand} hand @param {Player} player */
 function fateOf({ events }, { seat, won, isLive }) {
   if (won) return `had won ${amountText(won)}`;
   if (timeOutsOf(events, seat).some(({ action }) => action.folded || action.handMucked)) return "timed out";

@@ -1,7 +1,7 @@
-// What the events of a hand say.
+// Helpers that inspect the events of a hand and describe them as text.
 /** @import { HandEvent, HandRecord, Kind, Kinds, SeatChips, Wager } from "./schema.js" */
 
-/** Stands for the card in an event that is due: see `eventText`. */
+/** A placeholder for the card in an expected event. Comparisons ignore the card: see `eventText`. */
 export const ANY_CARD = -1;
 
 /** @param {HandEvent} event */
@@ -13,10 +13,16 @@ export function seatOf(event) {
   return "seat" in body ? body.seat : null;
 }
 
-/** The event that tells the command of a record which has passed check 11. @param {HandRecord} record */
+/**
+ * Returns the event that identifies the record's command. The record must have passed check 11.
+ * @param {HandRecord} record
+ */
 export const commandOf = ({ events }) => events[events[0].timeBankUsed ? 1 : 0];
 
-/** Each time-out of a seat, with what the dealer did for it. @param {HandEvent[]} events @param {number} seat */
+/**
+ * Returns the seat's time-outs, each with the action that the dealer took for the player.
+ * @param {HandEvent[]} events @param {number} seat
+ */
 export function timeOutsOf(events, seat) {
   return events.flatMap(({ timedOut }, at) => (timedOut?.seat === seat ? { ...timedOut, action: events[at + 1] } : []));
 }
@@ -59,8 +65,8 @@ const CLAUSES = {
 };
 
 /**
- * Events are compared by this text, so it has every field that the rules decide. It names no card: check 10 has tied
- * each card to its position. Nor does it name a cut: check 7a has those.
+ * Describes an event. Events are compared by this text, so it includes every field that the rules determine. It omits
+ * cards, which check 10 has already tied to their positions, and the values of cuts, which check 7a covers.
  * @param {HandEvent | undefined} event
  */
 export function eventText(event) {

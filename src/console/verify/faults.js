@@ -1,9 +1,9 @@
-// The ways in which a file fails.
+// The errors that verifying a file can throw, and assertions that throw them.
 
-/** The input does not have its format, so nothing can be said about the hand. */
+/** The input is malformed, so nothing can be concluded about the hand. */
 export class Unreadable extends Error {}
 
-/** The evidence is false. */
+/** The evidence failed a check. */
 export class Refused extends Error {
   /** @param {string} word The name of the check. @param {string} reason */
   constructor(word, reason) {
@@ -12,7 +12,7 @@ export class Refused extends Error {
   }
 }
 
-/** The file names other keys than the given ones. It may well be honest. */
+/** The file's signatures are from keys that the player has not provided. The file may still be genuine. */
 export class OtherKey extends Refused {
   /** @param {string[]} labels */
   constructor(labels) {

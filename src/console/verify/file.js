@@ -1,4 +1,4 @@
-// Reads an evidence file: "The file" in docs/audit/evidence-format.md.
+// Parses an evidence file. See "The file" in docs/audit/evidence-format.md.
 import { fromBase64, fromHex } from "./bytes.js";
 import { expect } from "./faults.js";
 import { expectFields, listOf, objectOf, readJson, stringOf } from "./json.js";

@@ -1,4 +1,4 @@
-// What the grade of a cut means, in the words of a player.
+// Explains the grade of a cut in plain language for the player.
 import { timeOutsOf } from "./events.js";
 import { listText, seatText } from "./phrases.js";
 /** @import { Lack } from "./cut.js" */
@@ -21,7 +21,10 @@ const MANY_HANDS =
   "One hand says little, because the house can spoil the hands that it dislikes. " +
   "This command judges all your hands together:";
 
-/** Why a full hand does not count as full among many. @param {Checked} checked */
+/**
+ * Returns the reason why a hand graded `full` would not count as full in a summary of many hands, or "" if it would.
+ * @param {Checked} checked
+ */
 function flawOf({ file, hand, play, cut }) {
   if (hand.voided) return "it was voided";
   if (cut.hasRival) return "your receipts have another hand under its number";

@@ -1,4 +1,4 @@
-// JSON that every reader takes in the same way.
+// Strict JSON parsing, which rejects input that different parsers could interpret differently.
 import { toText } from "./bytes.js";
 import { expect, Unreadable } from "./faults.js";
 /** @import { Bytes } from "./bytes.js" */
@@ -12,7 +12,10 @@ export function encodingOf(bytes) {
   return mark === 0xfffe ? "UTF-16LE" : mark === 0xfeff ? "UTF-16BE" : "UTF-8";
 }
 
-/** Finds what `JSON.parse` hides. @param {string} text Valid JSON. */
+/**
+ * Rejects input that `JSON.parse` silently accepts: duplicate fields, invalid Unicode, and numbers with non-digits.
+ * @param {string} text Valid JSON.
+ */
 function expectOneMeaning(text) {
   /** @type {Set<string>[]} */
   const objects = [];

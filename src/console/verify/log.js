@@ -1,4 +1,4 @@
-// Keys, checkpoints and inclusion proofs: docs/audit/log-format.md, and checks 1 and 2.
+// Parses keys, checkpoints and inclusion proofs, and implements checks 1 and 2. See docs/audit/log-format.md.
 import { fromBase64, same, sha256, toHex, utf8 } from "./bytes.js";
 import { check, expect, OtherKey } from "./faults.js";
 /** @import { Bytes } from "./bytes.js" */
@@ -25,13 +25,16 @@ function readKeyName(text) {
   return text;
 }
 
-/** The keys in a pasted text, without comments, quotation marks and commas. @param {string} text */
+/** Extracts the keys from pasted text, ignoring comments, quotation marks and commas. @param {string} text */
 export function splitKeys(text) {
   const plain = text.replace(/(^|\s)(#|\/\/).*/g, "").replace(/(\+[A-Za-z0-9+/]{44})[\p{QMark}`,;]+/gu, "$1 ");
   return plain.match(/[^\s\p{QMark}`>,;]\S*/gu) ?? [];
 }
 
-/** No error quotes the text: it may be the secret key. @param {string} text @returns {Promise<Key>} */
+/**
+ * Parses a verifier key. Errors never quote `text`, because the user may have pasted the secret key.
+ * @param {string} text @returns {Promise<Key>}
+ */
 export async function readKey(text) {
   expect(!text.startsWith("PRIVATE+KEY+"), "the public verifier key. This is a secret key: show it to nobody");
   const parts = /^([^+]+)\+([0-9a-fA-F]{8})\+([A-Za-z0-9+/]{44})$/.exec(text);
@@ -75,10 +78,13 @@ export function readInclusion(text) {
 /** @param {Bytes} publicKey */
 export const importKey = (publicKey) => crypto.subtle.importKey("raw", publicKey, "Ed25519", false, ["verify"]);
 
-/** Each key once, as `NAME+ID`. @param {{ name: string, id: Bytes }[]} keys */
+/** Returns the distinct labels of the keys, as `NAME+ID`. @param {{ name: string, id: Bytes }[]} keys */
 const labelsOf = (keys) => [...new Set(keys.map(({ name, id }) => `${name}+${toHex(id)}`))];
 
-/** Returns the labels of the keys that have signed. @param {Inclusion} inclusion @param {Key[]} keys */
+/**
+ * Verifies the checkpoint's signatures, and returns the labels of the given keys that signed it.
+ * @param {Inclusion} inclusion @param {Key[]} keys
+ */
 export async function checkSigned({ origin, signed, signatures }, keys) {
   const own = signatures.filter(({ name }) => name === origin);
   check(own.length, "NOT_SIGNED", "It has no signature of the log that it names.");
@@ -95,7 +101,7 @@ export async function checkSigned({ origin, signed, signatures }, keys) {
 }
 
 /**
- * Null if the path has the wrong length.
+ * Computes the log's root hash from a leaf and its inclusion path. Returns `null` if the path has the wrong length.
  * @param {Bytes} leaf @param {bigint} index @param {bigint} size @param {Bytes[]} path
  * @returns {Promise<Bytes | null>}
  */

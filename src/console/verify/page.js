@@ -1,4 +1,4 @@
-// Takes the key, the root and the files from the player, and checks again whenever one of them changes.
+// Reads the keys, deck root and files that the player provides, and reruns the check whenever any of them changes.
 import { fromBase64, fromHex } from "./bytes.js";
 import { bytesOf, withFiles } from "./chosen.js";
 import { drawCut, drawHand, drawReceiptsFile, drawVerdict } from "./draw.js";
@@ -25,13 +25,13 @@ const rootField = /** @type {HTMLInputElement} */ (part("root"));
 const fileField = /** @type {HTMLInputElement} */ (part("file"));
 const receiptsField = /** @type {HTMLInputElement} */ (part("receipts"));
 
-/** Each change waits for the one before. @type {Promise<Chosen>} */
+/** The selected files. Changes are chained on this promise, so they apply in order. @type {Promise<Chosen>} */
 let chosen = Promise.resolve({ evidence: [], kept: [] });
 let isKeyFromLink = false;
 /** Counts the checks, so that a slow one cannot overwrite the result of a later one. */
 let newest = 0;
 
-/** The id of the notice that says why this browser cannot check, if it cannot. */
+/** Returns the ID of the notice that explains why this browser cannot run the check, or `null` if it can. */
 async function findObstacle() {
   if (!isSecureContext) return "insecure";
   try {
@@ -55,7 +55,11 @@ function markField(field, read) {
   part(`${field.id}-error`).textContent = read.status === "rejected" ? read.reason.message : "";
 }
 
-/** A root that the player has entered goes first. @param {Bytes} bytes @param {Bytes | null} entered */
+/**
+ * Returns the deck root to check against. A root that the player entered takes precedence over one that this browser
+ * saved.
+ * @param {Bytes} bytes @param {Bytes | null} entered
+ */
 function rootFor(bytes, entered) {
   const seen = entered ? undefined : seenRoot(readEvidence(bytes).handId);
   return { seen, root: seen ? fromHex(seen.root, 32) : entered };
@@ -77,7 +81,7 @@ async function resultOf({ evidence, kept }, keys, entered) {
   const notes = signers.map((label) => `log signed with the key ${label}, from ${isKeyFromLink ? "the link" : "you"}`);
   if (seen) notes.push(`this browser kept the deck root ${seen.root}`);
   const answer = [drawVerdict(verdictOf(outcome), [evidence[0].name, ...notes])];
-  // Cards that nobody has signed would look like a result.
+  // Show the cards only if a signature was verified, because the player could otherwise mistake them for proved.
   if (!checked || !signers.length) return { answer };
   if (checked.hand.opening.cutTimeMs || kept.length) answer.push(drawCut(verdictOfCut(checked)));
   return { answer, hand: drawHand(checked, seen?.isLate) };
@@ -118,7 +122,7 @@ async function refresh() {
   if (turn === newest) show(result);
 }
 
-/** @param {HTMLInputElement} field Where the player has put the files. */
+/** @param {HTMLInputElement} field The input to which the player added the files. */
 async function choose(field, files = [...(field.files ?? [])]) {
   if (!files.length) return;
   chosen = chosen.then((before) => withFiles(before, files, field === receiptsField));
@@ -130,7 +134,7 @@ async function choose(field, files = [...(field.files ?? [])]) {
 function takeKeysFromLink() {
   // A link never replaces the player's own key.
   if (isKeyFromLink || !keyField.value.trim()) {
-    // Keys have plus signs, and no spaces.
+    // Escape plus signs, which `URLSearchParams` would decode as spaces. Keys contain plus signs, but never spaces.
     keyField.value = new URLSearchParams(location.hash.slice(1).replaceAll("+", "%2B")).getAll("key").join("\n");
     isKeyFromLink = true;
   }
@@ -164,6 +168,6 @@ if (obstacle) {
   takeKeysFromLink();
   for (const field of [fileField, receiptsField]) {
     field.addEventListener("change", () => choose(field));
-    choose(field); // The player may have been faster than this script.
+    choose(field); // The player may have chosen files before this script ran.
   }
 }

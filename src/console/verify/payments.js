@@ -1,4 +1,4 @@
-// What a hand must pay: "The payments" in docs/audit/evidence-format.md.
+// Computes the pots, rake and payouts of a hand. See "The payments" in docs/audit/evidence-format.md.
 import { THIRD } from "./play.js";
 import { lowOf, sortKey, suitPlace } from "./ranking.js";
 import { HIGH_CARD } from "./schema.js";
@@ -8,13 +8,19 @@ import { HIGH_CARD } from "./schema.js";
 /** @param {number[]} numbers */
 const sum = (numbers) => numbers.reduce((total, number) => total + number, 0);
 
-/** Smaller for better suits. @param {number[]} cards @param {Rules} rules */
+/**
+ * Returns a sort key for the suits of a hand's best five cards. Better suits give a smaller key.
+ * @param {number[]} cards @param {Rules} rules
+ */
 function suitsKey(cards, rules) {
   const place = (/** @type {number} */ card) => suitPlace(card, rules);
   return sortKey(lowOf(cards).ranks.map((rank) => Math.min(...cards.filter((card) => card >> 2 === rank).map(place))));
 }
 
-/** In the order in which they get odd chips. @param {Player[]} contenders @param {Play} play */
+/**
+ * Returns the winners of a pot, in the order in which they receive odd chips.
+ * @param {Player[]} contenders @param {Play} play
+ */
 function winnersOf(contenders, play) {
   if (contenders.length === 1) return contenders;
   const shown = contenders.filter(({ hasShown }) => hasShown);
@@ -42,12 +48,12 @@ function rakeOf({ rake }, total, seatCount, isOverOnThird) {
   return Math.min(rake.amount * Math.floor(total / rake.step), cap);
 }
 
-/** Main pot first. @param {Play} play @returns {Award[]} */
+/** Returns the award of each pot, starting with the main pot. @param {Play} play @returns {Award[]} */
 export function awardsOf(play) {
   const pots = potsOf(play.players);
   const total = sum(pots.map(({ amount }) => amount));
   const allRake = rakeOf(play.rules, total, play.players.length, play.street === THIRD);
-  // The product can exceed 2^53.
+  // Use `BigInt`, because the product can exceed 2^53.
   const parts = pots.map(({ amount }) => Number((BigInt(amount) * BigInt(allRake)) / BigInt(total)));
   return pots.map(({ amount, contenders }, pot) => {
     const rake = parts[pot] + Number(pot < allRake - sum(parts));

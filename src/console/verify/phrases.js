@@ -1,4 +1,4 @@
-// Amounts, times, seats and lists, as they stand in a sentence.
+// Formats amounts, times, seats and lists for use in sentences.
 /** @import { Opening, Rake, Stakes } from "./schema.js" */
 
 /** @param {number} amount */
@@ -10,7 +10,7 @@ export const countText = (count, noun) => `${amountText(count)} ${noun}${count =
 /** @param {number} millis */
 export const timeText = (millis) => countText(millis / 1000, "second");
 
-/** Leaves out repeats. @param {string[]} items */
+/** Joins the items into an English list, without duplicates. @param {string[]} items */
 export const listText = (items) => new Intl.ListFormat("en").format(new Set(items));
 
 /** @param {Opening} opening @param {number} seat */

@@ -2,12 +2,18 @@
 import { lowOf, suitPlace } from "./ranking.js";
 /** @import { DealtIn, Opening } from "./schema.js" */
 
-/** @typedef {{ seat?: number, position: number, isUp: boolean }} Deal The common card has no seat. */
-/** @typedef {ReturnType<typeof newPlayer>} Player `stack` is that of the start, and `wager` the total of the round. */
+/** @typedef {{ seat?: number, position: number, isUp: boolean }} Deal A dealt card. The common card has no seat. */
+/**
+ * A player's state. `stack` is their starting stack, and `wager` is their total in the current round.
+ * @typedef {ReturnType<typeof newPlayer>} Player
+ */
 
 export const [THIRD, FIFTH, SEVENTH] = [3, 5, 7];
 
-/** The time bank with which a seat begins the hand, in milliseconds. @param {Opening} opening @param {number} seat */
+/**
+ * Returns the seat's time bank at the start of the hand, in milliseconds.
+ * @param {Opening} opening @param {number} seat
+ */
 export function bankOf({ settings, timeUsed }, seat) {
   return Math.max(0, settings.timeBankMs - (timeUsed.findLast((used) => used.seat === seat)?.bankMs ?? 0));
 }
@@ -29,7 +35,7 @@ export function setWager(player, total) {
   player.wager = total;
 }
 
-/** Once around the table, from this seat on. @param {Player[]} players @param {number} first */
+/** Returns the players in clockwise order from seat `first`. @param {Player[]} players @param {number} first */
 export function clockwise(players, first) {
   return [...players.filter(({ seat }) => seat >= first), ...players.filter(({ seat }) => seat < first)];
 }
@@ -39,9 +45,9 @@ export class Play {
   rake = 0;
   /** @type {Deal[]} */
   dealt = [];
-  /** The order that the cuts have given, if any. @type {Uint8Array | undefined} */
+  /** The order of deck positions that the cuts determine, if the deck was cut. @type {Uint8Array | undefined} */
   positions;
-  /** Who brought in, bet or raised, in order. @type {{ player: Player, street: number }[]} */
+  /** The players who brought in, bet or raised, in order. @type {{ player: Player, street: number }[]} */
   leads = [];
 
   /** @param {Opening} opening @param {Map<number, number>} known Cards by position. */
@@ -61,7 +67,7 @@ export class Play {
     return this.live.filter(({ putIn, stack }) => putIn < stack);
   }
 
-  /** Gives the seat the position that is due (R47), and returns it. @param {Omit<Deal, "position">} face */
+  /** Deals the seat its next deck position (R47), and returns that position. @param {Omit<Deal, "position">} face */
   deal({ seat, isUp }) {
     const held = this.dealt.filter((one) => one.seat === seat).length;
     const index = this.players.findIndex((one) => one.seat === seat);
@@ -70,7 +76,7 @@ export class Play {
     return position;
   }
 
-  /** With the common card, if the seat is live. @param {Player} player */
+  /** Returns the cards dealt to the player, plus the common card if they are live. @param {Player} player */
   dealsOf(player) {
     return this.dealt.filter(({ seat }) => (seat ? seat === player.seat : player.isLive));
   }
@@ -80,23 +86,26 @@ export class Play {
     return deals.flatMap(({ position }) => this.known.get(position) ?? []);
   }
 
-  /** As far as it is known. @param {Player} player */
+  /** Returns those of the player's cards that are known. @param {Player} player */
   handOf(player) {
     return this.#cardsOf(this.dealsOf(player));
   }
 
-  /** The first live player by the up cards of third to sixth street. @param {(board: number[]) => number} placeOf */
+  /**
+   * Returns the live player whose up cards from third to sixth street give the lowest value of `placeOf`.
+   * @param {(board: number[]) => number} placeOf
+   */
   #firstBy(placeOf) {
     const places = this.live.map((player) => placeOf(this.#cardsOf(this.dealsOf(player).slice(2, 6))));
     return this.live[places.indexOf(Math.min(...places))];
   }
 
-  /** Who has the highest up card of third street (R10, R11). */
+  /** The player with the highest up card on third street (R10, R11). */
   get highestCard() {
     return this.#firstBy(([card]) => suitPlace(card, this.rules) - 4 * (card >> 2));
   }
 
-  /** Who has the lowest board (R25, R26). */
+  /** The player with the lowest board (R25, R26). */
   get lowestBoard() {
     return this.#firstBy((board) => lowOf(board).value);
   }

@@ -1,4 +1,4 @@
-// Proofs of the kinds card, hand and deck: "The checks" in docs/audit/proof-formats.md.
+// Verifies card, hand and deck proofs. See "The checks" in docs/audit/proof-formats.md.
 import { areDistinct, same, sha256 } from "./bytes.js";
 import { check } from "./faults.js";
 import { orderOf, saltsOf } from "./shuffle.js";
@@ -25,7 +25,7 @@ export async function proveCard(hand, proof) {
   check(same(hash, hand.root), "ROOT_MISMATCH", `The card at position ${position} does not lead to the deck's root.`);
 }
 
-/** @param {Hand} hand @param {Salted[]} cards With positions below 52, in any order. @param {Bytes[]} nodes */
+/** @param {Hand} hand @param {Salted[]} cards In any order. Positions must be below 52. @param {Bytes[]} nodes */
 export async function proveCards(hand, cards, nodes) {
   check(cards.length, "NO_CARDS", "No card was revealed.");
   check(areDistinct(cards.map(({ position }) => position)), "REPEATED_POSITION", "A position is revealed twice.");
@@ -46,7 +46,10 @@ export async function proveCards(hand, cards, nodes) {
   check(areDistinct(cards.map(({ card }) => card)), "REPEATED_CARD", "A card is at two positions.");
 }
 
-/** Returns its cards. @param {Hand} hand @param {{ order: number[], secret: Bytes, isScripted: boolean }} deck */
+/**
+ * Verifies a whole deck against the hand's deck root, and returns the deck's cards.
+ * @param {Hand} hand @param {{ order: number[], secret: Bytes, isScripted: boolean }} deck
+ */
 export async function proveDeck(hand, { order, secret, isScripted }) {
   check(isScripted === hand.isScripted, "WRONG_DECK_ORIGIN", "The deck has another origin than the hand says.");
   check(order.length === 52, "ORDER_LENGTH", "The deck does not have 52 cards.");

@@ -1,11 +1,11 @@
-// Reads protobuf by a schema: as much of the wire format as the records use.
+// A schema-driven protobuf decoder for the subset of the wire format that the records use.
 import { toText } from "./bytes.js";
 import { expect } from "./faults.js";
 /** @import { Bytes } from "./bytes.js" */
 
 /**
  * @typedef {{ type: "number" | "bigint" | "bytes" | "text", allows: (valueOrLength: number) => boolean }} Scalar
- * @typedef {"optional" | "required" | "repeated" | "oneof"} Label Without one, a field has a default.
+ * @typedef {"optional" | "required" | "repeated" | "oneof"} Label A field without a label has a default value.
  * @typedef {[name: string, kind: Scalar | Schema, label?: Label]} Field
  * @typedef {Field[]} Schema Field 1 comes first, and no number is skipped.
  */
@@ -34,7 +34,7 @@ function entriesOf(bytes, isStrict) {
   const lengthOf = (/** @type {number} */ wire) =>
     wire === LENGTH ? Number(varint()) : ({ [FIXED_64]: 8, [FIXED_32]: 4 }[wire] ?? 0);
   const entries = [];
-  // No valid record has a group. But one that has is still protobuf, so it can be in the log.
+  // Parse groups although no valid record has one, because such a record is still protobuf and can be in the log.
   const groups = [];
   while (at < bytes.length || groups.length) {
     const tag = Number(varint());
@@ -64,9 +64,9 @@ function decodeValue([name, kind], value, isStrict, earlier) {
 
 /**
  * @param {Schema} schema @param {Bytes} bytes
- * @param {boolean} isStrict Takes only the canonical encoding, with each value in its range. Otherwise a `number` is
- *   cut to 32 bits, as protobuf reads `format`, and the last kind of a oneof counts.
- * @param {unknown} [earlier] A message that occurs twice is merged into its earlier value.
+ * @param {boolean} isStrict Whether to accept only the canonical encoding, with each value in its range. If false, a
+ *   `number` is truncated to 32 bits, as protobuf does when it reads `format`, and the last member of a oneof wins.
+ * @param {unknown} [earlier] The earlier value of a message that occurs twice, into which this one is merged.
  * @returns {unknown}
  */
 export function decode(schema, bytes, isStrict, earlier = {}) {
@@ -87,7 +87,7 @@ export function decode(schema, bytes, isStrict, earlier = {}) {
     if (Array.isArray(before)) before.push(decodeValue(field, value, isStrict));
     else message[name] = decodeValue(field, value, isStrict, before);
   }
-  // The records have no message with a oneof beside other fields.
+  // Checking the first field is enough, because no message in the records mixes a oneof with other fields.
   if (schema[0][2] === "oneof") expect(!isStrict || Object.keys(message).length === 1, "exactly one kind");
   for (const field of schema) {
     const [name, kind, label] = field;

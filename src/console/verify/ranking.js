@@ -1,11 +1,11 @@
-// Which cards are better: R11 and R28 of docs/rules.md.
+// Ranks suits and low hands: R11 and R28 of docs/rules.md.
 import { CLUBS_HIGH } from "./schema.js";
 /** @import { Rules } from "./schema.js" */
 
-/** A number that sorts like the list, among lists of one length. @param {number[]} digits */
+/** Packs a list into a number that preserves the order of lists of equal length. @param {number[]} digits */
 export const sortKey = (digits) => digits.reduce((key, digit) => 13 * key + digit, 0);
 
-/** 0 for the highest suit. @param {number} card @param {Rules} rules */
+/** Returns the rank of the card's suit, where 0 is the highest. @param {number} card @param {Rules} rules */
 export const suitPlace = (card, rules) => (rules.suitOrder === CLUBS_HIGH ? card % 4 : 3 - (card % 4));
 
 /** @param {number[]} items @param {number} count @returns {number[][]} */
@@ -14,7 +14,11 @@ function choices(items, count) {
   return items.flatMap((item, at) => choices(items.slice(at + 1), count - 1).map((rest) => [item, ...rest]));
 }
 
-/** The best five ranks, or all of a board, from the highest down. A smaller value is better. @param {number[]} cards */
+/**
+ * Returns the best low: its five ranks (or all ranks of a board) in descending order, and a `value` for comparisons.
+ * A smaller value is better.
+ * @param {number[]} cards
+ */
 export function lowOf(cards) {
   const all = cards.map((card) => card >> 2).sort((a, b) => b - a);
   const lows = choices(all, Math.min(5, all.length)).map((ranks) => {
@@ -26,8 +30,8 @@ export function lowOf(cards) {
 }
 
 /**
- * Whether unseen cards can fill a hand so that it is worse than this value.
- * @param {number[]} held @param {number[]} unseen Sorted. @param {number} value @returns {boolean}
+ * Returns whether `held` can be completed with unseen cards to a hand that is worse than `value`.
+ * @param {number[]} held @param {number[]} unseen Must be sorted. @param {number} value @returns {boolean}
  */
 export function canBeWorse(held, unseen, value) {
   if (held.length === 7) return lowOf(held).value > value;

@@ -1,11 +1,11 @@
-// Reads the receipts of a cutting program: "Receipts" in docs/audit/cut-format.md.
+// Parses the receipts of a cutting program. See "Receipts" in docs/audit/cut-format.md.
 import { toText } from "./bytes.js";
 import { expect, Unreadable } from "./faults.js";
 import { PLAYER_ID, UUID } from "./file.js";
 import { encodingOf, objectOf, stringOf } from "./json.js";
 /** @import { Bytes } from "./bytes.js" */
 
-/** @typedef {ReturnType<typeof receiptOf>} Receipt A field that the line lacks is empty. */
+/** @typedef {ReturnType<typeof receiptOf>} Receipt One parsed line. Fields that the line omits are empty. */
 
 export const MAX_RECEIPTS_BYTES = 256 << 20;
 
@@ -34,7 +34,7 @@ function receiptOf(line) {
   return { tableId, number, handId, playerId, seat, opening: opening || otherOpening, pledge, isRange };
 }
 
-/** Returns null for a torn line. @param {string} line */
+/** Parses one receipt. Returns `null` for a torn line, which a crash can leave behind. @param {string} line */
 function readLine(line) {
   try {
     JSON.parse(line);
@@ -42,7 +42,7 @@ function readLine(line) {
     expect("{\0".includes(line[0]) && line.split('"table_id"').length <= 2, "one JSON object in each line");
     return null;
   }
-  // `JSON.parse` would hide that 1.0 and 1e0 are no integers.
+  // Replace numbers such as 1.0 and 1e0 with the invalid -1, because `JSON.parse` would turn them into integers.
   const exact = line.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[-\d][-+.\w]*/g, (it) => (/^"|^\d+$/.test(it) ? it : "-1"));
   return receiptOf(objectOf(JSON.parse(exact)));
 }

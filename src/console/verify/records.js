@@ -1,4 +1,4 @@
-// The records of a hand: their chain, their leaf in the log, and checks 3 to 5.
+// Decodes the records of a hand, computes their hash chain and log leaf, and implements checks 3 to 5.
 import { concat, same, sha256, toHex, u64 } from "./bytes.js";
 import { check, expect, Refused, Unreadable } from "./faults.js";
 import { decode } from "./protobuf.js";
@@ -14,7 +14,7 @@ const NOT_IN_NAME = /[\p{Cc}\u2028-\u202e\u2066-\u2069]|^\p{White_Space}|\p{Whit
 const INVISIBLE = /^([\s\xad\u061c\u115f\u1160\u200b-\u200f\u2060-\u2064\u2800\u3164\uffa0]|[\ufe00-\ufe0f])+$/;
 
 /**
- * A record that cannot be read makes the evidence false, not unreadable.
+ * Calls `read`, and reports a malformed record as a failure of the check `word`, rather than as an unreadable file.
  * @param {string} word @param {number} index @param {() => unknown} read
  */
 function recordOr(word, index, read) {
@@ -34,7 +34,7 @@ async function lastHashOf(id, records) {
   return hash;
 }
 
-/** The leaf that the log must have for these records. @param {Evidence} file */
+/** Returns the leaf that the log must contain for these records. @param {Evidence} file */
 export async function leafOf({ id, records }) {
   const { events, start } = recordOr("NOT_IN_LOG", 0, () => decode(HAND_RECORD, records[0], false));
   const opening = events.at(0)?.handOpened;
@@ -42,10 +42,10 @@ export async function leafOf({ id, records }) {
   return concat("E", [16], start.tableId, u64(opening.number), await lastHashOf(id, records), id);
 }
 
-/** In microseconds since 1970. @param {HandRecord} record */
+/** Returns the record's timestamp, in microseconds since 1970. @param {HandRecord} record */
 export const timeOf = ({ origin }) => BigInt.asIntN(64, origin.atUs);
 
-/** In the order of the salts. @param {HandRecord} record */
+/** Returns the cards that the record reveals, in the same order as its salts. @param {HandRecord} record */
 export function revealedBy(record) {
   return record.events.flatMap(({ cardDealt, commonCardDealt, handShown }) => {
     if (cardDealt?.card !== undefined) return { position: cardDealt.position, card: cardDealt.card };

@@ -1,5 +1,5 @@
-// Check 11: plays the hand again by docs/rules.md, and takes only the players' choices from the records.
-// The two revisions of the rules give the same events within a hand.
+// Check 11: replays the hand according to docs/rules.md, taking only the players' choices from the records.
+// Both revisions of the rules produce the same events within a hand.
 import { Round } from "./betting.js";
 import { areDistinct } from "./bytes.js";
 import { pledgesOf } from "./cut.js";
@@ -13,14 +13,17 @@ import { Transcript } from "./transcript.js";
 /** @import { Hand } from "./records.js" */
 /** @import { HandEvent } from "./schema.js" */
 
-/** Who gets the cards of this street, and how. @param {Play} play @returns {Omit<Deal, "position">[]} */
+/**
+ * Returns, for each card of the current street, the seat that receives it and whether it is dealt face up.
+ * @param {Play} play @returns {Omit<Deal, "position">[]}
+ */
 function facesOf({ live, street, dealt }) {
   if (street === THIRD) return [false, false, true].flatMap((isUp) => live.map(({ seat }) => ({ seat, isUp })));
   if (street === SEVENTH && 52 - dealt.length < live.length) return [{ isUp: true }];
   return live.map(({ seat, hasShown }) => ({ seat, isUp: street < SEVENTH || hasShown }));
 }
 
-/** Its generators yield where the dealer waits for a command, so where a record ends. */
+/** Replays a hand. The generators yield wherever the dealer waits for a command, which is where a record ends. */
 class Referee {
   /** @param {Play} play @param {Transcript} transcript */
   constructor(play, transcript) {
@@ -39,7 +42,10 @@ class Referee {
     yield* this.#settle();
   }
 
-  /** R46. Check 7a has passed, so only the places of these events are left to check. @param {number} pledges */
+  /**
+   * Consumes the cut events (R46). Check 7a has verified their content, so this checks only where they occur.
+   * @param {number} pledges
+   */
   *#awaitCuts(pledges) {
     const { transcript } = this;
     for (let awaited = pledges; awaited; awaited--) {
@@ -63,7 +69,7 @@ class Referee {
     this.#endRound();
   }
 
-  /** Returns what nobody has matched (R21). */
+  /** Ends the betting round, and gives any uncalled chips back to the player who wagered them (R21). */
   #endRound() {
     const [top, second] = this.play.players.toSorted((a, b) => b.wager - a.wager);
     const amount = top.wager - second.wager;
@@ -99,7 +105,10 @@ class Referee {
     this.#endRound();
   }
 
-  /** Returns the action. @param {Player} player @param {HandEvent[]} legal The first is what a time-out does. */
+  /**
+   * Consumes the events of one turn, and returns the player's action.
+   * @param {Player} player @param {HandEvent[]} legal The legal actions. The first is the one taken on a time-out.
+   */
   *#turn(player, legal) {
     const [{ transcript }, { seat }] = [this, player];
     yield;
@@ -163,14 +172,17 @@ class Referee {
   }
 }
 
-/** R1. @param {Player[]} players */
+/** Checks that at least two players are dealt in, each with chips and only one seat (R1). @param {Player[]} players */
 function checkPlayers(players) {
   check(players.length >= 2, "AGAINST_RULES", "A hand needs two players.");
   check(players.every(({ stack }) => stack > 0), "AGAINST_RULES", "A player without chips is dealt in.");
   check(areDistinct(players.map(({ playerId }) => playerId)), "AGAINST_RULES", "A player has two seats.");
 }
 
-/** Returns the hand as it has ended. @param {Hand} hand @param {Map<number, number>} known Cards by position. */
+/**
+ * Checks every event of the hand against the rules, and returns the hand's final state.
+ * @param {Hand} hand @param {Map<number, number>} known Cards by position.
+ */
 export function checkPlay(hand, known) {
   const play = new Play(hand.opening, known);
   checkPlayers(play.players);

@@ -1,6 +1,9 @@
-// The deck roots that this browser saw in the console, while their hands were open.
+// Stores the deck roots that this browser saw in the console while their hands were open.
 
-/** @typedef {{ handId: string, root: string, isLate: boolean }} SeenRoot It is late if a player had acted by then. */
+/**
+ * A saved deck root. `isLate` is true if a player had already acted when the browser saw the root.
+ * @typedef {{ handId: string, root: string, isLate: boolean }} SeenRoot
+ */
 
 const ROOTS_KEY = "razz-deck-roots";
 const MAX_ROOTS = 2000;
@@ -8,7 +11,7 @@ const MAX_ROOTS = 2000;
 /** @returns {SeenRoot[]} */
 function seenRoots() {
   try {
-    // Any local file can write to the storage of the offline page.
+    // Do not trust the storage of the offline page, because any local file can write to it.
     if (location.protocol === "file:") return [];
     /** @type {SeenRoot[]} */
     const roots = JSON.parse(localStorage.getItem(ROOTS_KEY) ?? "[]");
@@ -21,12 +24,12 @@ function seenRoots() {
 /** @param {string} handId */
 export const seenRoot = (handId) => seenRoots().find((seen) => seen.handId === handId);
 
-/** The first root of a hand stays. @param {SeenRoot} seen */
+/** Saves a hand's deck root, unless one is already saved for that hand. @param {SeenRoot} seen */
 export function keepRoot(seen) {
   if (seenRoot(seen.handId)) return;
   try {
     localStorage.setItem(ROOTS_KEY, JSON.stringify([...seenRoots(), seen].slice(-MAX_ROOTS)));
   } catch {
-    // The page of the hand then says that no root was kept.
+    // If storage fails, the hand's page reports that no root was saved.
   }
 }

@@ -1,9 +1,10 @@
-// The message HandRecord of proto/razz/record/v1, with the range of each field.
+// The schema of the `HandRecord` message in proto/razz/record/v1, with the valid range of each field.
 /** @import { Bytes } from "./bytes.js" */
 /** @import { Scalar, Schema } from "./protobuf.js" */
 
 /**
- * The types have only what the page reads. Eight stacks add up to less than 2^53, so chips are exact as numbers.
+ * These types include only the fields that the page reads. Eight stacks add up to less than 2^53, so a `number` holds
+ * any amount of chips exactly.
  * @typedef {{ players: number, cap: number }} RakeCap
  * @typedef {{ amount: number, step: number, caps: RakeCap[], noneOnThirdStreet: number }} Rake
  * @typedef {{ suitOrder: number, bringInMayFold: number, foldWithoutBet: number, maxRaises: number,
@@ -29,14 +30,14 @@
  *   timedOut: { seat: number, away: number }, timeBankUsed: { seat: number, millis: number },
  *   clockRestarted: { seat: number }, cutMade: { seat: number, cut: Bytes }, deckCut: { positions: Bytes } }} Kinds
  * @typedef {keyof Kinds} Kind
- * @typedef {Partial<Kinds>} HandEvent It has exactly one kind.
+ * @typedef {Partial<Kinds>} HandEvent An event, which has exactly one of the properties of `Kinds`.
  * @typedef {{ atUs: bigint, actor: string, caller: string }} Origin
  * @typedef {{ seed: Bytes } | { script: { order: Bytes, saltsKey: Bytes } }} DeckSecret
  * @typedef {{ format: number, origin: Origin, events: HandEvent[], salts: Bytes, proofNodes: Bytes,
  *   deck?: DeckSecret, start?: { tableId: Bytes, previousHandHash: Bytes } }} HandRecord
  */
 
-/** The values of enums that a check depends on. */
+/** The enum values that the checks depend on. */
 export const [SCRIPTED, CLUBS_HIGH, HIGH_CARD, NOT_HEADS_UP, ALL_SHOWN] = [2, 2, 2, 2, 2];
 export const [LAST_AGGRESSOR, SEAT_ORDER, THEN_BOARD] = [1, 3, 4];
 

@@ -1,4 +1,4 @@
-// Who shows when, and who may muck: R29, R30 and R41 of docs/rules.md.
+// Determines the order of the showdown and which players may muck: R29, R30 and R41 of docs/rules.md.
 import { ANY_CARD } from "./events.js";
 import { potsOf } from "./payments.js";
 import { clockwise, SEVENTH } from "./play.js";
@@ -16,13 +16,16 @@ function firstToShowIn(play) {
   return rule === THEN_BOARD ? play.lowestBoard : play.live[0];
 }
 
-/** Those who have yet to show, in their order. @param {Play} play */
+/** Returns the players who have not shown yet, in showdown order. @param {Play} play */
 export const showOrder = (play) => clockwise(play.live, firstToShowIn(play).seat).filter(({ hasShown }) => !hasShown);
 
-/** Whether all hands are turned up once the betting is over. @param {Play} play */
+/** Returns whether all hands are turned face up once the betting has ended. @param {Play} play */
 export const opensAllHands = (play) => Boolean(play.rules.openAllInHands) && play.able.length < play.live.length;
 
-/** The event of a player who shows. @param {Play} play @param {Player} player @returns {HandEvent} */
+/**
+ * Returns the event that is expected when the player shows their hand.
+ * @param {Play} play @param {Player} player @returns {HandEvent}
+ */
 export function showing(play, player) {
   const down = play.dealsOf(player).filter(({ isUp }) => !isUp);
   return { handShown: { seat: player.seat, cards: down.map(({ position }) => ({ position, card: ANY_CARD })) } };
@@ -34,7 +37,10 @@ function unseenCards({ known }) {
   return Array.from({ length: 52 }, (_, at) => 51 - at).filter((card) => !seen.has(card));
 }
 
-/** Cards that are not known get the benefit of the doubt. @param {Play} play @param {Player} player */
+/**
+ * Returns whether the player may muck. If some of their cards are unknown, it is enough that the hand could lose.
+ * @param {Play} play @param {Player} player
+ */
 export function mayMuck(play, player) {
   if (play.rules.losingHands === ALL_SHOWN || opensAllHands(play)) return false;
   const contests = potsOf(play.players).map(({ contenders }) => contenders);

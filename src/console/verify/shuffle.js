@@ -1,8 +1,8 @@
-// From a seed to the order and the salts of a deck: docs/audit/proof-formats.md.
+// Derives the order and the salts of a deck from its seed. See docs/audit/proof-formats.md.
 import { chunks, concat, utf8 } from "./bytes.js";
 /** @import { Bytes } from "./bytes.js" */
 
-/** The four columns, then the four diagonals. */
+/** The state indices of ChaCha20's quarter rounds: the four columns, then the four diagonals. */
 const QUARTER_ROUNDS = [0, 1].flatMap((slope) =>
   [0, 1, 2, 3].map((column) => [0, 1, 2, 3].map((row) => 4 * row + ((column + slope * row) % 4))),
 );
@@ -14,7 +14,10 @@ function addXorRotate(state, a, b, c, bits) {
   state[c] = (state[c] << bits) | (state[c] >>> (32 - bits));
 }
 
-/** ChaCha20 (RFC 8439), which WebCrypto lacks. @param {Bytes} key @returns {Generator<number, never>} */
+/**
+ * Generates the key stream of ChaCha20 (RFC 8439), which WebCrypto does not provide.
+ * @param {Bytes} key @returns {Generator<number, never>}
+ */
 function* keyStream(key) {
   const input = new DataView(concat("expand 32-byte k", key, new Uint8Array(16)).buffer);
   const start = new Uint32Array(16).map((_, at) => input.getUint32(4 * at, true));

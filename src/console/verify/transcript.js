@@ -1,4 +1,4 @@
-// Reads the events of a hand one by one, and refuses the first that is not due.
+// Reads the events of a hand one by one, and rejects the first one that differs from the expected event.
 import { eventText, kindOf, seatOf } from "./events.js";
 import { Refused } from "./faults.js";
 import { showing } from "./showdown.js";
@@ -43,14 +43,14 @@ export class Transcript {
     return this.#events.at(this.#at);
   }
 
-  /** @param {HandEvent | undefined} due Nothing, if the record must end here. */
+  /** @param {HandEvent | undefined} due The expected event, or `undefined` if the record must end here. */
   take(due) {
     const text = eventText(due);
     if (eventText(this.next) !== text) throw this.foul(text, nameOfFoul(this.play, this.next, due));
     this.#at++;
   }
 
-  /** Takes the command that the record has chosen, and returns it. @param {HandEvent[]} legal */
+  /** Consumes the next event, which must be one of `legal`, and returns it. @param {HandEvent[]} legal */
   takeOneOf(legal) {
     const found = this.next;
     const due = found && legal.find((one) => kindOf(one) === kindOf(found) && seatOf(one) === seatOf(found));
@@ -59,7 +59,7 @@ export class Transcript {
     return due;
   }
 
-  /** The refusal of the next event. @param {string} due */
+  /** Returns the error that rejects the next event. @param {string} due A description of what the rules expect. */
   foul(due, word = "AGAINST_RULES") {
     return new Refused(word, `In record ${this.#seq}, ${eventText(this.next)}. By the rules, ${due}.`);
   }

@@ -1,4 +1,4 @@
-// All checks of docs/audit/evidence-format.md, in their order.
+// Runs all checks of docs/audit/evidence-format.md in the specified order.
 import { checkActors } from "./actors.js";
 import { checkCards } from "./cards.js";
 import { gradeOf } from "./cut.js";
@@ -13,7 +13,10 @@ import { warningsOf } from "./warnings.js";
 /** @import { Receipt } from "./receipts.js" */
 
 /** @typedef {Awaited<ReturnType<typeof checkHand>>} Checked */
-/** @typedef {{ signers: string[], checked?: Checked, error?: unknown }} Outcome Nothing is proved without a signer. */
+/**
+ * The result of verifying a file. Nothing is proved if `signers` is empty.
+ * @typedef {{ signers: string[], checked?: Checked, error?: unknown }} Outcome
+ */
 
 /** @param {Evidence} file @param {Bytes | null} keptRoot @param {Receipt[]} receipts */
 async function checkHand(file, keptRoot, receipts) {

@@ -1,4 +1,5 @@
-// Facts that can be fraud, and can have an innocent cause: "Warnings" in docs/audit/evidence-format.md.
+// Detects anomalies that may indicate fraud, but may also have an innocent cause. See "Warnings" in
+// docs/audit/evidence-format.md.
 import { commandOf, eventText } from "./events.js";
 import { amountText, seatText, timeText } from "./phrases.js";
 import { bankOf } from "./play.js";
@@ -13,7 +14,7 @@ import { timeOf } from "./records.js";
 const MARGIN_MS = 10;
 const SET_BACK = "This can also happen if the house's clock was set back.";
 
-/** For each warning, its part of the headline and its innocent cause. */
+/** The headline phrase and the possible innocent cause of each warning. */
 export const WARNINGS = {
   "scripted deck": { matter: "the deck was not random", cause: "This is normal only in a test or a demo." },
   "early time-out": {
@@ -97,7 +98,7 @@ function* warningsOfTime({ opening, records }) {
   }
 }
 
-/** @param {Hand} hand It has passed all checks. @param {Play} play @returns {Generator<Warning>} */
+/** @param {Hand} hand A hand that has passed all checks. @param {Play} play @returns {Generator<Warning>} */
 export function* warningsOf(hand, play) {
   if (hand.isScripted) yield { name: "scripted deck", facts: "The house chose the order of the cards." };
   yield* warningsOfTime(hand);

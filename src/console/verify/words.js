@@ -1,4 +1,4 @@
-// What a result means, in the words of a player.
+// Explains the result of a check in plain language for the player.
 import { timeOutsOf } from "./events.js";
 import { OtherKey, Refused, Unreadable } from "./faults.js";
 import { listText, rakeText, seatText, stakesText } from "./phrases.js";
@@ -74,7 +74,10 @@ function verdictOfError(error) {
   return { word: "FAILED", tone: "warn", title: "The check could not be finished", lines };
 }
 
-/** Receipts come first, because nobody signs the file's player. @param {Checked} checked */
+/**
+ * Returns the players in the user's own seats. Receipts take precedence over the file's `player_id`, which is unsigned.
+ * @param {Checked} checked
+ */
 export function ownPlayers({ file, play, cut: { seats } }) {
   return play.players.filter((one) => (seats.length ? seats.includes(one.seat) : one.playerId === file.playerId));
 }
