@@ -1,4 +1,4 @@
-//! Dealers that are killed, and databases that are slow, unreachable or replaced.
+//! Tests for killed dealers, and for databases that are slow, unreachable or replaced.
 
 mod availability;
 mod crash;

@@ -1,4 +1,4 @@
-//! Disks that are full, databases that are read-only or lost, and keys that are missing. The dealer says so.
+//! Tests that the dealer reports a full disk, a read-only or lost database, and missing keys.
 
 use std::fs;
 use std::path::Path;
@@ -22,14 +22,14 @@ fn is_healthy(serve: &Serve, options: &[&str]) -> bool {
     run(&[&["health", "--connect", &serve.addr().to_string()], options].concat()).code == Some(0)
 }
 
-/// The dealer stays alive, is not ready, and logs the cause.
+/// Waits until the dealer has logged `cause` and is alive but not ready.
 async fn is_not_ready(serve: &Serve, cause: &str) {
     let is_logged = || serve.log().lines().any(|line| line.contains("not ready") && line.contains(cause));
     comes(cause, serve, is_logged).await;
     comes("alive, but not ready", serve, || !is_healthy(serve, &[]) && is_healthy(serve, &["--live"])).await;
 }
 
-/// A write fails with this cause. After `mend`, the dealer is ready again without any call.
+/// Checks that a write fails with `cause`, and that after `mend` the dealer becomes ready again without any API call.
 async fn fails_until_mended(serve: Serve, cause: &str, mend: impl AsyncFnOnce()) {
     let (mut client, request) = (serve.client().await, deposit(1, 100));
     let refused = client.wallets.deposit(request.clone()).await.expect_err("no write");
@@ -51,7 +51,7 @@ async fn sqlite_without_room_is_not_ready() {
     let path = folder.path().join("x.db");
     let serve = Serve::start(&path);
     let pid = Pid::from_raw(i32::try_from(serve.pid()).expect("a pid"));
-    // One page still fits, as on a disk with a few free blocks.
+    // The limit leaves room for one page, like a disk with a few free blocks.
     let before = prlimit(pid, Resource::Fsize, Rlimit { current: Some(6_000), maximum: None }).expect("limited");
     fails_until_mended(serve, "the disk", async || _ = prlimit(pid, Resource::Fsize, before).expect("lifted")).await;
     assert_eq!(run(&["reconcile", "--database", &path.display().to_string()]).code, Some(0));
@@ -65,7 +65,7 @@ async fn sqlite_whose_file_is_deleted_is_not_ready() {
     is_not_ready(&serve, "deleted or replaced").await;
 }
 
-/// Breaks a database with SQL, and mends it. `{}` is its name.
+/// Breaks a database with one SQL script and repairs it with another. `{}` is replaced with the database's name.
 async fn postgres_fails(breaks: &str, cause: &str, mends: &str) {
     let fleet = Fleet::fresh().await;
     let name = fleet.database.name();
@@ -76,7 +76,7 @@ async fn postgres_fails(breaks: &str, cause: &str, mends: &str) {
     fleet.reconcile().await;
 }
 
-/// Only root can give a server a small disk. So triggers raise the error that the server reports for a full one.
+/// Only root can give Postgres a small disk, so triggers simulate the error that it reports for a full disk.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn postgres_without_room_is_not_ready() {
@@ -102,7 +102,7 @@ fn truncate(path: &Path, bytes: u64) {
 #[ignore = "needs an optimised build: tests/run"]
 fn a_lost_file_does_not_start_as_an_empty_house() {
     type Damage = fn(&Path);
-    // Whether the last dealer has crashed, what happens to the file, and what `serve` says.
+    // Each row holds whether the previous dealer crashed, the damage to the file, and the expected error from `serve`.
     let table: [(bool, Damage, &str); 9] = [
         (false, |path| truncate(path, 0), "is empty"),
         (false, |path| truncate(path, 1), "is empty"),
@@ -112,7 +112,7 @@ fn a_lost_file_does_not_start_as_an_empty_house() {
         (false, |path| fs::remove_file(path).expect("deleted"), "is missing"),
         (true, |path| fs::remove_file(path.with_extension("db-wal")).expect("deleted"), "is empty"),
         (true, |path| truncate(path, 0), "is empty"),
-        // The first release leaves no marker.
+        // The first release writes no marker file, so only the key file shows that a database existed.
         (false, |path| (truncate(path, 0), fs::remove_file(path.with_extension("db.created"))).1.expect("one"), "key"),
     ];
     for (row, (has_crashed, damage, message)) in table.into_iter().enumerate() {

@@ -1,5 +1,5 @@
-//! Connections have a highest age, so that clients spread over the dealers. No call fails because of it, and streams go
-//! on over the next connection.
+//! Tests the maximum connection age, which spreads clients across dealers. No call may fail because of it, and streams
+//! must resume on the next connection.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -17,8 +17,9 @@ use tokio::time::{sleep, timeout};
 
 const LONG_ENOUGH: Duration = Duration::from_secs(5);
 
-/// Calls without a pause. Every call must be answered. If the connection closes before a call is sent, this client
-/// reports an error without a reason. Others send it over the next connection by themselves.
+/// Sends calls back to back, and returns how many succeeded and how many were never sent. If the connection closes
+/// before a call is sent, this client reports an error without a reason, whereas other gRPC clients retry
+/// automatically.
 async fn calls(mut client: Client) -> [u32; 2] {
     let (time, mut answered, mut unsent) = (Stopwatch::start(), 0, 0);
     while time.elapsed() < LONG_ENOUGH {
@@ -31,7 +32,7 @@ async fn calls(mut client: Client) -> [u32; 2] {
     [answered, unsent]
 }
 
-/// Sends a change. If the connection closes just then, it is repeated once, as the manual says.
+/// Sends a command. If the connection closes at that moment, retries it once, as the manual advises.
 async fn send(client: &mut Client, request: &Request) {
     if let Err(status) = request.send(client).await {
         assert!(reason(&status).is_empty(), "{status:?}");
@@ -60,7 +61,7 @@ async fn no_call_fails_because_its_connection_is_old() {
             callers.spawn(calls(client.clone()));
         }
     }
-    // Each change must reach the watcher once, over however many connections.
+    // Each change must reach the watcher exactly once, however often it reconnects.
     let changes = tokio::spawn(async move {
         let (time, mut changes) = (Stopwatch::start(), 0);
         while time.elapsed() < LONG_ENOUGH {
@@ -93,7 +94,7 @@ async fn no_call_fails_because_its_connection_is_old() {
         heard.get() >= changes && breaks.get() >= 3
     })
     .await;
-    // If one came twice, it would come soon.
+    // Leave time for a duplicate event to arrive.
     sleep(Duration::from_secs(2)).await;
     read();
     assert_eq!(heard.get(), changes, "no event is missing, and none comes twice");

@@ -1,6 +1,6 @@
-//! Hostile clients of all kinds at once, from an address of their own. Everybody else is served, and the memory that
-//! the attackers take has a bound. `RAZZ_ATTACK_SECONDS` sets how long it goes on. The test prints how long the calls
-//! of others take, before and during the attack. `RAZZ_ATTACK` can name the kinds of attacks, such as `Flooding,Slow`.
+//! Runs all kinds of hostile clients concurrently, from a separate address. Other clients must still be served, and the
+//! memory that the attackers tie up must stay bounded. The test prints the other clients' latency before and during the
+//! attack. `RAZZ_ATTACK_SECONDS` sets the duration, and `RAZZ_ATTACK` selects kinds of attack, such as `Flooding,Slow`.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::process::{Child, Command, Stdio};
@@ -20,7 +20,7 @@ use super::{GET, LIST, page, resident, thousand_tables};
 
 /// The address of all attackers.
 pub const ATTACKER: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 66));
-/// How many connections each kind of attacker keeps.
+/// How many connections each kind of attacker keeps open.
 const CONNECTIONS: usize = 4;
 /// How many calls a flooding attacker has in progress over one connection.
 const AT_ONCE: usize = 64;
@@ -28,26 +28,26 @@ const AT_ONCE: usize = 64;
 /// attacker, and would only use its own memory and CPU.
 const HELD: usize = 160;
 
-/// What an attacker does over one connection.
+/// An attacker's behaviour on one connection.
 #[derive(Clone, Copy, Debug)]
 enum Attack {
-    /// Says nothing.
+    /// Connects and sends nothing.
     Silent,
-    /// Begins requests and does not go on.
+    /// Starts requests and never finishes them.
     Slow,
-    /// Asks for long answers, and reads none.
+    /// Requests large responses and never reads them.
     NeverReading,
-    /// Sends pings, and reads no answer.
+    /// Sends pings and never reads the replies.
     Pinging,
     /// Cancels each call as soon as it has begun.
     Resetting,
     /// Makes as many calls as it can.
     Flooding,
-    /// Sends a few bytes that would be unpacked to many.
+    /// Sends small compressed messages that would decompress to a huge size.
     Packed,
 }
 
-/// Tells the process of the attackers whom to attack.
+/// The environment variable that passes the dealer's address to the attackers' process.
 const TARGET: &str = "RAZZ_ATTACK_TARGET";
 
 const ATTACKS: [Attack; 7] = [
@@ -60,7 +60,7 @@ const ATTACKS: [Attack; 7] = [
     Attack::Packed,
 ];
 
-/// 64 MiB of zeros, packed with gzip.
+/// Returns a gRPC frame that holds 64 MiB of zeros, compressed with gzip.
 fn bomb() -> Bytes {
     let packed =
         Command::new("sh").args(["-c", "head -c 67108864 /dev/zero | gzip"]).output_in_time().expect("gzip").stdout;
@@ -96,7 +96,7 @@ impl Attack {
                 _ => call.request.send_data(framed(&page()), true),
             };
             match self {
-                // Now and then it waits for an answer. Otherwise its own memory would fill up with frames to send.
+                // Occasionally wait for a response, or unsent frames would fill the attacker's own memory.
                 Attack::Resetting if count.is_multiple_of(50) => drop(call.answer.await),
                 Attack::Resetting => call.request.send_reset(h2::Reason::CANCEL),
                 Attack::Flooding | Attack::Packed if calls.len() >= AT_ONCE => {
@@ -116,8 +116,8 @@ impl Attack {
     }
 }
 
-/// The attackers in a process of their own. Real ones would use other machines, so this process gets only the time that
-/// nobody else needs.
+/// The child process that runs the attackers. It has idle priority, because real attackers would use other machines'
+/// CPUs.
 struct Attackers(Child);
 
 impl Attackers {
@@ -131,7 +131,7 @@ impl Attackers {
 
 impl Drop for Attackers {
     fn drop(&mut self) {
-        // This fails only if they are gone already.
+        // This fails only if the process has already exited.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
@@ -159,7 +159,7 @@ async fn attack() {
     attackers.join_all().await;
 }
 
-/// How long calls take, in microseconds: half of them at most the first time, and 99 of 100 at most the second.
+/// Sends deposits for the given time, and returns their median and 99th-percentile latency in microseconds.
 async fn times(clients: &[Client], length: Duration) -> [u128; 2] {
     let mut callers = JoinSet::new();
     for (number, client) in clients.iter().enumerate() {
@@ -202,7 +202,7 @@ async fn attackers_take_nothing_from_others() {
     println!("half of the calls and 99 of 100 take {calm:?} us, and {attacked:?} us during the attack");
     println!("the attackers hold {held} bytes");
     assert!(attackers.0.try_wait().expect("a process").is_none(), "the attackers have given up");
-    // Only slow clients and those that never read can fill the budgets of their connections.
+    // Only the `Slow` and `NeverReading` attacks can fill the memory budgets of their connections.
     assert!(held < 2 * CONNECTIONS * MAX_CONNECTION_BYTES, "{held} bytes are held");
     drop(attackers);
     assert_eq!(serve.terminate(), Some(0));

@@ -1,4 +1,4 @@
-//! Certificates for 127.0.0.1, made with openssl.
+//! Generates test certificates for 127.0.0.1 with openssl.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -12,7 +12,7 @@ use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-/// An authority that signs certificates.
+/// A certificate authority for tests.
 pub struct Authority(Pair);
 
 /// A certificate and its key, as PEM files.
@@ -28,7 +28,7 @@ fn openssl(args: &[&str]) {
 }
 
 impl Pair {
-    /// Makes a new key, and what `openssl req` makes with these options.
+    /// Runs `openssl req` with `options` to create a new key and a certificate or signing request.
     fn request(folder: &Path, name: &str, options: &[&str]) -> Pair {
         let pair = Pair { certificate: folder.join(format!("{name}.pem")), key: folder.join(format!("{name}.key")) };
         let (out, key) = (text(&pair.certificate), text(&pair.key));
@@ -43,13 +43,13 @@ impl Pair {
         (read(&self.certificate), read(&self.key))
     }
 
-    /// Copies it over this pair, the certificate first.
+    /// Overwrites the files of `other` with this pair's, starting with the certificate.
     pub fn copy_to(&self, other: &Pair) {
         std::fs::copy(&self.certificate, &other.certificate).expect("copied");
         std::fs::copy(&self.key, &other.key).expect("copied");
     }
 
-    /// The options of `serve` for this pair.
+    /// Returns the `serve` options that select this certificate and key.
     pub fn options(&self) -> [String; 4] {
         ["--tls-certificate".to_owned(), text(&self.certificate), "--tls-key".to_owned(), text(&self.key)]
     }
@@ -60,10 +60,10 @@ impl Authority {
         Authority(Pair::request(folder, name, &["-x509", "-days", "2", "-addext", "keyUsage=critical,keyCertSign"]))
     }
 
-    /// A certificate that is valid for this many days from now on.
+    /// Issues a certificate that is valid for `days` days from now.
     pub fn sign(&self, name: &str, days: i32) -> Pair {
         let folder = self.0.certificate.parent().expect("a folder");
-        // Clients have such a URI, and servers such an address.
+        // Include both a URI and an IP address, so that the certificate works for a client or a server.
         let names = format!("subjectAltName=IP:127.0.0.1,URI:razz://platform+operator/{name}");
         let pair = Pair::request(folder, name, &["-addext", &names]);
         let (path, days) = (text(&pair.certificate), days.to_string());
@@ -72,7 +72,7 @@ impl Authority {
         pair
     }
 
-    /// The path of its own certificate.
+    /// Returns the path of the CA certificate.
     pub fn certificate(&self) -> String {
         text(&self.0.certificate)
     }
@@ -83,7 +83,7 @@ impl Authority {
         Ok(Client::connect(address.into().over(&tls)?).await?)
     }
 
-    /// Makes the handshakes of clients that write HTTP/2 by hand.
+    /// Returns a TLS connector that trusts this authority, for clients that write raw HTTP/2.
     pub fn connector(&self) -> TlsConnector {
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(&self.0.certificate).expect("a certificate")).expect("an authority");

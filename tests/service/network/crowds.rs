@@ -1,4 +1,4 @@
-//! Whoever fills the connections of a dealer, platforms and health checks get in.
+//! Tests that platforms and health checks can still connect when other clients have used up a dealer's connections.
 
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -19,7 +19,7 @@ use super::LIST;
 
 const PLATFORM: (Role, &str) = (Role::Platform, "lobby");
 
-/// A dealer with room for 12 connections, 6 from one address, and 4 of one player.
+/// A dealer that allows 12 connections in total, 6 per address and 4 per player.
 struct Small {
     serve: Serve,
     key: SigningKey,
@@ -40,7 +40,7 @@ impl Small {
         Small { serve: Serve::spawn(command), key, _folder: folder }
     }
 
-    /// Calls a method over this connection, and returns the body of the answer.
+    /// Calls a method on the connection `raw`, and returns the response body.
     async fn call(
         &self,
         raw: &mut Raw,
@@ -53,7 +53,7 @@ impl Small {
         let rules = TokenRules { audience: "razz-dealer".to_owned(), issuer: None };
         let token = format!("Bearer {}", self.key.issue(&caller, &rules, Micros(now)).expect("a token"));
         let mut call = raw.begin(path, &[("authorization", &token)]).await.expect("a call");
-        // A refusal can come before the request is sent.
+        // Ignore a send error, because the server may reject the call before its body is sent.
         _ = call.request.send_data(framed(request), true);
         let answer = call.answer.in_time("an answer").await.expect("an answer");
         Status::from_header_map(answer.headers()).map_or_else(|| Ok(answer.into_body()), Err)
@@ -63,7 +63,7 @@ impl Small {
         self.call(raw, caller, LIST, &pb::ListTablesRequest::default()).await.map(drop)
     }
 
-    /// A connection from 127.0.0.`last`.
+    /// Opens a connection from 127.0.0.`last`.
     async fn connect(&self, last: u8) -> Raw {
         let to: SocketAddr = self.serve.addr();
         Raw::connect(Way { from: Ipv4Addr::new(127, 0, 0, last).into(), ..to.into() }, 65_535).await
@@ -108,7 +108,8 @@ async fn platforms_and_probes_get_in_whoever_fills_the_dealer() {
             }
             held.push(raw);
         }
-        // Behind a proxy, the platform has the address of the crowd. Without access control, it then is the crowd.
+        // Behind a proxy, the platform shares an address with the other clients. That case is tested only with access
+        // control, because without it the dealer cannot tell them apart.
         for address in [4, if checks_callers { 2 } else { 5 }] {
             dealer.check_health(&mut dealer.connect(address).await).await;
             let mut raw = dealer.connect(address).await;

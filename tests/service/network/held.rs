@@ -1,4 +1,4 @@
-//! What a client can hold, and for how long: memory and connections. TLS changes nothing about it.
+//! Tests how much memory and how many connections a client can hold, and for how long, both with and without TLS.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use super::attacks::ATTACKER;
 use super::certificates::Authority;
 use super::{GET, LIST, page, resident, thousand_tables};
 
-/// A service with a client, and the way for others.
+/// A running service, a well-behaved client, and the connection settings for raw clients.
 struct Served {
     serve: Serve,
     client: Client,
@@ -40,8 +40,8 @@ async fn with_tls() -> Served {
     Served { serve, client, way, _folder: folder }
 }
 
-/// Starts as many calls on a connection as the server accepts, and waits for its reaction. The server hangs up on
-/// clients that read no answers, and refuses requests that never end.
+/// Starts as many calls on a connection as the server accepts, and waits for the server to react. The server
+/// disconnects clients that never read responses, and rejects requests that never end.
 async fn greedy(way: Way, path: &str, bytes: Bytes, has_end: bool) {
     let mut raw = Raw::connect(way, 0).await;
     let mut calls: Vec<Call> = Vec::new();
@@ -58,7 +58,8 @@ async fn greedy(way: Way, path: &str, bytes: Bytes, has_end: bool) {
     }
     for call in calls {
         match call.answer.await {
-            // The request came too late, or there are too many of them.
+            // Either the request timed out (`DEADLINE_EXCEEDED`), or there are too many requests
+            // (`RESOURCE_EXHAUSTED`).
             Ok(answer) => assert!(["4", "8"].contains(&answer.headers()["grpc-status"].to_str().expect("a code"))),
             Err(error) => assert_eq!(error.reason(), Some(h2::Reason::REFUSED_STREAM)),
         }
@@ -67,12 +68,13 @@ async fn greedy(way: Way, path: &str, bytes: Bytes, has_end: bool) {
 
 async fn a_connection_holds_little_memory_and_not_for_long(served: Served) {
     let Served { serve, mut client, way, .. } = served;
-    // Callers are told apart by their addresses. With the same address, our lists would queue behind the greedy ones.
+    // Callers are identified by their address. Use a different one, or our list calls would queue behind the greedy
+    // calls.
     let way = Way { from: ATTACKER, ..way };
     thousand_tables(&client).await;
     let answer = client.tables.list_tables(page()).await.expect("a page").into_inner();
     let before = resident(&serve);
-    // Answers that nobody reads, and requests that announce 64 KiB and send 60.
+    // Test two cases: responses that are never read, and requests that announce 64 KiB but send only 60 KiB.
     let unfinished: Bytes = [vec![0, 0, 0, 0xff, 0xff], vec![0; 60 * 1024]].concat().into();
     for (path, bytes, has_end) in [(LIST, framed(&page()), true), (GET, unfinished, false)] {
         let mut connections = JoinSet::new();
@@ -105,17 +107,17 @@ async fn a_connection_holds_little_memory_and_not_for_long(served: Served) {
 async fn a_client_that_says_nothing_more_is_let_go(served: Served) {
     let Served { serve, mut client, way, .. } = served;
     let (nothing, half, no_pong, deaf) = tokio::join!(
-        // No preface within 10 seconds.
+        // The server waits 10 seconds for the HTTP/2 preface.
         timeout(Duration::from_secs(15), silent_after(way.clone(), b"")),
         timeout(Duration::from_secs(15), silent_after(way.clone(), &HELLO[..10])),
-        // The server sends a ping after 30 seconds and waits 10 seconds for the answer.
+        // The server sends a ping after 30 seconds, and waits 10 seconds for the reply.
         timeout(Duration::from_secs(45), silent_after(way.clone(), HELLO)),
         timeout(Duration::from_mins(1), deaf(way)),
     );
     for (name, over) in [("silent", nothing), ("half a preface", half), ("no pong", no_pong), ("deaf", deaf)] {
         assert!(over.is_ok(), "{name}: it is still connected");
     }
-    // A client that answers pings may be silent for any time.
+    // A client that replies to pings may stay idle indefinitely.
     client.tables.list_tables(page()).await.expect("still connected");
     serve.logs("did not speak HTTP/2");
     assert_eq!(serve.terminate(), Some(0));

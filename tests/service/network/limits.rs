@@ -1,4 +1,4 @@
-//! A client cannot take everything: calls, streams and connections are limited for each.
+//! Tests the per-client limits on calls, streams and connections.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -29,7 +29,7 @@ async fn ask(client: &mut Client) -> Result<(), Status> {
     client.tables.list_tables(pb::ListTablesRequest::default()).await.map(drop)
 }
 
-/// How long the caller is told to wait.
+/// Checks that `status` is a `RATE_LIMITED` error, and returns its retry delay.
 fn told_to_wait(status: &Status) -> Duration {
     assert_eq!((status.code(), reason(status).as_str()), (Code::ResourceExhausted, "RATE_LIMITED"), "{status:?}");
     status.get_details_retry_info().and_then(|info| info.retry_delay).expect("a pause")
@@ -63,7 +63,8 @@ async fn calls_and_streams_at_a_time_are_limited() {
     let serve = serve(&folder, &["--platform-calls", "2", "--platform-streams", "1"]);
     let mut client = serve.client().await;
     let mut raw = Raw::connect(serve.addr(), 65_535).await;
-    // Some of these calls are refused too, if others are in progress just then.
+    // Add unfinished calls until the limit is reached. Some of them may themselves be rejected while other calls are in
+    // progress.
     let mut unfinished = Vec::new();
     let status = eventually("a refusal", async || {
         unfinished.push(raw.call(GET, Bytes::from_static(&[0, 0, 0])).await.expect("a call"));
@@ -87,7 +88,7 @@ async fn calls_and_streams_at_a_time_are_limited() {
     assert_eq!(serve.terminate(), Some(0));
 }
 
-/// A connection from this address of the machine.
+/// Opens a connection from the local address `address`.
 async fn from(address: &str, to: SocketAddr) -> TcpStream {
     let socket = TcpSocket::new_v4().expect("a socket");
     socket.bind(format!("{address}:0").parse().expect("an address")).expect("bound");
@@ -106,7 +107,7 @@ async fn one_address_cannot_take_all_connections() {
     for refused in &mut greedy[..15] {
         let mut bytes = Vec::new();
         let ended = timeout(Duration::from_secs(9), refused.read_to_end(&mut bytes)).await;
-        // A connection reset counts as an end too.
+        // Ignore a read error, because a connection reset also counts as closed.
         _ = ended.expect("closed before the preface is overdue");
     }
     ask(&mut serve.client().await).await.expect("others are served");

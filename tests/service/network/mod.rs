@@ -1,4 +1,4 @@
-//! Badly behaved clients: they cannot take memory or connections away from others.
+//! Tests that misbehaving clients cannot deprive others of memory or connections.
 
 mod age;
 mod attacks;
@@ -28,12 +28,12 @@ use tokio::time::{sleep, timeout};
 const LIST: &str = "razz.dealer.v1.TableService/ListTables";
 const GET: &str = "razz.dealer.v1.TableService/GetTable";
 
-/// Asks for as many tables as an answer can have.
+/// Builds a request for the largest possible page of tables.
 fn page() -> pb::ListTablesRequest {
     pb::ListTablesRequest { page_size: 1000, ..pb::ListTablesRequest::default() }
 }
 
-/// The memory of a process that is in use, in bytes.
+/// Returns the resident memory of the dealer's process, in bytes.
 fn resident(serve: &Serve) -> usize {
     let status = std::fs::read_to_string(format!("/proc/{}/status", serve.pid())).expect("the process runs");
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).expect("its memory");
@@ -67,7 +67,7 @@ async fn a_request_has_an_end() {
         (header("grpc-status"), header("grpc-message"))
     };
     let slow = raw.call(LIST, Bytes::from_static(&[0, 0, 0])).await.expect("a call");
-    // One empty message after the other, until the server has enough.
+    // Keep sending empty messages until the request exceeds the server's size limit.
     let mut endless = raw.call(LIST, Bytes::from_static(&[0; 5])).await.expect("a call");
     for _ in 0..100 {
         let _ = endless.request.send_data(Bytes::from_static(&[0; 1000]), false);
@@ -88,7 +88,7 @@ async fn newcomers_beyond_the_limit_are_turned_away() {
     let args = [&args[..], &["--max-connections-per-address", "100"]].concat();
     let serve = Serve::spawn(command(&args));
     let addr = serve.addr();
-    // Silent connections keep nobody out.
+    // Silent connections must not lock out real clients.
     let silent = [TcpStream::connect(addr).await, TcpStream::connect(addr).await, TcpStream::connect(addr).await];
     let mut clients = [serve.client().await, serve.client().await, serve.client().await];
     for client in &mut clients {

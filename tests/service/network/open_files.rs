@@ -1,4 +1,4 @@
-//! The limit of open files. These tests need Linux, for `/proc` and `prlimit`.
+//! Tests how the dealer handles the limit on open files. These tests need Linux, for `/proc` and `prlimit`.
 
 use std::net::SocketAddr;
 use std::process::{Command, Stdio};
@@ -11,13 +11,13 @@ use tokio::net::TcpStream;
 
 use super::page;
 
-/// Whether a new connection gets an answer.
+/// Whether a call on a new connection succeeds.
 async fn is_served(addr: SocketAddr) -> bool {
     let Ok(mut client) = Client::connect(addr).await else { return false };
     client.tables.list_tables(page()).await.is_ok()
 }
 
-/// `serve` with these soft and hard limits of open files.
+/// Builds a `serve` command with the given soft and hard limits on open files.
 fn serve_with_files(soft: u32, hard: u32, database: &str) -> Command {
     let args = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", database];
     let program = command(&args);
@@ -32,7 +32,7 @@ fn serve_with_files(soft: u32, hard: u32, database: &str) -> Command {
 fn the_limit_of_open_files_is_respected() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
-    // It raises the limit as far as the system allows, and warns if that is too low.
+    // The dealer raises its soft limit to the hard limit, and warns if that is still too low.
     for (soft, hard, warns) in [(100, 5000, false), (200, 500, true)] {
         let serve = Serve::spawn(serve_with_files(soft, hard, &url));
         let limits = std::fs::read_to_string(format!("/proc/{}/limits", serve.pid())).expect("its limits");
@@ -46,7 +46,7 @@ fn the_limit_of_open_files_is_respected() {
     assert!(String::from_utf8_lossy(&refused.stderr).contains("the limit of 50 open files"), "{refused:?}");
 }
 
-/// The CPU time of a process in seconds.
+/// Returns the CPU time that the dealer's process has used, in seconds.
 fn used(serve: &Serve) -> f64 {
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", serve.pid())).expect("the process runs");
     let fields: Vec<&str> = stat.rsplit(')').next().expect("fields").split_whitespace().collect();

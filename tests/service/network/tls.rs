@@ -1,4 +1,5 @@
-//! TLS: certificates are renewed without a restart, and only clients with a good one are heard.
+//! Tests TLS for the API: certificates are renewed without a restart, and only clients with a valid certificate are
+//! served.
 
 use std::path::Path;
 use std::time::Duration;
@@ -20,7 +21,7 @@ pub fn serve(folder: &Path, pair: &Pair, more: &[&str]) -> Serve {
     Serve::spawn(serve)
 }
 
-/// Whether the service answers a call.
+/// Whether the client has connected and can make a successful call.
 async fn answers(client: anyhow::Result<Client>) -> bool {
     let Ok(mut client) = client else { return false };
     let asked = client.tables.list_tables(pb::ListTablesRequest::default());
@@ -38,7 +39,7 @@ async fn a_renewed_certificate_needs_no_restart() {
     assert!(answers(old.client(serve.addr(), None).await).await);
     assert!(!answers(new.client(serve.addr(), None).await).await, "clients check the authority");
 
-    // The new certificate comes without its key.
+    // Install the new certificate without its key.
     let renewed = new.sign("renewed", 2);
     std::fs::copy(&renewed.certificate, &pair.certificate).expect("copied");
     eventually("an error in the log", async || serve.log().contains("the old ones stay in use")).await;
@@ -97,7 +98,7 @@ async fn who_is_slow_or_speaks_no_tls_delays_nobody() {
     for _ in 0..200 {
         silent.spawn(silent_after(addr, b""));
     }
-    // The beginning of a ClientHello that never goes on.
+    // Send the start of a `ClientHello`, and never finish it.
     silent.spawn(silent_after(addr, &[0x16, 0x03, 0x01, 0x02, 0x00, 0x01]));
     let plain = timeout(Duration::from_secs(8), Client::connect(addr)).await.expect("before a handshake is overdue");
     assert!(!answers(plain.map_err(Into::into)).await, "a client without TLS");

@@ -1,4 +1,4 @@
-//! gRPC-Web: browsers can call from pages of the allowed origins, and from no others.
+//! Tests gRPC-Web: browsers can call the API only from pages of the allowed origins.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -19,7 +19,7 @@ const PAGE: &str = "https://poker.example";
 const WEB: &str = "application/grpc-web+proto";
 const TEXT: &str = "application/grpc-web-text";
 
-/// Asks for the wallet of nobody, as a browser does for a page of this origin. Returns the whole answer.
+/// Sends an empty `GetWallet` request, as a browser would from a page of `origin`. Returns the raw HTTP response.
 fn ask(serve: &Serve, method: &str, origin: &str, content_type: &str) -> String {
     let mut stream = TcpStream::connect(serve.addr()).expect("serve listens");
     let request = format!(
@@ -74,10 +74,10 @@ fn browsers_are_not_served_by_default() {
     assert!(answer.starts_with("HTTP/1.1 415") && answer.contains("--grpc-web-origin"), "{answer}");
 }
 
-/// Calls over HTTP/2, and sends each chunk in a frame of its own. Returns the headers and the body of the answer.
+/// Makes a call over HTTP/2, sending each chunk in a separate frame. Returns the response's headers and body.
 async fn call(serve: &Serve, method: &str, headers: &[(&str, &str)], chunks: &[&[u8]]) -> (HeaderMap, Vec<u8>) {
     let socket = tokio::net::TcpStream::connect(serve.addr()).await.expect("serve listens");
-    // The window is smaller than a long answer.
+    // Use a flow-control window that is smaller than a large response.
     let (calls, connection) = h2::client::Builder::new().initial_window_size(5000).handshake(socket).await.expect("h2");
     tokio::spawn(connection);
     let request = Request::post(format!("http://dealer/razz.dealer.v1.{method}")).header("origin", PAGE);
@@ -85,7 +85,7 @@ async fn call(serve: &Serve, method: &str, headers: &[(&str, &str)], chunks: &[&
     let mut calls = calls.ready().await.expect("a connection");
     let (answer, mut body) = calls.send_request(request.body(()).expect("a request"), false).expect("sent");
     for (number, chunk) in (1..).zip(chunks) {
-        // The service may have refused the call already.
+        // Ignore a send error, because the service may already have rejected the call.
         let _ = body.send_data(Bytes::copy_from_slice(chunk), number == chunks.len());
     }
     let (head, mut body) = answer.await.expect("an answer").into_parts();
@@ -152,7 +152,7 @@ async fn text_mode_has_the_same_errors_and_limits() {
         (&bearer, "AAAA*AAA".to_owned(), Code::InvalidArgument, "not valid base64"),
         (&bearer, "AAAAAAA=A".to_owned(), Code::InvalidArgument, "not valid base64"),
         (&bearer, "====".to_owned(), Code::InvalidArgument, "not valid base64"),
-        // The limit is for the message, not for its text.
+        // The size limit applies to the decoded message, not to its base64 text.
         (&bearer, wallet_of(65_000), Code::InvalidArgument, "player_id"),
         (&bearer, wallet_of(66_000), Code::InvalidArgument, "longer than 65536 bytes"),
     ] {

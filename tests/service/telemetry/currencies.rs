@@ -1,4 +1,4 @@
-//! Metrics of chips cover only the default currency. Those of hands cover all.
+//! Tests that chip metrics cover only the default currency, while hand metrics cover all currencies.
 
 use std::net::SocketAddr;
 
@@ -26,7 +26,8 @@ fn serve(ground: &Ground) -> (Serve, SocketAddr) {
     (serve, metrics)
 }
 
-/// Three players buy in for 200 each and play a hand. The next one stays open. Returns the rake.
+/// Seats three players with 200 chips each, plays one hand, and leaves a second hand open. Returns the first hand's
+/// rake.
 async fn play(client: &mut Client, table_id: &str, currency: &str) -> i64 {
     let rake = Some(pb::Rake { amount: 1, step: 2, ..pb::Rake::default() });
     let settings = pb::TableSettings { currency: currency.into(), rake, ..settings(pb::RulesPreset::Pokerstars) };
@@ -60,7 +61,7 @@ async fn only_default_chips_count(ground: &Ground) {
     drop(client);
     assert_eq!(first.terminate(), Some(0));
 
-    // A new process reads the gauges at once.
+    // Restart the dealer, because a new process refreshes its gauges immediately.
     let (second, address) = serve(ground);
     let gauges = eventually("the gauges", async || {
         let (_, metrics) = ask(address, "GET /metrics").await;

@@ -1,4 +1,4 @@
-//! Log lines: which lines come at which level, and which come only if the filter names their crate.
+//! Tests which log lines appear at each level, and which appear only if the filter names their crate.
 
 use std::collections::BTreeMap;
 use std::fs::{File, read_to_string};
@@ -10,7 +10,7 @@ use support::wait::eventually;
 
 use super::{dealt, play_out};
 
-/// All log lines of a service with this filter, after one hand was played.
+/// Plays a hand on a service with the given log filter, and returns all its log lines.
 async fn played(filter: &str) -> Vec<Value> {
     let folder = tempfile::tempdir().expect("a folder");
     let (url, log) = (format!("sqlite:{}", folder.path().join("x.db").display()), folder.path().join("log"));
@@ -33,7 +33,7 @@ async fn played(filter: &str) -> Vec<Value> {
     lines()
 }
 
-/// How many lines there are of each crate.
+/// Counts the log lines of each crate.
 fn crates(lines: &[Value]) -> BTreeMap<String, usize> {
     let mut found = BTreeMap::new();
     for line in lines {

@@ -1,4 +1,4 @@
-//! The gauges of the signed log.
+//! Tests the gauges for the signed log and for the lag of the reports.
 
 use std::net::SocketAddr;
 
@@ -11,7 +11,7 @@ use support::wait::eventually;
 
 use super::prometheus::{ask, value};
 
-/// Waits until the gauges with these names have at least these values, and returns all metrics.
+/// Waits until each named gauge has at least the given value, and returns all metrics.
 async fn reach(address: SocketAddr, least: &[(&str, i64)]) -> String {
     eventually(&format!("{least:?}"), async || {
         let metrics = ask(address, "GET /metrics").await.1;
@@ -50,7 +50,8 @@ async fn the_lag_of_the_reports_grows_while_they_are_stuck() {
     const LAG: &str = "razz_report_lag_seconds";
     let (fleet, address) = (Fleet::fresh().await, free_address());
     let serve = fleet.serve_at(&fleet.database.dealer(), &["--metrics-listen", &address.to_string()]);
-    // With the second one, the reports have all that is hashed, but nothing more is hashed.
+    // Revoking the first privilege blocks the reports. Revoking the second blocks the signed log, so the reports have
+    // every hashed entry but must still show a lag.
     for right in ["INSERT ON report_rake", "EXECUTE ON FUNCTION razz_tlog_append"] {
         run(&fleet.database.owner(), &format!("REVOKE {right} FROM razz_dealer")).await;
         serve.client().await.wallets.deposit(deposit(1, 5)).await.expect("a deposit");

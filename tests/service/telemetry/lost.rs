@@ -1,4 +1,4 @@
-//! A collector that is gone, or accepts everything and never answers, does not disturb the service.
+//! Tests that the service is unaffected by a collector that is down, or that accepts connections but never responds.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ async fn without_a_collector_calls_are_answered_and_the_process_ends() {
     for collector in [free_address(), silent.local_addr().expect("an address")] {
         let folder = tempfile::tempdir().expect("a folder");
         let mut command = serve(&folder.path().join("x.db"), collector);
-        // Spans that do not fit in the queue are dropped.
+        // Use a small queue, so that spans overflow it and are dropped.
         command.env("OTEL_TRACES_SAMPLER", "always_on").env("OTEL_BSP_MAX_QUEUE_SIZE", "8");
         let serve = Serve::spawn(command);
         let mut client = serve.client().await;

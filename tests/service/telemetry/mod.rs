@@ -1,4 +1,4 @@
-//! Telemetry of the process: traces, metrics and logs for a collector, metrics for Prometheus, and log lines.
+//! Tests the dealer's telemetry: traces, metrics and logs sent to a collector, Prometheus metrics, and log lines.
 
 mod currencies;
 mod lines;
@@ -18,7 +18,7 @@ use razz_dealer::lab::players::Bots;
 use support::command::command;
 use support::sixes::{AT_ONCE, Sixes, read};
 
-/// `serve` on this database. It sends its telemetry to this collector without delay.
+/// Builds a `serve` command that uses `database` and exports its telemetry to `collector`.
 fn serve(database: &Path, collector: SocketAddr) -> Command {
     let url = format!("sqlite:{}", database.display());
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]);
@@ -26,7 +26,7 @@ fn serve(database: &Path, collector: SocketAddr) -> Command {
     serve
 }
 
-/// A table of six that are dealt in.
+/// Seats six players at a new table, and deals the first hand.
 async fn dealt(client: &mut Client, chips: i64) -> Sixes {
     let mut table = Sixes::new(1, chips, AT_ONCE);
     for request in table.set_up() {

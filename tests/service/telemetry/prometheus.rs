@@ -1,4 +1,4 @@
-//! The metrics for Prometheus: all names of the contract, and each call with its method and status.
+//! Tests the Prometheus endpoint: it exposes every documented metric, and counts each call by method and status.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -36,7 +36,7 @@ const NAMES: [&str; 14] = [
     "razz_connections_closed_total",
 ];
 
-/// A request to the endpoint: the answer's first line, and its body.
+/// Sends an HTTP request to the metrics endpoint, and returns the response's status line and body.
 pub async fn ask(address: SocketAddr, request: &str) -> (String, String) {
     let mut socket = TcpStream::connect(address).await.expect("somebody listens");
     socket.write_all(format!("{request} HTTP/1.1\r\nHost: x\r\n\r\n").as_bytes()).await.expect("written");
@@ -46,7 +46,7 @@ pub async fn ask(address: SocketAddr, request: &str) -> (String, String) {
     (head.lines().next().unwrap_or_default().to_owned(), body.to_owned())
 }
 
-/// The value of the only series of this name with these labels.
+/// Returns the value of the series with the given name and labels. Panics if more than one series matches.
 pub fn value(metrics: &str, name: &str, labels: &[(&str, &str)]) -> Option<i64> {
     let label = |(name, value): &(&str, &str)| format!("{name}=\"{value}\"");
     let labels: Vec<String> = labels.iter().map(label).collect();
@@ -57,7 +57,7 @@ pub fn value(metrics: &str, name: &str, labels: &[(&str, &str)]) -> Option<i64> 
     line.rsplit(' ').next()?.parse().ok()
 }
 
-/// `serve` with an endpoint for Prometheus.
+/// Starts `serve` with a Prometheus endpoint, and returns the process and the endpoint's address.
 fn serve(database: &std::path::Path) -> (Serve, SocketAddr) {
     let (url, metrics) = (format!("sqlite:{}", database.display()), free_address());
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]);
@@ -108,7 +108,7 @@ async fn a_new_process_counts_open_hands_from_its_start() {
     table.deal(2).send(&mut client).await.expect("dealt");
     assert_eq!(serve.terminate(), Some(0));
     let (serve, address) = self::serve(&folder.path().join("x.db"));
-    // The second reading would come after 15 seconds.
+    // The gauges are refreshed every 15 seconds, so a value within 10 seconds must come from the refresh at start-up.
     let levels = eventually_within(Duration::from_secs(10), "the gauges", async || {
         let (_, metrics) = ask(address, "GET /metrics").await;
         value(&metrics, "razz_hands_open", &[]).zip(value(&metrics, "razz_chips_in_play", &[]))
@@ -117,15 +117,15 @@ async fn a_new_process_counts_open_hands_from_its_start() {
     assert_eq!(serve.terminate(), Some(0));
 }
 
-/// Calls a method with a request that never ends, until the call's timeout. This client has no timer of its own, which
-/// could be first.
+/// Sends a request that never ends, and waits for the server to time it out. Uses a raw client, because a normal
+/// client's own timer could fire first.
 async fn run_out_of_time(address: SocketAddr, method: &str) {
     let mut raw = Raw::connect(address, 65_535).await;
     let call = raw.begin(method, &[("grpc-timeout", "20m")]).await.expect("a call");
     call.answer.in_time("an answer").await.expect("the service ends the call");
 }
 
-/// Watches the service's health, and hangs up.
+/// Opens a health watch stream, and drops it after the first message.
 async fn hang_up(channel: &Channel) {
     let mut health = HealthClient::new(channel.clone());
     let watch = health.watch(HealthCheckRequest::default()).await.expect("an answer");
@@ -161,7 +161,7 @@ async fn a_call_counts_by_its_method_and_its_end() {
         (deposit, "DEADLINE_EXCEEDED", Some("DEADLINE_EXCEEDED"), 1),
         ("_OTHER", "UNIMPLEMENTED", Some("UNIMPLEMENTED"), 3),
     ];
-    // The service notices a moment later that a client has hung up.
+    // Poll, because the service takes a moment to notice that a client has cancelled its call.
     let (counted, metrics) = eventually("a count of each call", async || {
         let metrics = ask(address, "GET /metrics").await.1;
         let count = |(method, status, error, _): &(&str, &str, Option<&str>, i64)| {

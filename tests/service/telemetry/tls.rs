@@ -1,4 +1,4 @@
-//! A collector behind TLS gets what it should only if its certificate is good.
+//! Tests that a collector that uses TLS receives telemetry only if its certificate is trusted.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,7 +9,7 @@ use tonic::transport::{Identity, Server, ServerTlsConfig};
 
 use super::serve;
 
-/// A certificate for 127.0.0.1 that nobody has signed but itself.
+/// Creates a self-signed certificate for 127.0.0.1.
 fn certificate(folder: &Path, name: &str) -> Identity {
     let (certificate, key) = (folder.join(name), folder.join(format!("{name}.key")));
     let mut make = Command::new("openssl");

@@ -1,4 +1,4 @@
-//! One trace follows an action from its caller on, and all telemetry is sent before the process ends.
+//! Tests that an action continues its caller's trace, and that all telemetry is flushed before the process exits.
 
 use opentelemetry_proto::tonic::trace::v1::Span;
 use opentelemetry_proto::tonic::trace::v1::span::SpanKind;
@@ -16,7 +16,7 @@ use super::{dealt, play_out, serve};
 const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const SPAN: &str = "b7ad6b7169203331";
 
-/// The metrics of the contract, and their units.
+/// The documented metrics and their units.
 const METRICS: [(&str, &str); 15] = [
     ("rpc.server.call.duration", "s"),
     ("razz.refusals", "{refusal}"),
@@ -39,7 +39,7 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
 }
 
-/// The player to act posts the bring-in, under this trace context. Returns the request's id.
+/// Sends the first legal action other than a fold, with the given `traceparent` header.
 async fn act(client: &mut Client, table: &mut Sixes, traceparent: &str) {
     let hand = table.hand(client, "").await.expect("a hand");
     let offers = read(&hand).legal;
@@ -62,7 +62,7 @@ async fn an_action_is_one_trace_and_all_is_sent_before_the_end() {
     let (received, collector) = Received::start().await;
     let folder = tempfile::tempdir().expect("a folder");
     let mut command = serve(&folder.path().join("x.db"), collector);
-    // Nothing is sent before the process ends.
+    // Use long export delays, so that nothing is sent until the process shuts down.
     command.env("OTEL_BSP_SCHEDULE_DELAY", "600000").env("OTEL_BLRP_SCHEDULE_DELAY", "600000");
     command.env("OTEL_TRACES_SAMPLER", "parentbased_always_off");
     let serve = Serve::spawn(command);

@@ -1,4 +1,4 @@
-//! The standard variables of OpenTelemetry decide which signal goes where.
+//! Tests that the standard OpenTelemetry environment variables control where each signal is exported.
 
 use std::net::SocketAddr;
 use std::process::Command;
@@ -13,7 +13,8 @@ use tonic::service::InterceptorLayer;
 use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 
-/// `serve` with variables such as `SDK_DISABLED=true`. `OTEL_` goes before each, and `*` is `EXPORTER_OTLP`.
+/// Builds a `serve` command with variables such as `SDK_DISABLED=true`. Each name is prefixed with `OTEL_`, and `*`
+/// stands for `EXPORTER_OTLP`.
 fn serve_with(variables: &str) -> (TempDir, Command) {
     let folder = tempfile::tempdir().expect("a folder");
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", "sqlite:x.db", "--log-json"]);
@@ -24,7 +25,7 @@ fn serve_with(variables: &str) -> (TempDir, Command) {
     (folder, serve)
 }
 
-/// Makes one call and stops the service. Returns its log up to the start.
+/// Starts the service, makes one call, and stops it. Returns the log output from before the shutdown.
 async fn run_once(serve: Command) -> String {
     let serve = Serve::spawn(serve);
     let request = razz_dealer::pb::GetServerInfoRequest {};
@@ -34,7 +35,7 @@ async fn run_once(serve: Command) -> String {
     log
 }
 
-/// The initials of the signals that have arrived.
+/// Returns the initials of the signals received: `t` for traces, `m` for metrics and `l` for logs.
 fn signals(received: &Received) -> String {
     let all = [("t", received.spans().len()), ("m", received.last_metrics().len()), ("l", received.lines().len())];
     all.iter().filter(|(_, count)| *count > 0).map(|(initial, _)| *initial).collect()
@@ -43,7 +44,7 @@ fn signals(received: &Received) -> String {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn each_signal_goes_where_the_variables_say() {
-    // What the collectors A and B get, and what the log warns about.
+    // Each row holds the variables, the signals expected at collectors A and B, and the expected warning.
     for (variables, at_a, at_b, warning) in [
         ("*_ENDPOINT=@A SDK_DISABLED=TRUE *_LOGS_ENDPOINT=@B *_PROTOCOL=http/protobuf", "", "", ""),
         ("*_ENDPOINT=@A SDK_DISABLED=1", "tml", "", "OTEL_SDK_DISABLED"),
@@ -91,7 +92,7 @@ fn what_cannot_be_sent_is_refused_by_name() {
     }
 }
 
-/// A collector that only notes the values of the header `key` in each call.
+/// Starts a collector that only records the values of the `key` header in each call.
 fn header_collector() -> (Arc<Mutex<Vec<String>>>, SocketAddr) {
     let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into()).expect("a port");
     let (seen, address) = (Arc::<Mutex<Vec<String>>>::default(), incoming.local_addr().expect("an address"));

@@ -1,5 +1,5 @@
-//! The primary crashes under load, and its standby is promoted. `RAZZ_FAILOVER_HANDS` sets how many hands each table
-//! plays.
+//! Failover tests: the primary crashes under load, and its standby is promoted. `RAZZ_FAILOVER_HANDS` sets how many
+//! hands each table plays.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use super::{Pair, host, records};
 
 const TABLES: &str = "8";
 
-/// How many bytes of the journal there are, after at least so many.
+/// Waits until the journal is longer than `least` bytes, and returns its length.
 async fn journal_beyond(path: &Path, least: u64) -> u64 {
     eventually("more acknowledged commands", async || {
         let length = std::fs::metadata(path).map_or(0, |file| file.len());
@@ -52,13 +52,14 @@ async fn a_failover_loses_nothing_and_the_former_primary_does_nothing() {
     pair.second.promote();
     let promoted = world.now();
     pair.fleet.database.move_to(&pair.second);
-    // Answers to what was committed before the crash may still have been on their way.
+    // Allow a margin, because responses to commits from before the crash may still have been in flight.
     journal_beyond(&written, before + 1_000).await;
     let again = world.now();
     let [down, slow] = [again - crash, again - promoted].map(|micros| micros / 1_000);
     println!("no answers for {down} ms, {slow} ms of them after the standby was promoted");
 
-    // The former primary comes back, and now it waits for no standby. So nothing but the dealers can keep it out.
+    // Restart the former primary without synchronous replication, so that only the dealers' own checks prevent writes
+    // to it.
     let alone = "ALTER SYSTEM SET synchronous_standby_names = ''";
     run(&pair.first.start_again(), alone).await;
     run(pair.first.url(), "SELECT pg_reload_conf()").await;
@@ -70,7 +71,7 @@ async fn a_failover_loses_nothing_and_the_former_primary_does_nothing() {
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(records(&former).await, left_behind, "the former primary has new records");
 
-    // A dealer that starts now has seen nothing of all this.
+    // A dealer that starts after the failover must also choose the new primary.
     let latest = pair.fleet.serve_at(&pair.both(), &[]);
     let chosen = format!("\"server\":\"{}\"", host(pair.second.url()));
     let line = latest.log().lines().find(|line| line.contains("is the primary")).map(str::to_owned);
@@ -96,7 +97,8 @@ async fn no_signature_covers_a_commit_that_the_standby_lacks() {
     let log = Log::new(Arc::new(store.expect("a store")), vec![KEY.clone()]);
     log.start().await.expect("started");
 
-    // Everybody on the primary sees this commit, as after a wait for the standby that somebody has cancelled.
+    // Make a commit that is visible on the primary but not replicated, as if its wait for the standby had been
+    // cancelled.
     pair.second.crash();
     let deposit = "SET synchronous_commit = local; \
                    INSERT INTO wallet_records (player, seq, actor, request_id, amount, hash, bytes) \
@@ -107,14 +109,14 @@ async fn no_signature_covers_a_commit_that_the_standby_lacks() {
     assert_eq!(log.status().size, 0, "the feed does not get the leaf");
     drop(log);
 
-    // After a restart, the primary shows all that it was sent, also commits that still waited.
+    // Restart the primary, which also makes visible any commits that were still waiting for the standby.
     pair.first.crash();
     pair.first.start_again();
     let mut conn = PgConnection::connect(&pair.on(&pair.first, "owner")).await.expect("the server");
     let sql = "SELECT (SELECT count(*) FROM tlog_leaves), split_part(checkpoint, E'\\n', 2) FROM tlog_head";
     let (leaves, signed): (i64, String) = sqlx::query_as(sql).fetch_one(&mut conn).await.expect("the head");
     assert_eq!((leaves, signed.as_str()), (1, "0"));
-    // Otherwise the test's database could not be dropped.
+    // Turn off synchronous replication, or the test database could not be dropped.
     run(pair.first.url(), "ALTER SYSTEM SET synchronous_standby_names = ''").await;
     run(pair.first.url(), "SELECT pg_reload_conf()").await;
 }

@@ -1,5 +1,5 @@
-//! Failovers, backups and upgrades of the database. Nothing that was acknowledged is lost, and the dealers go on by
-//! themselves.
+//! Tests for database failovers, backups and upgrades. No acknowledged command may be lost, and the dealers must
+//! recover automatically.
 
 mod failover;
 mod moves;
@@ -18,7 +18,7 @@ use support::sixes::{Done, Request};
 use support::wait::PATIENCE;
 use tonic::Code;
 
-/// A primary and its standby. The fleet comes first, because its database must be dropped before the servers.
+/// A primary and its standby. `fleet` is the first field because its database must be dropped before the servers.
 struct Pair {
     fleet: Fleet,
     first: Cluster,
@@ -33,19 +33,19 @@ impl Pair {
         Pair { fleet, first, second }
     }
 
-    /// The URL of a dealer that knows both servers.
+    /// Returns a database URL for a dealer that lists both servers.
     fn both(&self) -> String {
         let [first, second] = [&self.first, &self.second].map(|cluster| host(cluster.url()));
         self.on(&self.first, "dealer").replace(&first, &format!("{first},{second}"))
     }
 
-    /// The URL of the database on this server.
+    /// Returns the URL of the test database on `cluster`.
     fn on(&self, cluster: &Cluster, role: &str) -> String {
         url(cluster.url(), Some(role), self.fleet.database.name())
     }
 }
 
-/// How many records there are in the database at this URL.
+/// Counts the hand, table and wallet records in the database at `url`.
 async fn records(url: &str) -> i64 {
     let mut conn = PgConnection::connect(url).await.expect("the server");
     let sql = "SELECT (SELECT count(*) FROM hand_records) + (SELECT count(*) FROM table_records) \
@@ -55,13 +55,13 @@ async fn records(url: &str) -> i64 {
     count
 }
 
-/// Host and port of a URL.
+/// Returns the `host:port` part of a URL.
 fn host(url: &str) -> String {
     let (_, rest) = url.split_once('@').expect("a URL with a role");
     rest.split('/').next().expect("a host").to_owned()
 }
 
-/// Repeats a request until it is answered. Returns how many milliseconds that took.
+/// Retries a request until it succeeds. Returns the response and the elapsed time in milliseconds.
 async fn patient(client: &mut Client, request: &Request) -> (Done, i64) {
     let start = World::system().now();
     loop {

@@ -1,4 +1,5 @@
-//! The moves of docs/operate/postgres.md, with its commands. `RAZZ_TEST_NEWER_POSTGRES` names the target's programs.
+//! Runs the commands in docs/operate/postgres.md that move a database to another server. `RAZZ_TEST_NEWER_POSTGRES` is
+//! the folder with the target's Postgres binaries.
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
@@ -12,7 +13,7 @@ use support::wait::eventually;
 
 use super::Pair;
 
-/// Runs a block of commands from the manual, and returns what it prints.
+/// Runs a block of commands from the manual, and returns its output.
 fn follow(section: &str, block: usize, fleet: &Fleet, [old, new]: [&Cluster; 2]) -> String {
     let manual = std::fs::read_to_string(support::root().join("docs/operate/postgres.md")).expect("the manual");
     let (_, rest) = manual.split_once(&format!("\n### {section}\n")).expect("the section");
@@ -30,7 +31,7 @@ fn follow(section: &str, block: usize, fleet: &Fleet, [old, new]: [&Cluster; 2])
     out
 }
 
-/// Ends three hands, and returns a fourth that is open.
+/// Voids three hands, deals a fourth, and returns the ID of that open hand.
 async fn begin_play(client: &mut Client) -> String {
     client.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
     for number in 1..=2 {
@@ -65,7 +66,7 @@ async fn empty_target(fleet: &Fleet) -> Cluster {
     new
 }
 
-/// What others than the owner may do in the schema.
+/// Lists the privileges on the schema's objects that roles other than the owner have.
 async fn rights(database: &str) -> Vec<String> {
     let sql = "SELECT concat_ws(' ', name, privilege_type, grantee::regrole) FROM ( \
                    SELECT relnamespace, relname::text, relacl FROM pg_class \
@@ -140,7 +141,7 @@ async fn a_dealer_that_only_reconnects_loses_no_hand_by_logical_replication() {
     end_hand(&mut client, &open).await;
     assert_eq!(exported(&fleet.database.dealer()), 4);
     fleet.reconcile().await;
-    // While its server still runs.
+    // Drop the database while its server is still running.
     drop(fleet);
 }
 

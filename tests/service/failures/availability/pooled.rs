@@ -1,4 +1,4 @@
-//! A pgbouncer in front of each server, and all of them in the URL.
+//! Tests failover with a pgbouncer in front of each server and both poolers in the dealer's URL.
 
 use razz_dealer::lab::players::Bots;
 use support::pooler::Pooler;

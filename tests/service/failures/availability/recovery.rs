@@ -12,7 +12,7 @@ use support::wait::eventually;
 
 use super::records;
 
-/// One value from the server, as text.
+/// Evaluates an SQL expression on the server, and returns its value as text.
 async fn asked(url: &str, sql: &str) -> String {
     let mut conn = PgConnection::connect(url).await.expect("the server");
     let answer = sqlx::query_scalar(AssertSqlSafe(format!("SELECT ({sql})::text"))).fetch_one(&mut conn).await;

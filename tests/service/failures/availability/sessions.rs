@@ -1,4 +1,5 @@
-//! No standby confirms, and callers keep trying. The sessions that wait must not use up the connections of the server.
+//! Tests that sessions waiting for a standby do not exhaust the server's connections, even if no standby confirms
+//! commits and callers keep sending requests.
 
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use tokio::task::JoinSet;
 
 use super::{Pair, patient};
 
-/// With these options, the manual promises 3 + 1 + 4 sessions.
+/// With these options, the manual promises that a dealer uses at most 3 + 1 + 4 sessions.
 const OPTIONS: &str =
     "--database-connections 3 --database-writers 1 --database-timeout-ms 1000 --database-wait-ms 1000";
 const PROMISED: i64 = 8;
@@ -23,7 +24,7 @@ fn deposit(player: &str) -> pb::DepositRequest {
     pb::DepositRequest { player_id: player.to_owned(), amount: 7, request_id: "first".to_owned(), ..Default::default() }
 }
 
-/// Sends new deposits until it is aborted. None may be acknowledged.
+/// Sends new deposits until the task is aborted, and checks that each one fails.
 async fn keep_trying(mut client: Client, name: String, deadline: Duration) {
     for number in 0.. {
         let mut request = tonic::Request::new(deposit(&format!("{name}-{number}")));
@@ -33,7 +34,7 @@ async fn keep_trying(mut client: Client, name: String, deadline: Duration) {
     }
 }
 
-/// The sessions of this role, and how many of them wait for a standby.
+/// Returns how many sessions the role `name` has, and how many of them are waiting for a standby.
 async fn sessions(admin: &mut PgConnection, name: &str) -> (i64, i64) {
     let sql = "SELECT count(*), count(*) FILTER (WHERE wait_event = 'SyncRep') FROM pg_stat_activity \
                WHERE usename = $1";
@@ -74,14 +75,14 @@ async fn a_dealer_keeps_to_its_sessions_while_no_standby_confirms() {
         dealers.iter().all(|dealer| dealer.log().contains("does not confirm commits"))
     })
     .await;
-    // Longer than a dealer waits for a commit before it drops the connection.
+    // Sleep for longer than a dealer waits for a commit before it drops the connection.
     tokio::time::sleep(Duration::from_secs(4)).await;
     for (name, ..) in &setups {
         let (all, waiting) = sessions(&mut admin, name).await;
         assert!(all <= PROMISED && waiting > 0, "{name}: {all} sessions, of which {waiting} wait");
     }
 
-    // A process that starts now adds no session that waits.
+    // A newly started process must not add to the waiting sessions.
     let before = [sessions(&mut admin, "one").await.1, sessions(&mut admin, "two").await.1];
     let late = serve(&setups[0]);
     Request::Deposit(deposit("late")).send(&mut late.client().await).await.expect_err("no standby has it");

@@ -1,4 +1,4 @@
-//! Commits that only the primary has, because its standby is gone or was promoted. They must not be acknowledged.
+//! Tests that a commit is not acknowledged if only the primary has it, because the standby is down or was promoted.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use tonic::Code;
 
 use super::{Pair, patient};
 
-/// Cancels every commit that waits for a standby, again and again.
+/// Cancels, in an endless loop, every commit that is waiting for a standby.
 async fn cancel_waits(server: String) {
     let mut conn = PgConnection::connect(&server).await.expect("the server");
     loop {
@@ -24,7 +24,7 @@ async fn cancel_waits(server: String) {
     }
 }
 
-/// Without its standby, Postgres keeps a commit waiting. If somebody cancels that, it answers that all is well.
+/// Without its standby, Postgres blocks a commit. If that wait is cancelled, Postgres reports success.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_commit_that_no_standby_has_is_not_acknowledged() {
@@ -38,7 +38,7 @@ async fn a_commit_that_no_standby_has_is_not_acknowledged() {
 
     pair.second.crash();
     let cancelling = tokio::spawn(cancel_waits(pair.first.url().to_owned()));
-    // The second time, the record of the first is there for everybody to see.
+    // Send each request twice. On the retry, the record from the first attempt is already visible on the primary.
     for request in [&act, &rebuy, &act, &rebuy] {
         let status = request.send(&mut client).await.expect_err("no standby has it");
         assert_eq!((status.code(), reason(&status).as_str()), (Code::Unavailable, "OUTCOME_UNKNOWN"), "{status:?}");
@@ -52,7 +52,8 @@ async fn a_commit_that_no_standby_has_is_not_acknowledged() {
     pair.fleet.reconcile().await;
 }
 
-/// The standby is promoted while the primary still runs. One dealer reaches both, another one only the old server.
+/// The standby is promoted while the primary is still running. One dealer can reach both servers, and the other can
+/// reach only the old primary.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn a_dealer_that_reaches_only_the_former_primary_stops() {
@@ -73,7 +74,7 @@ async fn a_dealer_that_reaches_only_the_former_primary_stops() {
     assert_eq!(acted.seq, dealt.seq + 1);
     let status = act.send(&mut other).await.expect_err("its server confirms nothing");
     assert_eq!(status.code(), Code::Unavailable, "{status:?}");
-    // The dealer asks its server every second, and gives it two seconds to confirm a commit.
+    // The dealer probes its server every second, and gives it two seconds to confirm a commit.
     let asked = Stopwatch::start();
     let refuses = async || table.hand(&mut other, "").await.is_err();
     eventually_within(Duration::from_secs(5), "the end of stale answers", refuses).await;

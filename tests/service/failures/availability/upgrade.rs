@@ -1,5 +1,5 @@
-//! An upgrade while dealers serve. The schema gets a new column, and a newer dealer writes a record with a new field.
-//! The dealers of this version stand for the old ones.
+//! Simulates an upgrade while dealers are serving: the schema gets a new column, and a newer dealer writes a record
+//! with a new field. The current build plays the role of the old dealers.
 
 use prost::Message;
 use razz_dealer::client::reason;
@@ -18,17 +18,17 @@ use tonic::Code;
 
 use super::records;
 
-/// What the next version's migration does: it adds a column, and notes its version.
+/// A simulated migration of the next version, which adds a column and records its schema version.
 const NEXT: &str = "\
     SET lock_timeout = '2s'; ALTER TABLE tables ADD COLUMN mood text NOT NULL DEFAULT 'calm'; \
     INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time) \
         SELECT max(version) + 1, 'next', true, '', 0 FROM _sqlx_migrations";
 
-/// The next version's migration, if old dealers cannot use its schema.
+/// A simulated migration that makes the schema unusable for old dealers.
 const BREAKING: &str = "\
     CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql IMMUTABLE RETURN 1000";
 
-/// A field that this version does not know: number 99, with the value 1.
+/// An encoded protobuf field that this version does not know: number 99, with the value 1.
 const NEW_FIELD: [u8; 3] = [0x98, 0x06, 0x01];
 
 #[tokio::test(flavor = "multi_thread")]
@@ -42,7 +42,7 @@ async fn old_dealers_serve_on_while_the_schema_gets_a_column() {
     let load = Running::start(&load);
     eventually("some load", async || std::fs::metadata(&written).map_or(0, |file| file.len()) >= 20_000).await;
     run(&fleet.database.owner(), NEXT).await;
-    // An old dealer can also be started again, and its `migrate` changes nothing.
+    // An old dealer can still start on the new schema, and its `migrate` changes nothing.
     let third = fleet.serve();
     let migrated = command::run(&["migrate", "--database", &fleet.database.owner()]);
     assert!(migrated.code == Some(0) && migrated.out.contains("already has version"), "{}", migrated.err);
@@ -63,7 +63,7 @@ async fn old_dealers_serve_on_while_the_schema_gets_a_column() {
     }
 }
 
-/// Adds a record to a table as a newer dealer would do it.
+/// Appends a table record in a newer format, as a newer dealer would.
 async fn add_newer_record(fleet: &Fleet, table: &Sixes) {
     let store = fleet.database.store().await;
     let last = store.table(table.table()).await.expect("read").expect("a table").record;
@@ -95,7 +95,7 @@ async fn an_old_dealer_leaves_a_table_with_a_newer_record_to_others() {
     let before = records(&fleet.database.owner()).await;
     for request in [tables[0].deal(1), tables[0].add_chips(1, 5), tables[0].leave(2)] {
         let status = request.send(&mut client).await.expect_err("it cannot know what the new field means");
-        // The caller tries again, and so comes to a newer dealer.
+        // `UNAVAILABLE` makes the caller retry, so that it eventually reaches a newer dealer.
         assert_eq!((status.code(), reason(&status).as_str()), (Code::Unavailable, "RECORD_TOO_NEW"), "{status:?}");
     }
     let status = tables[0].shown(&mut client, "").await.expect_err("nor can it show the table");

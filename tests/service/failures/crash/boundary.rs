@@ -1,6 +1,6 @@
-//! The test plays a hand with three levels of all-in, with all that comes before and after it. The service is killed at
-//! every commit: once before the commit reaches the store, and once after. A caller who got no answer sends the request
-//! again. Everything must end as if nothing had happened.
+//! Kills the service at every commit of a scenario, once before the commit reaches the store and once after. The
+//! scenario sets up a table, plays a hand with three levels of all-in, and cashes a player out. The caller retries any
+//! request that got no response, and the result must be the same as without a crash.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -35,11 +35,11 @@ fn seats() -> impl Iterator<Item = Seat> {
     Seat::all().take(STACKS.len())
 }
 
-/// The requests of one test run, one after the other. During the hand, the next request follows from the state that the
-/// service shows.
+/// Generates the requests of one test run in order. During the hand, each request is derived from the state that the
+/// service reports.
 struct Story {
     table: Sixes,
-    /// The requests before the hand, in reverse order.
+    /// The set-up requests that are still to be sent, in reverse order.
     waiting: Vec<Request>,
     has_left: bool,
 }
@@ -75,14 +75,14 @@ impl Story {
     }
 }
 
-/// The action that puts in the most chips.
+/// Returns the legal action that puts in the most chips.
 fn highest(view: &View) -> Action {
     use Action::{Bet, BringIn, Call, Check, Complete, Muck, Raise, Show};
     let order = [Raise, Complete, Bet, Call, Check, BringIn, Show, Muck];
     order.into_iter().find(|&action| view.legal.offer(action).is_some()).expect("something is offered")
 }
 
-/// How a run ended.
+/// The final state of a run.
 #[derive(PartialEq, Debug)]
 struct End {
     stacks: Vec<Chips>,
@@ -90,11 +90,11 @@ struct End {
     /// The chips at the table, and those in each player's wallet.
     at_table: TableChips,
     balances: Vec<i64>,
-    /// The number of requests. Each is recorded once, for the table or for a wallet.
+    /// The number of requests sent. Each is recorded once, for the table or for a wallet.
     asked: u64,
 }
 
-/// Plays all requests at table `number`. The service meets this fault at its `nth` commit, or never if `nth` is 0.
+/// Runs the scenario at table `number`, and injects `fault` at the `nth` commit. If `nth` is 0, no fault is injected.
 fn lived(place: &Place, number: u8, fault: Fault, nth: u64) -> End {
     let (mut story, mut asked) = (Story::new(number), 0);
     let mut life = Life::begin(place, decks(), fault, nth);
@@ -133,7 +133,7 @@ async fn end(client: &mut Client, store: &dyn Store, table: &Sixes, asked: u64) 
     }
     let mut ids = BTreeSet::new();
     for (origin, happened) in records {
-        // Buy-ins and cash-outs are recorded at the table too.
+        // Skip the wallet's record of a buy-in or cash-out, because the table records the same request.
         if !matches!(happened, Happened::Wallet(transfer, _) if transfer.kind.table().is_some()) {
             assert!(ids.insert(origin.request_id.clone()), "{} was done twice", origin.request_id);
         }

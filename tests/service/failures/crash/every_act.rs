@@ -1,4 +1,5 @@
-//! After every call the service is dropped without a shutdown, and a new one starts on the same file.
+//! Drops the service without a shutdown after every call, and starts a new instance on the same file. The hands must
+//! end as they do without restarts.
 
 use std::sync::Arc;
 
@@ -25,8 +26,8 @@ fn decks(seed: u64) -> Decks {
     Decks::Scripted(Arc::new(move |_, hand| Some(players::deck(seed, hand))))
 }
 
-/// The next request. It follows from what the service shows. So if a restart changed the hand, the test ends
-/// differently.
+/// Derives the next request from the state that the service reports, so that a restart that changed the hand would also
+/// change the result of the run.
 async fn next(client: &mut Client, table: &mut Sixes, bots: &mut Bots) -> Option<Request> {
     let Some(hand) = table.shown(client, "").await.expect("a table").hand else { return Some(table.deal(1)) };
     match (hand.status(), &hand.turn) {
@@ -40,7 +41,7 @@ async fn next(client: &mut Client, table: &mut Sixes, bots: &mut Bots) -> Option
     }
 }
 
-/// How a run ended: the last view, and everything that was recorded.
+/// The final state of a run: the last view, and everything that was recorded.
 #[derive(PartialEq, Debug)]
 struct End {
     view: View,

@@ -1,4 +1,5 @@
-//! One life of the service. It is never shut down: its tasks are dropped in the middle of their work.
+//! An in-process instance of the service for crash tests. It is never shut down cleanly: its tasks are dropped in the
+//! middle of their work.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -16,7 +17,7 @@ use support::wait::{PATIENCE, eventually};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 
-/// Where the records are kept between two lives.
+/// The database that holds the records across restarts.
 #[derive(Clone)]
 pub enum Place {
     File(PathBuf),
@@ -30,7 +31,7 @@ pub struct Life {
 }
 
 impl Life {
-    /// Starts a service that meets this fault at its `nth` commit, or never if `nth` is 0.
+    /// Starts a service whose store injects `fault` at the `nth` commit. If `nth` is 0, no fault is injected.
     pub fn begin(place: &Place, decks: Decks, fault: Fault, nth: u64) -> Life {
         let runtime = Runtime::new().expect("a runtime");
         let (store, client) = runtime.block_on(async {
@@ -51,7 +52,8 @@ impl Life {
     }
 }
 
-/// Opens the store. The previous life's connection to the file is closed by another thread, which may need a moment.
+/// Opens the store. An SQLite file may still be locked, because another thread closes the previous instance's
+/// connection.
 async fn open(place: &Place) -> Arc<dyn Store> {
     let path = match place {
         Place::Server(url) => return Arc::new(PostgresStore::open(PostgresSettings::new(url)).await.expect("a store")),

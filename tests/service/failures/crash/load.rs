@@ -1,5 +1,5 @@
-//! `kill -9` at random moments under load. After each kill, the records are compared with a journal of the answers that
-//! the callers got. Then every acknowledged request is sent again.
+//! Kills the dealer with `kill -9` at random moments under load. After each kill, the records are compared with a
+//! journal of the responses that the callers received, and every acknowledged request is retried.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -24,8 +24,8 @@ use tokio::task::JoinHandle;
 const TABLES: u8 = 8;
 const CHIPS: i64 = 100_000;
 
-/// The acknowledged requests. Each has a line in the file, which is written before the caller goes on. The requests
-/// themselves are kept in memory with their answers, to be sent again.
+/// The acknowledged requests. Each is written to the file as one line before its caller continues. The requests and
+/// their responses are also held in memory, so that they can be retried.
 struct Journal {
     file: File,
     sent: BTreeMap<String, (Request, Done)>,
@@ -44,13 +44,13 @@ impl Journal {
     }
 }
 
-/// The caller of one table. It sends one request after another. After a crash it first repeats the request that got no
-/// answer.
+/// A client that plays at one table, one request at a time. After a crash, it first retries the request that got no
+/// response.
 struct Caller {
     table: Sixes,
     bots: Bots,
     dice: Dice,
-    /// The requests to send. The next one is the last.
+    /// The requests still to be sent, in reverse order.
     waiting: Vec<Request>,
     hand: Option<pb::Hand>,
 }
@@ -81,7 +81,7 @@ impl Caller {
         request
     }
 
-    /// Sends requests until the service is gone.
+    /// Sends requests until the connection to the service is lost.
     async fn play(mut self, mut client: Client, journal: Arc<Mutex<Journal>>) -> Caller {
         loop {
             let request = self.next();
@@ -91,7 +91,7 @@ impl Caller {
                     self.waiting.pop();
                     self.hand = done.hand.or(self.hand);
                 }
-                // This error does not come from the service: the connection is dead.
+                // An error without a reason is a transport error: the connection is dead.
                 Err(status) if reason(&status).is_empty() => return self,
                 Err(status) => panic!("{request:?}: {status:?}"),
             }
@@ -99,8 +99,8 @@ impl Caller {
     }
 }
 
-/// Opens the database that a killed process left behind, and compares it with the journal. Returns where each table
-/// stands.
+/// Opens the database that a killed process left behind, and compares it with the journal. Returns each table's
+/// position.
 async fn check(database: &Path, journal: &Path) -> BTreeMap<TableId, Position> {
     Records::in_file(database).await.bear_out(&journal::read(journal));
     let store = SqliteStore::open(database).await.expect("the process is gone");
@@ -152,8 +152,8 @@ async fn every_acknowledged_command_survives_kill_9_exactly_once() {
     assert!(is_enough, "too little happened: {repeated} requests, {hands} hands");
 }
 
-/// Starts the service again after a crash, repeats all requests that were acknowledged since the last time, and kills
-/// it too. Returns how many lines of the journal have been repeated.
+/// Restarts the service after a crash, retries all requests acknowledged since the previous round, and kills the
+/// service again. Returns the total number of journal lines retried so far.
 async fn repeat(database: &Path, written: &Path, journal: &Mutex<Journal>, done: usize) -> usize {
     let serve = Serve::start(database);
     let mut client = serve.client().await;

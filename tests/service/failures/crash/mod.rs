@@ -1,5 +1,5 @@
-//! Promise 2 against `kill -9`: acknowledged requests are kept, each once, and an interrupted hand ends as it would
-//! have without the crash.
+//! Tests promise 2 of docs/guarantees.md against `kill -9`: each acknowledged request is stored exactly once, and an
+//! interrupted hand ends as it would have without the crash.
 
 mod boundary;
 mod every_act;
@@ -29,7 +29,7 @@ use support::house::AN_HOUR;
 use support::records::{Said, comparable, comparable_hand, of_table_and_hands};
 use support::sixes::{Done, PLAYERS, Request, Sixes, present, read, sent, undated};
 
-/// A request and its answer.
+/// The requests sent so far, each with its response.
 type Journal = Vec<(Request, Done)>;
 
 async fn send(client: &mut Client, journal: &mut Journal, request: Request) -> Done {
@@ -38,7 +38,7 @@ async fn send(client: &mut Client, journal: &mut Journal, request: Request) -> D
     done
 }
 
-/// The hand as everybody and as each player sees it.
+/// Returns the public view of the hand, followed by each player's view.
 async fn all_views(client: &mut Client, table: &Sixes) -> Vec<pb::Hand> {
     let mut views = vec![table.hand(client, "").await.expect("the public view")];
     for seat in 1..=PLAYERS {
@@ -50,14 +50,14 @@ async fn all_views(client: &mut Client, table: &Sixes) -> Vec<pb::Hand> {
     views
 }
 
-/// Chooses the next action from what the player to act sees.
+/// Lets a bot choose the next action from the view of the player to act.
 async fn choose(client: &mut Client, table: &Sixes, bots: &mut Bots, turn: &pb::Turn) -> (View, Action) {
     let own = read(&table.hand(client, &turn.player_id).await.expect("a player's view"));
     let (_, action) = bots.choose(&own).expect("it is this player's turn");
     (own, action)
 }
 
-/// The bot's action, but a fold becomes a check, call or bring-in. So the hand is sure to reach a later street.
+/// Replaces a fold with a check, call or bring-in, so that the hand is sure to reach a later street.
 fn stay(view: &View, action: Action) -> Action {
     let stays = [Action::Check, Action::Call, Action::BringIn];
     let instead = stays.into_iter().find(|&stays| view.legal.offer(stays).is_some());
@@ -103,7 +103,7 @@ async fn a_hand_goes_on_after_kill_9_to_the_same_end() {
     let serve = Serve::start(&path);
     let mut client = serve.client().await;
     assert_eq!(all_views(&mut client, &table).await, before, "the hand stands as it stood");
-    // Start with the last act, as a caller would repeat that one.
+    // Retry in reverse order, because a real caller would retry the last action first.
     for (request, first) in journal.iter().rev() {
         let now = present(&mut client, request, first).await;
         assert_eq!(
@@ -112,7 +112,7 @@ async fn a_hand_goes_on_after_kill_9_to_the_same_end() {
             "{request:?}: a repeat is answered with the present state"
         );
     }
-    // The views have the number of the last record, so a repeat has changed nothing.
+    // The views include the last record's sequence number, so this shows that the retries stored nothing.
     assert_eq!(all_views(&mut client, &table).await, before);
 
     while play_one(&mut client, &mut table, &mut bots, &mut journal, true).await {}
@@ -128,7 +128,7 @@ async fn a_hand_goes_on_after_kill_9_to_the_same_end() {
     assert_eq!(killed, undisturbed);
 }
 
-/// The deck that was dealt, opened with the key that sealed it, and the table's records.
+/// Returns the deck that was dealt, decrypted with the dealer's key, and the table's records.
 async fn what_was_played(path: &Path, table: TableId) -> (Deck, Vec<Said>) {
     let store = SqliteStore::open(path).await.expect("let go of");
     assert_eq!(audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled").findings, []);
@@ -143,7 +143,7 @@ async fn what_was_played(path: &Path, table: TableId) -> (Deck, Vec<Said>) {
     (secret.dealt().deck, records)
 }
 
-/// Sends the same requests to a service that is not killed, with the same deck. Returns its last views and its records.
+/// Replays the journal with the same deck on a service that is not killed. Returns the final views and the records.
 async fn undisturbed(deck: Deck, table: &Sixes, journal: &Journal) -> (Vec<pb::Hand>, Vec<Said>) {
     let decks = Decks::Scripted(Arc::new(move |_, _| Some(deck.clone())));
     let service = Embedded::start(World::system(), decks).await.expect("a service");
@@ -160,7 +160,7 @@ async fn undisturbed(deck: Deck, table: &Sixes, journal: &Journal) -> (Vec<pb::H
     (views.iter().map(comparable_hand).collect(), records)
 }
 
-/// The same request for a hand with another id.
+/// Returns a copy of `request` with its hand ID replaced.
 fn in_hand(request: &Request, hand_id: &str) -> Request {
     let hand_id = hand_id.to_owned();
     match request.clone() {

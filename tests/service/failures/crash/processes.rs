@@ -1,5 +1,5 @@
-//! The command `load` with a journal, while real dealer processes are killed with SIGKILL, and while the database
-//! server crashes. `RAZZ_CRASH_KILLS` and `RAZZ_CRASH_DATABASE_KILLS` set how often.
+//! Runs `razz-dealer load` with a journal while real dealer processes are killed with SIGKILL and the database server
+//! crashes. `RAZZ_CRASH_KILLS` and `RAZZ_CRASH_DATABASE_KILLS` set the number of kills.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -21,29 +21,29 @@ use tempfile::TempDir;
 const TABLES: u64 = 8;
 /// How many hands each table plays in a round.
 const HANDS: u64 = 30;
-/// How long a round may take.
+/// The time limit for a round.
 const ROUND: Duration = Duration::from_mins(5);
 
-/// How many kills this environment variable asks for, or the usual number.
+/// Reads a count from the environment variable `name`, or returns `usual` if it is unset.
 pub fn told(name: &str, usual: u64) -> u64 {
     std::env::var(name).map_or(usual, |text| text.parse().unwrap_or_else(|_| panic!("{name} is {text:?}")))
 }
 
-/// What is killed.
+/// The kind of process to kill.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Victim {
     Dealer,
     Database,
 }
 
-/// Where the records are kept.
+/// The database that holds the records.
 pub enum Base {
     File(PathBuf),
-    // In this order, because the database must be dropped before its server.
+    // The field order matters: the database must be dropped before its server.
     Server(Database, Cluster),
 }
 
-/// Dealers over one database. Each keeps its address when it is started again.
+/// A group of dealer processes that share a database. Each dealer keeps its address across restarts.
 pub struct House {
     base: Base,
     addrs: Vec<SocketAddr>,
@@ -101,7 +101,7 @@ impl House {
         self.dealers = self.addrs.iter().map(|&addr| self.serve(addr)).collect();
     }
 
-    /// Stops the dealer that has run the longest, and starts it again.
+    /// Shuts down the longest-running dealer, and restarts it.
     pub fn restart_oldest(&mut self) {
         let dealer = self.dealers.remove(0);
         let addr = dealer.addr();
@@ -113,7 +113,7 @@ impl House {
         tokio::time::sleep(Duration::from_millis(least + self.dice.below(more))).await;
     }
 
-    /// Kills the victim once, and starts it again.
+    /// Kills the victim once, and restarts it.
     async fn strike(&mut self, victim: Victim) {
         match (victim, &self.base) {
             (Victim::Dealer, _) => {
@@ -135,8 +135,8 @@ impl House {
         }
     }
 
-    /// Runs `load` to its end, which must be clean. Meanwhile it kills the victim, at most `most` times. Returns how
-    /// often it did.
+    /// Runs `load` to completion and checks that it succeeds, while killing the victim up to `most` times. Returns the
+    /// number of kills.
     async fn round(&mut self, victim: Victim, most: u64) -> u64 {
         self.start();
         let addrs = self.addrs.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
@@ -164,7 +164,8 @@ impl House {
         struck
     }
 
-    /// Compares the database with the journal and the checkpoints, in plain SQL. Then runs the service's own checks.
+    /// Compares the database with the journal and the checkpoints in plain SQL, and then runs the dealer's built-in
+    /// audits.
     async fn compare(&self, witness: &Witness) {
         let url = self.url();
         let (records, logged) = match &self.base {
@@ -199,7 +200,7 @@ impl House {
         assert_eq!((open.code, open.out.contains(none)), (Some(0), true), "{}{}", open.out, open.err);
     }
 
-    /// Plays rounds until the victim was killed this often.
+    /// Plays rounds until the victim has been killed `blows` times, and checks the database after each round.
     async fn withstands(&mut self, victim: Victim, blows: u64) {
         let (mut left, witness) = (blows, Witness::of(&self.addrs));
         while left > 0 {

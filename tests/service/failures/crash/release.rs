@@ -1,5 +1,5 @@
-//! A rolling upgrade from a real build of a release, under load (promises 2 and 5). `tests/upgrade/release`
-//! builds it and runs this test.
+//! Tests a rolling upgrade under load from a real build of a release (promises 2 and 5 of docs/guarantees.md).
+//! `tests/upgrade/release` builds the release and runs this test.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -18,9 +18,9 @@ use tokio::task::block_in_place;
 
 use crate::staff::{outcome, reinstate, revoke, suspend};
 
-/// The schema of the first release with staff records.
+/// The schema version of the first release with staff records.
 const SCHEMA_OF_STAFF: i64 = 19;
-/// The schema of the first release with suspension cases.
+/// The schema version of the first release with suspension cases.
 const SCHEMA_OF_CASES: i64 = 20;
 
 type Version = fn(&[&str]) -> Command;
@@ -40,7 +40,7 @@ fn succeed(fleet: &Fleet, version: Version, args: &[&str]) {
     print!("{}", ended.out);
 }
 
-/// How many hands begin with a record of format 1, and of format 2. The format is the second byte.
+/// Counts the hands whose first record has format 1, and those with format 2. The format is the record's second byte.
 async fn hands(fleet: &Fleet) -> (i64, i64) {
     let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
     let sql = "SELECT count(*) FILTER (WHERE get_byte(bytes, 1) = 1), count(*) FILTER (WHERE get_byte(bytes, 1) = 2) \
@@ -50,13 +50,13 @@ async fn hands(fleet: &Fleet) -> (i64, i64) {
     counts
 }
 
-/// The schema that a dealer must know to serve this database.
+/// Returns the oldest schema version whose dealers may serve this database.
 async fn oldest_dealer(fleet: &Fleet) -> i64 {
     let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
     sqlx::query_scalar("SELECT razz_oldest_dealer()::bigint").fetch_one(&mut conn).await.expect("a number")
 }
 
-/// Waits until some more hands are dealt.
+/// Waits until 24 more hands have been dealt.
 async fn play_on(fleet: &Fleet, load: &mut Running) {
     let (old, new) = hands(fleet).await;
     eventually("24 more hands", async || {
@@ -68,8 +68,8 @@ async fn play_on(fleet: &Fleet, load: &mut Running) {
     .await;
 }
 
-/// What staff could do with the release works at each dealer. The other one obeys it, and recognises its retry.
-/// Returns the requests that have made records of wallets and tables.
+/// Checks that the staff calls which the release supports work on each dealer, and that the other dealer enforces their
+/// effects and recognises their retries. Returns the requests that created wallet and table records.
 async fn staff_work_on(of_release: i64, dealers: [&Serve; 2]) -> BTreeSet<journal::Line> {
     let mut requests = BTreeSet::new();
     if of_release < SCHEMA_OF_STAFF {
@@ -155,7 +155,7 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     play_on(&fleet, &mut load).await;
     requests.extend(staff_work_on(of_release, [&first, &second]).await);
     assert_eq!(open_a_case(&first).await, if of_release < SCHEMA_OF_CASES { "UPGRADE_NOT_FINISHED" } else { "" });
-    // Until the upgrade is finished, there is a way back, and the release can audit all that was written.
+    // Until the upgrade is finished, a rollback is possible, and the release can audit everything that was written.
     let first = replace(first, release, 0);
     let (first, second) = (replace(first, command, 0), replace(second, command, 1));
     play_on(&fleet, &mut load).await;
@@ -183,7 +183,7 @@ async fn no_call_fails_in_an_upgrade_from_the_release() {
     Records::on_server(&fleet.database.owner()).await.are_all_in(&requests);
     witness.confirms(&Logged::on_server(&fleet.database.owner()).await);
     succeed(&fleet, command, &["reconcile"]);
-    // A release with the current schema can still serve.
+    // The release must refuse to start, unless it already has the current schema.
     if of_release < oldest_dealer(&fleet).await {
         let refused = as_owner(&fleet, release, &["serve", "--listen", "127.0.0.1:0", "--key-file", &fleet.key_file()]);
         assert!(refused.code == Some(2) && refused.err.contains("this version knows"), "{}", refused.err);

@@ -1,5 +1,5 @@
-//! A rolling restart: two dealers over one database are stopped with SIGTERM and started again, one after the other. No
-//! call fails for callers who repeat calls as the manual says. `RAZZ_RESTARTS` sets how often.
+//! Tests a rolling restart: two dealers that share a database are stopped with SIGTERM and restarted in turn. No call
+//! may fail for callers that retry as the manual advises. `RAZZ_RESTARTS` sets the number of restarts per dealer.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use super::processes::{Base, House, told};
 
 pub const TABLES: u8 = 16;
 
-/// The caller of one table. Each call goes to one of the dealers.
+/// A client that plays at one table, and sends each call to a randomly chosen dealer.
 pub struct Caller {
     clients: Vec<Client>,
     dice: Dice,
@@ -42,7 +42,7 @@ impl Caller {
             match request.send(&mut self.clients[at]).await {
                 Ok(done) => return done,
                 Err(status) if [Code::Unavailable, Code::DeadlineExceeded].contains(&status.code()) => {}
-                // Other clients say UNAVAILABLE when a connection is closed.
+                // The connection was closed. Other gRPC clients report this as `UNAVAILABLE`, so retry it too.
                 Err(status) if reason(&status).is_empty() => {}
                 Err(status) => panic!("{request:?}: {status:?}"),
             }
@@ -64,7 +64,7 @@ impl Caller {
         (self.calls, self.repeats)
     }
 
-    /// Waits for the callers, and prints their counts.
+    /// Waits for the callers, and prints the total numbers of calls and retries.
     pub async fn report(callers: JoinSet<(u32, u32)>) {
         let counts = callers.join_all().await;
         let (calls, repeats) = counts.iter().fold((0, 0), |sum, one| (sum.0 + one.0, sum.1 + one.1));

@@ -1,4 +1,5 @@
-//! A three-way all-in whose dealer is killed before each call. The main pot and the side pot are paid exactly once.
+//! Plays a three-way all-in, and kills the dealer before each call. The main pot and the side pot must be paid exactly
+//! once.
 
 use razz_dealer::client::Client;
 use razz_dealer::engine::Action;
@@ -10,7 +11,7 @@ use support::scene::view;
 
 support::on_both!(each_pot_is_paid_once);
 
-/// Kills the dealer with SIGKILL, and starts another one.
+/// Kills the dealer with SIGKILL, and starts a new one.
 async fn restart(ground: &Ground, serve: Serve) -> (Serve, Client) {
     serve.kill();
     let serve = ground.serve();
@@ -41,7 +42,7 @@ async fn each_pot_is_paid_once(ground: &Ground) {
         hand = answer.into_inner().hand.expect("a hand");
     }
 
-    // The settlement, its retry, and a second one with another idempotency key.
+    // Settle the hand, retry that request, and then settle again with a different idempotency key.
     let (first, played_out) = (settle(&hand.hand_id), hand.seq);
     for request in [first.clone(), first, settle(&hand.hand_id)] {
         (serve, client) = restart(ground, serve).await;

@@ -1,5 +1,5 @@
-//! A rolling upgrade with two real builds (promises 2 and 5). The next version has a new column and a new field in the
-//! record. `tests/upgrade/run` builds it and runs this test.
+//! Tests a rolling upgrade with two real builds (promises 2 and 5 of docs/guarantees.md). The next version adds a
+//! column and a record field. `tests/upgrade/run` builds that version and runs this test.
 
 use std::process::Command;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use super::restart::{Caller, TABLES};
 /// How long the tables play between two steps of the upgrade.
 const PLAY: Duration = Duration::from_secs(2);
 
-/// The next version stores the second part in its new field.
+/// A display name whose second part the next version stores in its new record field.
 const NAME: &str = "Razz: the next version";
 
 fn next_version(args: &[&str]) -> Command {
@@ -67,7 +67,7 @@ async fn two_versions_serve_together() {
     sleep(PLAY).await;
     let first = block_in_place(|| upgrade(first, 0));
 
-    // The old dealer has this table in its cache. It must notice the record that it cannot read.
+    // The old dealer has this table cached, but must still detect the newer record that it cannot read.
     let (mut new, mut old) = (first.client().await, second.client().await);
     let mut table = Sixes::new(TABLES + 1, 100_000, AN_HOUR);
     seated(&mut old, &mut table).await;
@@ -75,7 +75,7 @@ async fn two_versions_serve_together() {
     let deal = table.deal(1);
     assert_eq!(reason(&deal.send(&mut old).await.expect_err("an unknown field")), "RECORD_TOO_NEW");
     sent(&mut new, &deal).await;
-    // A table in play gets the new field too. Its caller retries until it reaches the new dealer.
+    // Also add the new field to a table that is in play. That table's caller retries until it reaches the new dealer.
     Caller::new(&addrs[..1], 0).send(&rename(&Sixes::new(1, 100_000, AN_HOUR))).await;
     sleep(PLAY).await;
 

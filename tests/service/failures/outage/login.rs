@@ -1,4 +1,4 @@
-//! Passwords, channel binding and variables work as in libpq. psql gives a second opinion.
+//! Tests that passwords, channel binding and environment variables work as in libpq. psql serves as the reference.
 
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
@@ -16,7 +16,8 @@ impl Server {
         format!("postgres://{login}@{}/{}?{query}", server_of(self.cluster.url()), self.fleet.database.name())
     }
 
-    /// Checks that psql agrees with the dealer. Returns the error of the dealer.
+    /// Logs in with both psql and the dealer, and checks that they agree. If the login fails, returns the dealer's
+    /// error.
     fn logs_in(&self, login: &str, query: &str) -> Result<(), String> {
         let mut psql = Command::new("psql");
         psql.args(["-Xw", "-c", "", &self.url(login, query)]).current_dir(self.path(""));
@@ -141,7 +142,7 @@ async fn each_connection_reads_the_credentials_again() {
 async fn each_variable_is_honoured_or_named() {
     let primary = Cluster::start();
     let database = primary.database().await;
-    // The database is dropped first: that commit needs the standby.
+    // Rebind `database` so that it is dropped first, because dropping it is a commit that needs the standby.
     let (standby, database) = (primary.standby(), database);
     let [first, second] = [&primary, &standby].map(|one| server_of(one.url()).replace("127.0.0.1:", ""));
     let reconcile = |query: &str, variables: &[(&str, &str)]| {

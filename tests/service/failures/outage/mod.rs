@@ -1,5 +1,5 @@
-//! The database is unreachable, slow, silent, or behind a pooler. The caller must get the right error, and in time.
-//! Afterwards the service must go on by itself.
+//! Tests for a database that is unreachable, slow, unresponsive or behind a pooler. The caller must get the right error
+//! in time, and the service must recover automatically afterwards.
 
 mod login;
 pub mod pooler;
@@ -27,12 +27,14 @@ use support::sixes::{Done, Request, Sixes, next, player_id, seated, sent, void};
 use support::wait::{InTime, eventually, eventually_within};
 use tonic::{Code, Status};
 
-/// Short limits, so that the tests do not take long: `timeout` is for a statement, `wait` is for a connection.
+/// Short database timeouts that keep the tests fast. `timeout` limits a statement, and `wait` limits the wait for a
+/// connection.
 const LIMITS: [&str; 4] = ["--database-timeout-ms", "1000", "--database-wait-ms", "700"];
-/// For tests in which no call runs into a limit. On a busy machine, a healthy database can miss the short ones.
+/// Database timeouts for tests in which no call should time out. On a busy machine, even a healthy database can exceed
+/// the short timeouts.
 const LONG_LIMITS: [&str; 4] = ["--database-timeout-ms", "30000", "--database-wait-ms", "30000"];
-/// The longest that a call may take: both limits, the 2 extra seconds that the store gives a silent connection, and
-/// some time for a busy machine.
+/// The longest that a call may take: both timeouts, the 2 extra seconds that the store gives a silent connection, and a
+/// margin for a busy machine.
 const AT_MOST_MS: i64 = 2_000 + 1_000 + 700 + 1_500;
 /// How long the dealer lets a command wait behind others at its table.
 const QUEUE_MS: i64 = 10_000;
@@ -68,7 +70,7 @@ impl Scene {
         next(&mut self.table, &mut self.bots, &self.last)
     }
 
-    /// Plays on, past the end of the hand.
+    /// Sends 30 more requests to check that play continues.
     async fn go_on(&mut self) {
         for _ in 0..30 {
             let request = self.next();
@@ -81,8 +83,8 @@ impl Scene {
         Request::Deposit(pb::DepositRequest { player_id, amount: 7, request_id, ..Default::default() })
     }
 
-    /// The number of records of the latest hand, of the table, and of the first player's wallet. They are read from the
-    /// database directly, not through the relay.
+    /// Returns the record counts of the latest hand, the table and the first player's wallet. Reads the database
+    /// directly, bypassing the relay.
     async fn records(&self) -> [i32; 3] {
         let store = self.fleet.database.store().await;
         let stored = store.table(self.table.table()).await.expect("read").expect("a table");
@@ -93,7 +95,7 @@ impl Scene {
         [hand, stored.record.seq, wallet].map(|seq| seq.0.try_into().expect("a small number"))
     }
 
-    /// Waits until the log has nothing to commit.
+    /// Waits until the signed log has nothing left to commit.
     async fn let_the_log_rest(&self) {
         let store = self.fleet.database.store().await;
         let is_busy = |log: StoredLog| log.has_queued || log.head.size < log.leaves;
@@ -101,7 +103,7 @@ impl Scene {
         store.close().await;
     }
 
-    /// Sends a request that must fail, in time and with this reason.
+    /// Sends a request, and checks that it fails within `AT_MOST_MS` with the `expected` reason.
     async fn fails(&mut self, request: &Request, expected: &str) {
         let start = World::system().now();
         let status = request.send(&mut self.client).await.expect_err("the database is unreachable");
@@ -110,7 +112,7 @@ impl Scene {
         assert!(millis <= AT_MOST_MS, "{request:?} took {millis} ms");
     }
 
-    /// Repeats a request until it is answered, as the caller is told to. The service recovers by itself.
+    /// Retries a request until it succeeds, as a real caller should. The service must recover automatically.
     async fn repeat(&mut self, request: &Request) -> Done {
         eventually_within(Duration::from_secs(10), "the service to recover", async || {
             let answer = request.send(&mut self.client).await;
@@ -119,8 +121,8 @@ impl Scene {
         .await
     }
 
-    /// Sends an action with a deadline far below [`LIMITS`], from a client that has no timer of its own. Returns how
-    /// many milliseconds the answer took.
+    /// Sends an action with a deadline far below [`LIMITS`], from a client that does not enforce deadlines itself, and
+    /// expects `DEADLINE_EXCEEDED`. Returns the response time in milliseconds.
     async fn misses_its_deadline(&self, act: &pb::ActRequest) -> i64 {
         let mut raw = Raw::connect(self.serve.addr(), 65_535).await;
         let start = World::system().now();
@@ -138,7 +140,8 @@ impl Scene {
         millis
     }
 
-    /// Sends an action, a deposit and a read four times each, all at once. Returns the milliseconds until each failed.
+    /// Sends an action, a deposit and a read four times each, all concurrently. Returns how many milliseconds each call
+    /// took to fail.
     async fn twelve_calls_fail(&self, act: &Request, deposit: &Request) -> Vec<i64> {
         let start = World::system().now();
         let calls = (0..12).map(|number| {
@@ -182,8 +185,8 @@ async fn if_the_database_is_unreachable_nothing_is_done() {
     let before = scene.records().await;
     scene.relay.cut();
     let (act, deposit) = (scene.next(), scene.deposit("unreachable"));
-    // The connection that writes may not have noticed yet. Then the outcome is reported as unknown, but nothing was
-    // done.
+    // The writer may not have noticed yet that its connection is broken. In that case the outcome is reported as
+    // unknown, although nothing was stored.
     let told = reason(&act.send(&mut scene.client).await.expect_err("the database is unreachable"));
     assert!(["DATABASE_UNAVAILABLE", "OUTCOME_UNKNOWN"].contains(&told.as_str()), "{told}");
     for _ in 0..3 {
@@ -233,7 +236,8 @@ async fn an_answer_lost_on_the_way_leaves_a_doubt_that_a_repeat_removes() {
     let mut scene = Scene::with_options(&LONG_LIMITS).await;
     for kind in 0..3 {
         let before = scene.records().await;
-        // A batch is one statement without a COMMIT. The relay recognizes it by the request id in its record.
+        // An action's batch is a single statement without a `COMMIT`, so the relay matches the request ID in its
+        // record.
         let (request, bytes, moved) = match kind {
             0 => (scene.next(), &b""[..], [1, 0, 0]),
             1 => (scene.deposit("lost"), &b"COMMIT"[..], [0, 0, 1]),
@@ -260,7 +264,7 @@ async fn an_answer_lost_on_the_way_leaves_a_doubt_that_a_repeat_removes() {
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn no_call_hangs_on_a_silent_database() {
     let mut scene = Scene::start(&[]).await;
-    // Both writers of actions open their connections. Without one, it is sure that nothing was done.
+    // Make both batch writers open their connections. A writer without a connection would know that nothing was stored.
     for _ in 0..2 {
         let act = scene.next();
         scene.last = sent(&mut scene.client, &act).await;
@@ -271,8 +275,8 @@ async fn no_call_hangs_on_a_silent_database() {
         // The service reports a missed deadline with a reason.
         let Request::Act(asked) = &act else { panic!("the hand has just begun: {act:?}") };
         scene.misses_its_deadline(asked).await;
-        // A call without a deadline ends within the limits of the settings, even if many callers ask for one table at
-        // once. Actions queue at their table, and each then waits for the database.
+        // A call without a deadline must fail within the configured timeouts, even with many concurrent calls for one
+        // table. Actions queue at their table, and each then waits for the database.
         for (number, millis) in scene.twelve_calls_fail(&act, &deposit).await.into_iter().enumerate() {
             let limit = AT_MOST_MS + if number % 3 == 0 { QUEUE_MS } else { AT_MOST_MS };
             assert!(millis <= limit, "call {number} of twelve took {millis} ms");
@@ -298,7 +302,7 @@ async fn calls_to_a_silent_database_end_in_time() {
     let Request::Act(asked) = &act else { panic!("the hand has just begun") };
     let millis = scene.misses_its_deadline(asked).await;
     assert!((150..700).contains(&millis), "a deadline of 200 ms took {millis} ms");
-    // Twice the time of one call with these limits.
+    // The bound is twice the time that one call may take with these timeouts.
     let times = scene.twelve_calls_fail(&act, &deposit).await;
     assert!(times.iter().all(|millis| *millis <= 8_800), "twelve calls took {times:?} ms");
 }
@@ -355,7 +359,7 @@ async fn a_statement_that_takes_too_long_does_nothing() {
     });
     scene.fails(&sit, "DATABASE_UNAVAILABLE").await;
     assert_eq!(scene.records().await, before);
-    // The failed request holds up nobody. The table goes on, and so does the wallet once its lock is released.
+    // The failed request blocks nothing: the table is usable at once, and the wallet as soon as its lock is released.
     scene.last = sent(&mut scene.client, &scene.table.deal(2)).await;
     holder.close().await.expect("released");
     sent(&mut scene.client, &sit).await;

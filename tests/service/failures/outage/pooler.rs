@@ -1,4 +1,5 @@
-//! The service behind pgbouncer in transaction mode, where each transaction may run in another server session.
+//! Tests the service behind pgbouncer in transaction mode, where each transaction may run in a different server
+//! session.
 
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::Store;
@@ -47,7 +48,6 @@ async fn two_dealers_play_through_a_pooler() {
     fleet.reconcile().await;
 }
 
-/// `serve` works behind a pooler with the option `--database-pooler`.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn a_service_works_through_a_pooler() {
@@ -69,7 +69,7 @@ async fn a_service_works_through_a_pooler() {
     fleet.reconcile().await;
 }
 
-/// Migrations leave no lock and no prepared statement in the sessions of the pooler, and they wait for each other.
+/// Concurrent migrations wait for each other, and leave no lock or prepared statement in the pooler's sessions.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn the_schema_is_migrated_through_a_pooler_again_and_again() {
@@ -89,7 +89,7 @@ async fn the_schema_is_migrated_through_a_pooler_again_and_again() {
     run(&fleet.database.owner(), no_locks).await;
 }
 
-/// The regular maintenance works through a pooler too: it makes the partitions for the coming months.
+/// Periodic maintenance must create the partitions for the coming months through a pooler too.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn the_months_to_come_are_made_through_a_pooler() {

@@ -1,4 +1,4 @@
-//! Readiness tells whether the database answers, and liveness whether the process works.
+//! Tests that readiness reflects whether the database responds, and liveness whether the process is working.
 
 use support::command;
 use support::wait::eventually;
@@ -6,7 +6,7 @@ use tokio::task::block_in_place;
 
 use super::{LONG_LIMITS, Scene};
 
-/// The command waits only two seconds for its answer.
+/// Needs an idle machine, because `razz-dealer health` waits only two seconds for a response.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn a_dealer_without_its_database_is_alive_but_not_ready() {
@@ -21,7 +21,7 @@ async fn a_dealer_without_its_database_is_alive_but_not_ready() {
         } else {
             scene.relay.cut();
         }
-        // A single failure may be a lost connection, so the dealer looks a few times.
+        // Readiness changes only after several checks, because a single failure may just be a lost connection.
         eventually("a change of readiness", async || ready() == expected).await;
         assert_eq!((ready(), live()), (expected, Some(0)), "reachable: {is_reachable}");
     }

@@ -1,5 +1,5 @@
-//! A database that can be reached, but is not set up for the service. The error must say what is wrong, and the exit
-//! code must say that trying again does not help.
+//! Tests for a database that is reachable but misconfigured. The error must say what is wrong, and the exit code must
+//! show that a retry will not help.
 
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
@@ -46,7 +46,7 @@ async fn what_an_operator_must_fix_is_no_outage() {
     run(&server, &format!("DROP DATABASE {empty}")).await;
 }
 
-/// A server that refuses has given a reason. That is neither a lost connection nor a silent server.
+/// An error from Postgres must be passed on with its cause, and not be reported as a lost connection or a timeout.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_refusal_of_the_server_keeps_its_reason() {

@@ -1,4 +1,5 @@
-//! Connections that go silent while they are idle, as when a firewall forgets them. New ones work.
+//! Tests for idle database connections that stop responding while new ones still work, as when a firewall drops their
+//! state.
 
 use std::time::Duration;
 
@@ -10,12 +11,12 @@ use support::relay::{Relay, server_of};
 use support::wait::eventually;
 use tokio::time::timeout;
 
-/// Waits until an announcement of one store reaches the other.
+/// Waits until a notification sent by `from` reaches `to`.
 async fn is_announced(from: &PostgresStore, to: &PostgresStore) {
-    // This takes what has arrived earlier.
+    // Discard any earlier notification.
     let _ = timeout(Duration::from_millis(200), to.announced()).await;
     eventually("an announcement", async || {
-        // A poll tells the others that there are watchers.
+        // Polling signals to the other stores that this store has watchers.
         let _ = to.moved(&[]).await;
         from.announce(TABLE);
         timeout(Duration::from_millis(200), to.announced()).await.is_ok()
@@ -34,7 +35,7 @@ async fn silent_connections_are_replaced() {
     is_announced(&playing, &watching).await;
     let (epoch, _) = watching.wallet(&player(1)).await.expect("a wallet");
     relay.restore_for_new_connections();
-    // This commit finds a silent connection in the pool, and opens another one.
+    // This commit finds an unresponsive connection in the pool, and must open a new one.
     watching.confirm(epoch).await.expect("confirmed");
     is_announced(&playing, &watching).await;
     playing.close().await;

@@ -1,5 +1,5 @@
-//! A dealer that stops in the middle of a transaction, while it holds locks. The server ends its session soon, so
-//! nobody else waits for long.
+//! Tests for a dealer that stalls in the middle of a transaction while it holds locks. Postgres must end that session
+//! soon, so that other dealers are not blocked for long.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use support::relay::{Relay, server_of};
 use support::sixes::{Sixes, seated, sent};
 use support::wait::{eventually, eventually_within};
 
-/// The other dealer gets its answer within this time. That is less than the limit of a statement, which is 5 seconds.
+/// The time within which a call to the other dealer must succeed. It is less than the 5-second statement timeout.
 const SOON: Duration = Duration::from_secs(4);
 
 async fn a_stalled_session_delays_nobody_for_long(fleet: &Fleet, settings: PostgresSettings) {
@@ -21,9 +21,9 @@ async fn a_stalled_session_delays_nobody_for_long(fleet: &Fleet, settings: Postg
     let other = fleet.member_by(settings, 61).await;
     let mut table = Sixes::new(1, 20_000, AN_HOUR);
     seated(&mut stalled.client.clone(), &mut table).await;
-    // Otherwise the next COMMIT could be that of the log.
+    // Catch up the signed log first, or the next `COMMIT` could be the log's.
     stalled.dealer.log().catch_up().await.expect("hashed");
-    // Both the table and the wallet of the player are locked when the COMMIT is due.
+    // Stall at the `COMMIT`, when both the table and the player's wallet are locked.
     relay.stop_at(b"COMMIT\0");
     let rebuy = table.add_chips(1, 5);
     let call = tokio::spawn({
@@ -33,7 +33,7 @@ async fn a_stalled_session_delays_nobody_for_long(fleet: &Fleet, settings: Postg
     eventually("the COMMIT", async || relay.has_stopped()).await;
     let mut client = other.client.clone();
     for request in [table.add_chips(1, 7), table.deal(1), table.add_chips(2, 7)] {
-        // The lock can outlast the patience of a call.
+        // Retry, because the lock may be held for longer than a single call waits.
         eventually_within(SOON, &format!("{request:?} to pass the stalled session"), async || {
             let answer = request.send(&mut client).await;
             answer.inspect_err(|status| assert_eq!(status.code(), tonic::Code::Unavailable, "{status:?}"))
@@ -41,7 +41,7 @@ async fn a_stalled_session_delays_nobody_for_long(fleet: &Fleet, settings: Postg
         .await;
     }
     relay.restore();
-    // Its own caller is not told that all is well, and can repeat the request anywhere.
+    // The stalled dealer's caller gets an error, and can retry the request on any dealer.
     let status = call.await.expect("joined").expect_err("it was never committed");
     assert_eq!(status.code(), tonic::Code::Unavailable, "{status:?}");
     let before = table.shown(&mut client, "").await.expect("a table").seq;
@@ -68,7 +68,7 @@ async fn a_stalled_session_behind_a_pooler_ends_soon() {
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn an_action_that_a_stall_delays_is_only_a_warning() {
     let mut scene = super::Scene::with_options(&super::LONG_LIMITS).await;
-    // Both writers open their connections.
+    // Play first, so that both batch writers open their connections.
     scene.go_on().await;
     let (act, mut client) = (scene.next(), scene.client.clone());
     scene.relay.stall();

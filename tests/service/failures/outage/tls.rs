@@ -1,5 +1,5 @@
-//! TLS to the database, and the login, as the URL demands them. The expected results are those of libpq, except where a
-//! case says otherwise.
+//! Tests that the dealer applies the TLS and authentication settings in the database URL. The expected results match
+//! libpq, except where a case says otherwise.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
@@ -16,12 +16,13 @@ use support::relay::server_of;
 use support::sixes::{AT_ONCE, Sixes, next, seated, sent};
 use support::wait::{PATIENCE, eventually, eventually_blocking};
 
-/// The part of a URL after `postgres://`, with variables after spaces. Then words of the error, or "" if it connects.
+/// A connection string and a substring of the expected error, which is empty if the connection must succeed. The
+/// connection string is the URL after `postgres://`, followed by space-separated environment variables.
 type Case = (&'static str, &'static str);
 
 const RECIPE: &str = "version 3 certificate that has its host name in subjectAltName";
 
-/// A server with TLS. Commands run in the folder of its certificates.
+/// A Postgres server with TLS. Commands run in the folder that holds its certificates.
 pub struct Server {
     pub fleet: Fleet,
     pub cluster: Cluster,
@@ -60,7 +61,8 @@ impl Server {
         }
     }
 
-    /// Changes the certificate of the server, and waits until the first case shows it. Then checks all cases.
+    /// Replaces the server's certificate, waits until the first case gives its expected result, and then checks all
+    /// cases.
     fn present(&self, name: &str, cases: &[Case]) {
         script(&["present", &self.cluster.folder().display().to_string(), name]);
         let (case, words) = cases[0];
@@ -69,7 +71,7 @@ impl Server {
         self.check(cases);
     }
 
-    /// Copies files to where libpq looks for them, in the home folder of this name.
+    /// Copies files to `home/.postgresql`, where libpq looks for them by default.
     pub fn install(&self, home: &str, files: &[(&str, &str)]) {
         let folder = self.path(home).join(".postgresql");
         std::fs::create_dir_all(&folder).expect("a folder");
@@ -117,7 +119,7 @@ async fn only_the_given_roots_are_trusted() {
         ("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt&sslcrl=revoked.crl", "Revoked"),
         ("dealer@127.0.0.1?sslmode=require&ssl_max_protocol_version=TLSv1.2&sslsni=0", ""),
         ("dealer@127.0.0.1?sslmode=require&sslrootcert=server.key", "PEM"),
-        // libpq would connect, and check nothing.
+        // libpq would connect here without verifying the certificate.
         ("dealer@127.0.0.1?sslmode=require&sslrootcert=missing.crt", "sslrootcert missing.crt"),
     ]);
 }
@@ -144,11 +146,11 @@ async fn a_certificate_is_taken_or_the_error_says_how_to_make_one() {
         ],
     );
     server.present("expired", &[("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt", "xpired")]);
-    // libpq would take the common name.
+    // libpq would accept the common name in place of a `subjectAltName`.
     server.present("nameless", &[("dealer@localhost?sslmode=verify-ca&sslrootcert=ca.crt", ""), (FULL, RECIPE)]);
     let text = Command::new("openssl").args(["x509", "-text", "-in"]).arg(server.path("manual.crt")).output_in_time();
     if String::from_utf8_lossy(&text.expect("openssl").stdout).contains("Version: 1") {
-        // That is no reason to connect without TLS.
+        // An unusable certificate must not cause a fallback to an unencrypted connection.
         server.present("manual", &[("dealer@localhost?sslmode=require", RECIPE), ("plain@localhost", RECIPE)]);
     }
     server.check(&[(FULL, RECIPE)]);
@@ -192,7 +194,7 @@ async fn the_login_is_the_one_that_the_url_demands() {
         ("dealer@127.0.0.1?require_auth=scram-sha-256", "require_auth does not allow"),
     ]);
 
-    // Hands are played, and notifications arrive, over connections that the dealer has verified itself.
+    // Check that play and notifications work over connections whose certificate the dealer has verified itself.
     let roots = server.path("ca.crt").display().to_string();
     let url = format!("{}?sslmode=verify-full&sslrootcert={roots}&keepalives_idle=30", server.fleet.database.dealer());
     let member = server.fleet.member_by(PostgresSettings::new(&url), 3).await;

@@ -1,4 +1,5 @@
-//! The URLs that psql takes. Each works, or the message names the part that cannot be honoured.
+//! Tests the database URLs that psql accepts. Each must either work or produce a message that names the unsupported
+//! part.
 
 use std::net::TcpListener;
 use std::path::Path;
@@ -10,7 +11,7 @@ use support::fleet::Fleet;
 use support::relay::server_of;
 use support::wait::PATIENCE;
 
-/// The part after `postgres://`, and the same of each server.
+/// Each case holds a URL and the expected URL of each server, all without the `postgres://` prefix.
 #[test]
 fn a_url_is_split_into_its_servers() {
     let cases: [(&str, &[&str]); 12] = [
@@ -92,7 +93,7 @@ async fn each_parameter_is_taken_or_named() {
         let is_right = ended.err.contains(words) && (code != 0 || ended.err.contains("warning") != words.is_empty());
         assert!(ended.code == Some(code) && is_right, "{url}: {:?} {}", ended.code, ended.err);
     }
-    // Without the parameter, `migrate` would wait for ever.
+    // Without `connect_timeout`, `migrate` would wait forever for this unresponsive server.
     let silent = format!("postgres://owner@{}/razz?connect_timeout=2", silent.local_addr().expect("an address"));
     let ended = run(&["migrate", "--database", &silent]);
     assert!(ended.code == Some(3) && ended.err.contains("connect_timeout"), "{}", ended.err);
@@ -104,7 +105,7 @@ async fn each_parameter_is_taken_or_named() {
     assert_eq!(serve.terminate(), Some(0));
 }
 
-/// Starts and stops a service. Returns its log.
+/// Starts and stops a service in `folder`, and returns its log output.
 fn serve_in(folder: &Path, database: &str) -> String {
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", database]);
     serve.current_dir(folder);

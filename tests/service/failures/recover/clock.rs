@@ -1,4 +1,4 @@
-//! Whether a hand is due depends on the clock of the database, not on that of the machine where `recover` runs.
+//! Tests that the database's clock decides whether a hand is due, not the clock of the machine that runs `recover`.
 
 use support::database::{self, Database};
 use support::house::{AN_HOUR, Ground, House, settings};
@@ -15,7 +15,8 @@ async fn the_clock_of_the_database_counts() {
     house.play_out(hand).await;
     house.close().await;
     says(&recover(&ground, &[]), &["0 are due\n0 settled"]);
-    // Each database has its own catalog, so only this one's clock moves beyond the `settle_after` of the hand.
+    // Move the database's clock past the hand's `settle_after`. Other databases are unaffected, as each has its own
+    // catalog.
     let ahead = ["now", "clock_timestamp", "statement_timestamp"].map(|clock| {
         format!(
             "ALTER FUNCTION pg_catalog.{clock}() RENAME TO true_{clock}; \

@@ -1,4 +1,4 @@
-//! Tables with damaged records do not block other tables. They are reported, and every other hand is settled when it is
+//! Tests that tables with damaged records are reported, and do not prevent other tables' hands from being settled when
 //! due.
 
 use std::sync::Arc;
@@ -20,7 +20,7 @@ fn table(number: u8) -> TableId {
     TableId([number; 16])
 }
 
-/// Plays a hand of two players that ends with the first fold. It is due to be settled a millisecond later.
+/// Plays a two-player hand that ends with the first fold and is due for settlement a millisecond later.
 async fn played_out(house: &House, table: TableId) {
     let settings = Settings { settle_after_ms: 1, ..settings() };
     house.dealer.create_table(table, settings.into(), &context()).await.expect("a table");
@@ -53,7 +53,7 @@ async fn damaged_tables_stand_in_nobodys_way() {
     for number in 1..=2 {
         house.dealer.deposit(player(number), chips(10_000), &context()).await.expect("a deposit");
     }
-    // The last table is the one without damage. It is due last, and has the highest id.
+    // Only the last table stays undamaged. It is due last, and has the highest ID.
     for number in 1..=DAMAGED + 1 {
         played_out(&house, table(number)).await;
     }
@@ -84,7 +84,7 @@ async fn damaged_tables_stand_in_nobodys_way() {
     assert_eq!(round.settled, 1);
     let latest = position(&*house.store, sound).await.latest.expect("a hand");
     assert!(!latest.is_open, "it is settled");
-    // A hand that has just failed is not tried again at once, and not reported again.
+    // A hand whose settlement has just failed is not retried immediately, and not reported again.
     let again = house.dealer.settle_overdue(&mut idle).await.expect("looked at");
     assert_eq!((again.settled, again.failed.len()), (0, 0));
     house.close().await;

@@ -1,6 +1,6 @@
-//! Hands that are left over after a crash, or because the caller forgot them (promise 2). An open hand waits for its
-//! players. A hand that is played out waits for Settle, or until its `settle_after` has passed. Then a dealer settles
-//! it by itself, and only once.
+//! Tests the recovery of hands left behind by a crash or by a caller that forgot them (promise 2 of
+//! docs/guarantees.md). An open hand waits for its players. A played-out hand waits for `Settle` until its
+//! `settle_after` has passed, and then a dealer settles it automatically, exactly once.
 
 mod clock;
 mod damaged;
@@ -16,7 +16,7 @@ use support::sixes::{next, sent};
 
 use table::{Table, positions, settlements};
 
-/// Runs `razz-dealer recover` to its end.
+/// Runs `razz-dealer recover` to completion.
 fn recover(ground: &Ground, more: &[&str]) -> Ended {
     run(&[&["recover", "--database", &ground.dealer_url()], more].concat())
 }
@@ -28,7 +28,7 @@ fn says(ended: &Ended, parts: &[&str]) {
     }
 }
 
-/// A killed service leaves a hand that waits for a player, a hand that waits to be settled, and a table without a hand.
+/// The service is killed with a hand waiting for a player, a hand waiting to be settled, and a table without a hand.
 async fn open_hands_wait(ground: &Ground) {
     let serve = ground.serve();
     let mut client = serve.client().await;
@@ -61,7 +61,7 @@ async fn open_hands_wait(ground: &Ground) {
     tokio::time::sleep(Duration::from_millis(1_500)).await;
     for (table, shown) in tables.iter().zip(&shown) {
         let now = table.sixes.hand(&mut client, "").await.expect("a hand");
-        // Another dealer computes this time from the age of the last record.
+        // Allow a second's difference, because a new dealer computes `settle_time` from the age of the last record.
         let seconds = |hand: &pb::Hand| hand.settle_time.map_or(0, |time| time.seconds);
         assert!((seconds(&now) - seconds(shown)).abs() <= 1, "{now:?}");
         let now = pb::Hand { settle_time: shown.settle_time, ..now };
@@ -80,13 +80,13 @@ async fn open_hands_wait(ground: &Ground) {
     ground.reconcile().await;
 }
 
-/// The `recover` command settles a hand of a killed service: once, and not before it is due.
+/// After a crash, the `recover` command settles a hand exactly once, and not before it is due.
 async fn the_command_settles_what_is_due(ground: &Ground) {
     const AFTER: u32 = 8_000;
     let serve = ground.serve();
     let mut client = serve.client().await;
     let mut tables = [Table::new(1, AFTER), Table::new(2, AN_HOUR)];
-    // The hand that is due soon is played last.
+    // Play the hand with the short `settle_after` last, so that it is not yet due at the first check.
     for table in tables.iter_mut().rev() {
         table.seat(&mut client).await;
         table.play_out(&mut client).await;
@@ -106,7 +106,7 @@ async fn the_command_settles_what_is_due(ground: &Ground) {
     assert_eq!(settlements(&*store, tables[1].id()).await, [], "this hand has an hour");
     store.close().await;
     ground.reconcile().await;
-    // A Settle call for the settled hand still succeeds, and the table plays on.
+    // A `Settle` call for the settled hand still succeeds, and play continues at the table.
     let serve = ground.serve();
     let mut client = serve.client().await;
     let [table, _] = &mut tables;
@@ -117,8 +117,8 @@ async fn the_command_settles_what_is_due(ground: &Ground) {
     ground.reconcile().await;
 }
 
-/// The service is killed with one hand in the middle of play and one hand played out. Voiding them gives every chip
-/// back. The command and the call do the same, and only the first one counts.
+/// The service is killed with one hand in play and one played out. Voiding them restores every player's stack. The
+/// `void` command and the `VoidHand` call are equivalent, and only the first to arrive takes effect.
 async fn a_voided_hand_gives_every_chip_back(ground: &Ground) {
     let serve = ground.serve();
     let mut client = serve.client().await;

@@ -1,4 +1,5 @@
-//! Dealers settle overdue hands by themselves: in time, only once among all dealers, and under a name of their own.
+//! Tests that dealers settle overdue hands automatically: on time, exactly once across all dealers, and as the actor
+//! `dealer`.
 
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use support::wait::eventually_within;
 
 use super::table::{Table, position, settlements};
 
-/// Who settles a hand that nobody has settled, and under which request id.
+/// Returns the actor and request ID that an automatic settlement records.
 fn by_dealer() -> (String, String) {
     ("dealer".to_owned(), "settle".to_owned())
 }
@@ -23,7 +24,7 @@ async fn stands(members: &[Scene], table: &Table) -> Position {
     position(&*members[0].store, table.id()).await
 }
 
-/// Lets the dealer look for overdue hands once. Returns how many it has settled.
+/// Makes the dealer scan for overdue hands once, and returns how many it settled.
 async fn settle_overdue(member: &Scene) -> u32 {
     let round = member.dealer.settle_overdue(&mut IdleHands::default()).await.expect("looked at");
     assert!(round.failed.is_empty(), "{:?}", round.failed);
@@ -74,7 +75,6 @@ async fn three_dealers_and_a_caller_settle_a_hand_once() {
     fleet.reconcile().await;
 }
 
-/// Running services settle overdue hands by themselves, and each hand only once.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn running_services_settle_overdue_hands() {
@@ -109,7 +109,7 @@ fn update(table: &Table, settle_after_ms: u32, id: &str) -> Request {
     })
 }
 
-/// When the latest hand is settled without a request.
+/// Returns the time at which the latest hand will be settled automatically.
 async fn deadline(member: &Scene, table: &Table) -> Option<i64> {
     let hand = member.dealer.table(table.id(), &Viewer::Public).await.expect("a table").hand.expect("a hand");
     hand.settles_at.map(|due| due.0)
@@ -132,7 +132,7 @@ async fn a_hand_is_settled_after_the_time_that_it_began_with() {
         assert_eq!(settle_overdue(member).await, 0, "nothing is settled before its time");
     }
     table.settle(&mut client).await;
-    // The next hand starts with the new time. A change during the hand does not affect it.
+    // The next hand starts with the new `settle_after`, and a change during that hand does not affect it.
     table.last = Some(sent(&mut client, &table.sixes.deal(2)).await);
     sent(&mut client, &update(&table, AN_HOUR, "later")).await;
     table.play_out(&mut client).await;
@@ -145,8 +145,8 @@ async fn a_hand_is_settled_after_the_time_that_it_began_with() {
     fleet.reconcile().await;
 }
 
-/// Each actor has their own request ids. So a caller who uses the id of the dealer's own request stands in nobody's
-/// way.
+/// Request IDs are scoped to their actor, so a caller that uses the ID of the dealer's automatic settlement does not
+/// block that settlement.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_callers_request_id_is_never_taken_for_the_dealers_own() {

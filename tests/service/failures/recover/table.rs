@@ -1,4 +1,4 @@
-//! Tables whose hands are not settled at once when they end.
+//! A fixture for tables whose hands are not settled immediately when play ends.
 
 use razz_dealer::client::Client;
 use razz_dealer::engine::Event;
@@ -10,19 +10,20 @@ use razz_dealer::store::{Position, Store};
 use support::house::Ground;
 use support::sixes::{Done, Request, Sixes, next, seated, sent};
 
-/// A table of six players. Its hands are settled on request, or when their time is up.
+/// A table of six players. Its hands are settled on request, or once `settle_after` has passed.
 pub struct Table {
     pub sixes: Sixes,
     pub bots: Bots,
     pub last: Option<Done>,
-    /// The id of the request that settled the latest hand.
+    /// The ID of the request that settled the latest hand.
     pub settled: String,
 }
 
 impl Table {
     pub fn new(number: u8, settle_after_ms: u32) -> Table {
         let bots = Bots::new(u64::from(number));
-        // The decks are random. With short stacks, one player could win all chips, and no next hand could be dealt.
+        // Use deep stacks. The decks are random, so a player could otherwise win all the chips and prevent the next
+        // deal.
         Table { sixes: Sixes::new(number, 20_000, settle_after_ms), bots, last: None, settled: String::new() }
     }
 
@@ -46,12 +47,12 @@ impl Table {
         }
     }
 
-    /// The hand in the last answer.
+    /// Returns the hand in the last response.
     pub fn latest(&self) -> &pb::Hand {
         self.last.as_ref().and_then(|last| last.hand.as_ref()).expect("a hand")
     }
 
-    /// The request to settle the latest hand.
+    /// Builds a request to settle the latest hand.
     pub fn settlement(&mut self) -> Request {
         let latest = self.latest().clone();
         self.sixes.settle(&latest)
@@ -65,20 +66,20 @@ impl Table {
         assert_eq!(self.latest().status(), pb::HandStatus::Settled);
     }
 
-    /// The chips of each seat.
+    /// Returns each seated player's chips.
     pub async fn chips(&self, client: &mut Client) -> Vec<i64> {
         let table = self.sixes.shown(client, "").await.expect("a table");
         table.players.iter().map(|player| player.chips).collect()
     }
 }
 
-/// Where a table and its latest hand stand.
+/// Returns the stored position of a table and its latest hand.
 pub async fn position(store: &dyn Store, table: TableId) -> Position {
     let stored = store.table(table).await.expect("read").expect("a table");
     store.position(table, stored.latest.map(|latest| latest.id)).await.expect("read").expect("a table")
 }
 
-/// Where each of the tables stands.
+/// Returns the stored position of each table.
 pub async fn positions(ground: &Ground, tables: &[Table]) -> Vec<Position> {
     let store = ground.store().await;
     let mut positions = Vec::new();
@@ -89,7 +90,7 @@ pub async fn positions(ground: &Ground, tables: &[Table]) -> Vec<Position> {
     positions
 }
 
-/// For each settled hand of the table, who settled it and the request id.
+/// Returns the actor and request ID of each settlement at the table.
 pub async fn settlements(store: &dyn Store, table: TableId) -> Vec<(String, String)> {
     let hands = store.hands_of(table, 0, u32::MAX).await.expect("the hands");
     let records = hands.iter().flat_map(|hand| &hand.records);
