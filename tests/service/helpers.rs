@@ -1,4 +1,4 @@
-//! The helpers that could make other tests check less, or hang.
+//! Tests the support helpers whose bugs could weaken other tests or make them hang.
 
 use std::time::Duration;
 

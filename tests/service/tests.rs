@@ -1,7 +1,7 @@
-//! The tests of the running service, by subject. They use real sockets, databases and processes, so most of their time
-//! is spent waiting. They are built without optimisation: put code that computes much into `tests/support`.
+//! Tests of the running service, grouped by subject. They use real sockets, databases and processes, so they spend most
+//! of their time waiting. They are built without optimisation, so put CPU-heavy code in `tests/support`.
 //!
-//! `cargo test` runs the quick ones, on SQLite. The others say in their `#[ignore]` what they need.
+//! `cargo test` runs the quick tests, on SQLite. The others state what they need in their `#[ignore]` attribute.
 
 mod api;
 mod audit;

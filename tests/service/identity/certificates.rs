@@ -1,4 +1,4 @@
-//! Callers with a client certificate.
+//! Tests how a caller's name and roles are read from a client certificate.
 
 use std::process::Command;
 
@@ -7,7 +7,7 @@ use support::command::OutputInTime;
 
 use super::guarded::now;
 
-/// A certificate for a day, with these alternative names.
+/// Creates a certificate that is valid for one day and has the given subject alternative names.
 fn certificate(names: &str) -> Vec<u8> {
     let folder = tempfile::tempdir().expect("a folder");
     let mut openssl = Command::new("openssl");

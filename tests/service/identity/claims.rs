@@ -1,4 +1,4 @@
-//! Tokens as Auth0, Keycloak and Cognito issue them, with the options of the manual.
+//! Tests tokens in the formats of Auth0, Keycloak and Cognito, using the options that the manual gives for each.
 
 use razz_dealer::pb::CallerRole::{self, Auditor, Cashier, Platform, Player, TableManager};
 use serde_json::{Value, json};
@@ -9,10 +9,11 @@ use super::provider::{Provider, RsaKey, caller};
 
 const UUID: &str = "f1c4f64e-2c0c-4cda-8c9f-9f3f8f3a2b0e";
 
-/// Changes to the usual claims, and the roles that they give, or words of the refusal. `null` removes a claim.
+/// Overrides for the default claims, and either the expected roles or part of the expected error message. An override
+/// of `null` removes the claim.
 type Case = (Value, Result<&'static [CallerRole], &'static str>);
 
-/// Starts a dealer with these options and variables, and calls it with each token.
+/// Starts a dealer with the given options and environment variables, and calls it with a token for each case.
 async fn check(options: &[&str], variables: &[(&str, &str)], usual: &Value, cases: &[Case]) {
     let (provider, key) = (Provider::start().await, RsaKey::new());
     let (mut signing, mut encryption) = (key.public("a+b/c="), key.public("enc"));

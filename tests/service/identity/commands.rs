@@ -1,4 +1,4 @@
-//! The commands for access control, as an operator without an identity provider uses them.
+//! Tests the access control commands that an operator uses when there is no identity provider.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;

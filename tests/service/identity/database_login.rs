@@ -1,4 +1,5 @@
-//! The chart and `compose.yaml` give the dealer its login in `PGUSER` and `PGPASSWORD`, where it needs no encoding.
+//! Tests database credentials in `PGUSER` and `PGPASSWORD`. The Helm chart and `compose.yaml` use these variables
+//! because their values need no URL encoding.
 
 use std::net::TcpListener;
 

@@ -1,4 +1,4 @@
-//! A service that checks who calls, and callers with tokens for it.
+//! A test server that requires authentication, and helpers that issue tokens for it.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -23,28 +23,28 @@ use zeroize::Zeroizing;
 
 pub use support::requests::TABLE;
 
-/// What the tokens of the service must say.
+/// Returns the audience and issuer that the server requires in a token.
 pub fn rules() -> TokenRules {
     TokenRules { audience: "razz-dealer".to_owned(), issuer: Some("tests".to_owned()) }
 }
 
-/// A signing key made from this byte.
+/// Returns a deterministic signing key whose seed repeats `byte`.
 pub fn key(byte: u8) -> SigningKey {
     SigningKey::new(&Zeroizing::new([byte; 32])).expect("a key")
 }
 
-/// Now, in microseconds since 1970.
+/// Returns the current time in microseconds since the Unix epoch.
 pub fn now() -> i64 {
     World::system().now()
 }
 
-/// A token of this key for somebody who is known for some seconds.
+/// Issues a token for `name` and `roles` that is signed with `key` and expires after `seconds`.
 pub fn token(key: &SigningKey, roles: &[Role], name: &str, seconds: i64) -> String {
     let caller = Caller::new(name, roles.to_vec(), Some(Micros(now() + seconds * 1_000_000))).expect("a caller");
     key.issue(&caller, &rules(), Micros(now())).expect("a token")
 }
 
-/// A scene whose service asks for tokens.
+/// A test server that requires a token from its callers.
 pub struct Guarded {
     scene: Scene,
     folder: TempDir,
@@ -59,14 +59,14 @@ impl Deref for Guarded {
 }
 
 impl Guarded {
-    /// A service that knows the key 1.
+    /// Starts a server on a new SQLite database. The server accepts tokens signed with key 1.
     pub async fn start() -> Guarded {
         let folder = tempfile::tempdir().expect("a folder");
         let store = Arc::new(SqliteStore::open(&folder.path().join("x.db")).await.expect("a store"));
         Guarded::in_folder(folder, store).await
     }
 
-    /// The same on this store.
+    /// Starts a server on `store`. The server accepts tokens signed with key 1.
     pub async fn over(store: Arc<dyn Store>) -> Guarded {
         Guarded::in_folder(tempfile::tempdir().expect("a folder"), store).await
     }
@@ -82,22 +82,22 @@ impl Guarded {
         Guarded { scene: Scene::serve(store, dealer, incoming).await, folder }
     }
 
-    /// The key set that the service reads.
+    /// Returns the path of the key set file that the server reads.
     pub fn keys(&self) -> PathBuf {
         self.folder.path().join("keys.json")
     }
 
-    /// A client for somebody with these roles.
+    /// Connects a client with a token for `name` and `roles`.
     pub async fn client(&self, roles: &[Role], name: &str) -> Client {
         self.client_with(&token(&key(1), roles, name, 3600)).await
     }
 
-    /// A client with this token.
+    /// Connects a client that authenticates with `token`.
     pub async fn client_with(&self, token: &str) -> Client {
         self.client_at(self.address(), token).await
     }
 
-    /// The same through a proxy.
+    /// Connects a client with `token` to `address`, which may be that of a proxy.
     pub async fn client_at(&self, address: SocketAddr, token: &str) -> Client {
         let file = tempfile::NamedTempFile::new_in(self.folder.path()).expect("a file");
         let (_, path) = file.keep().expect("it stays");
@@ -105,7 +105,7 @@ impl Guarded {
         Client::connect(Address::from(address).with_token(Some(path))).await.expect("a client")
     }
 
-    /// Deals a hand to the players ann and bob, and returns it as everybody sees it.
+    /// Creates a table, seats ann and bob, deals a hand, and returns its public view.
     pub async fn deal(&self) -> pb::Hand {
         let mut platform = self.client(&[Role::Platform, Role::Cashier], "lobby").await;
         let settings = pb::TableSettings {
@@ -141,12 +141,12 @@ impl Guarded {
         platform.dealer.deal(deal).await.expect("a hand").into_inner().hand.expect("a hand")
     }
 
-    /// Stops the service, and closes its store.
+    /// Stops the server and closes its store.
     pub async fn close(self) {
         self.scene.stop().await;
     }
 
-    /// Stops the service. Its files stay until the folder is dropped.
+    /// Stops the server and returns its temporary directory. The files remain until the directory is dropped.
     pub async fn stop(self) -> TempDir {
         self.scene.stop_server().await;
         self.folder

@@ -1,4 +1,4 @@
-//! A key set at the URL of an identity provider, which changes its keys without notice.
+//! Tests downloading the key set from an identity provider, which may rotate its keys at any time.
 
 use razz_dealer::identity::Role;
 use serde_json::json;
@@ -8,7 +8,7 @@ use support::wait::{PATIENCE, eventually};
 use super::guarded::{key, token};
 use super::provider::{Provider, RsaKey, answer, caller};
 
-/// A token that is signed with the key of this number.
+/// Returns a platform token signed with test key `number`.
 fn of_key(number: u8) -> String {
     token(&key(number), &[Role::Platform], "lobby", 600)
 }
@@ -35,7 +35,7 @@ async fn a_new_key_is_fetched_and_invented_ones_cause_few_downloads() {
     let allowed = 3 + usize::try_from(clock.elapsed().as_secs() / 10).expect("small");
     assert!(provider.requests() <= allowed, "{} downloads", provider.requests());
 
-    // Its token is refused during the cooldown, but not for ever.
+    // A token with a new key is rejected during the download cooldown, but accepted after it.
     provider.publish(&[key(2).public(), key(3).public()]);
     let third = of_key(3);
     eventually("the third key", async || caller(&serve, &third).await.is_ok()).await;
@@ -57,7 +57,7 @@ async fn the_last_good_set_stays() {
         (vec![answer("503 Service Unavailable", "")], "503"),
         (vec![answer("200 OK", "<html>")], "not a JSON Web Key Set"),
         (vec![answer("200 OK", r#"{"keys":[]}"#)], "there is no key"),
-        // It hangs.
+        // With no response configured, the provider hangs.
         (vec![], ""),
     ] {
         provider.publish(&[key(1).public()]);
@@ -75,7 +75,7 @@ async fn the_last_good_set_stays() {
 async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
     let (provider, rsa) = (Provider::start().await, RsaKey::new());
     let mut padded = rsa.public("padded");
-    // Three bytes of zero before the modulus.
+    // Pad the modulus with three leading zero bytes.
     padded["n"] = format!("AAAA{}==", padded["n"].as_str().expect("a modulus")).into();
     let skipped = [
         json!({ "kid": "weak", "kty": "RSA", "n": "_".repeat(172), "e": "AQAB" }),
@@ -98,7 +98,7 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
     }
 }
 
-/// The exit code is 3 if a restart may help.
+/// The exit code is 3 if a restart may fix the error, and 2 otherwise.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
 async fn a_dealer_does_not_start_without_keys() {

@@ -1,4 +1,4 @@
-//! A table manager runs tables, but uncovers no card and decides nothing for a player.
+//! Tests that a table manager can run tables, but cannot reveal cards or make decisions for a player.
 
 use razz_dealer::client::{Client, reason};
 use razz_dealer::grpc::ROLES;
@@ -17,7 +17,7 @@ fn refusal<T>(answer: Result<T, Status>) -> String {
     answer.err().map(|status| reason(&status)).unwrap_or_default()
 }
 
-/// The time to act, the time bank and the time to reconnect.
+/// Returns settings with the given time to act, time bank and reconnect time, in that order.
 fn clock(seconds: [i64; 3]) -> pb::TableSettings {
     let [time_to_act, time_bank, reconnect_time] =
         seconds.map(|seconds| (seconds > 0).then_some(prost_types::Duration { seconds, nanos: 0 }));
@@ -40,7 +40,8 @@ fn the_calls_of_players_auditors_and_operators_are_closed() {
     }
 }
 
-/// The platform calls the other dealer, so the manager's dealer begins each command with a stale table.
+/// Checks which settings a table manager may change. The platform calls `other`, so with two dealers the manager's
+/// dealer starts each command with a stale table.
 async fn check_settings(one: &Guarded, other: &Guarded) {
     let mut manager = one.client(&[TableManager, Cashier, Operator], "host").await;
     let mut platform = other.client(&[TableManager, Platform], "lobby").await;
@@ -51,7 +52,8 @@ async fn check_settings(one: &Guarded, other: &Guarded) {
     assert_eq!(refusal(manager.tables.create_table(create(TABLE, open.clone())).await), NO);
     manager.tables.create_table(create(TABLE, usual.clone())).await.expect("a table");
     manager.wallets.deposit(deposit(1, 500)).await.expect("chips");
-    // Before, after, the mask, and the refusals at an empty table and with a player.
+    // Each case has the old settings, the new settings, the update mask, and the expected error reasons with no player
+    // and with one player seated.
     let cases = [
         (&usual, open.clone(), "open_decks", [NO, NO]),
         (&usual, open.clone(), "display_name", ["", ""]),

@@ -1,4 +1,4 @@
-//! Who may call: tokens, the table of roles, and what each caller may ask about players.
+//! Tests authentication and authorisation: tokens, roles, and which players' data each caller may access.
 
 mod actors;
 mod certificates;

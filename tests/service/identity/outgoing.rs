@@ -1,4 +1,4 @@
-//! Outgoing HTTPS: whom it trusts, and its proxy.
+//! Tests certificate verification and proxy settings for outgoing HTTPS.
 
 use std::process::Command;
 use std::sync::{Arc, Mutex};
@@ -14,7 +14,8 @@ use super::provider::{Provider, openssl};
 
 const NEW: &str = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes";
 
-/// A command in the folder of the provider. Its only variables are these, with spaces between them.
+/// Builds a command that runs in the provider's directory. Its environment contains only `variables`, a space-separated
+/// list of `NAME=value` pairs.
 fn beside(provider: &Provider, arguments: &[&str], variables: &str) -> Command {
     let mut command = command(arguments);
     command.current_dir(provider.dealer().get_current_dir().expect("a folder")).env_clear();
@@ -22,7 +23,8 @@ fn beside(provider: &Provider, arguments: &[&str], variables: &str) -> Command {
     command
 }
 
-/// Downloads the keys. `words` are those of the error, or empty.
+/// Runs a command that downloads the key set. It must fail with an error containing `words`, or succeed if `words` is
+/// empty.
 fn download(provider: &Provider, variables: &str, words: &str) {
     provider.publish(&[key(1).public()]);
     let print = beside(provider, &["config", "print", "--strict", "--token-keys", &provider.url], variables);
@@ -31,7 +33,7 @@ fn download(provider: &Provider, variables: &str, words: &str) {
     assert!(!out.contains("geheim") && !err.contains("geheim"), "{variables}: {out} {err}");
 }
 
-/// The results are those of curl 7.88 with OpenSSL.
+/// The expected results match those of curl 7.88 with OpenSSL.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
 async fn a_certificate_is_trusted_as_by_curl() {
@@ -72,7 +74,8 @@ async fn a_certificate_is_trusted_as_by_curl() {
     }
 }
 
-/// No test has the key of a public authority. But one that only has its name shows whether the real one is known.
+/// A test cannot sign as a public CA, so this one uses a test CA with the same name. A signature error then shows that
+/// the real CA is trusted, and an unknown issuer error shows that it is not.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
 async fn a_private_authority_is_added_to_the_public_ones() {
@@ -105,7 +108,8 @@ async fn a_private_authority_is_added_to_the_public_ones() {
     }
 }
 
-/// A proxy for `geheim:p@ss`. Returns its address, and the targets of its tunnels.
+/// Starts a proxy that requires the credentials `geheim:p@ss`. Returns its address and a shared list of the targets of
+/// its tunnels.
 async fn proxy() -> (String, Arc<Mutex<Vec<String>>>) {
     async fn tunnel(socket: TcpStream, targets: Arc<Mutex<Vec<String>>>) -> std::io::Result<()> {
         let (mut socket, mut head) = (BufReader::new(socket), String::new());
@@ -151,7 +155,7 @@ async fn only_the_option_sets_a_proxy() {
         assert_eq!(tunnels(), count, "{variables}");
     }
 
-    // The provider now stands for the receiver of a webhook, and closes each connection without an answer.
+    // Reuse the provider as a webhook receiver that closes each connection without responding.
     provider.answer_with(&[String::new()]);
     for (variable, words) in [("HTTPS_PROXY", "name the proxy in --https-proxy"), ("RAZZ_HTTPS_PROXY", "route is")] {
         let arguments = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--log", "debug", "--database", variable];

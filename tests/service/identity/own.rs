@@ -1,4 +1,4 @@
-//! A player finds only their own hands and transfers, also if they ask without a filter. Only auditors open decks.
+//! Tests that players see only their own data, even without a filter, and that only auditors can open decks.
 
 use razz_dealer::client::{Client, reason};
 use razz_dealer::identity::Role;
@@ -11,7 +11,7 @@ use super::guarded::{Guarded, TABLE, key, token};
 use crate::log::evidence::{opening, when_logged};
 use crate::reports::compare::counted;
 
-/// Ann and bob play a hand to its end, because only then it is exported. Returns its id.
+/// Plays a hand between ann and bob to the end, because only finished hands are exported. Returns the hand's ID.
 async fn played(scene: &Guarded) -> String {
     let mut hand = scene.deal().await;
     let mut lobby = scene.client(&[Role::Platform], "lobby").await;
@@ -29,7 +29,7 @@ async fn played(scene: &Guarded) -> String {
     hand.hand_id
 }
 
-/// How many hands are listed, and how many are exported.
+/// Returns the number of listed hands and the number of exported hands that match `filter`.
 async fn found(client: &mut Client, filter: Option<pb::HandFilter>) -> (usize, i32) {
     let list = pb::ListHandsRequest { filter: filter.clone(), ..pb::ListHandsRequest::default() };
     let hands = client.histories.list_hands(list).await.expect("a list").into_inner().hands;

@@ -1,4 +1,5 @@
-//! A player's own stream shows whether they are connected. Without it, they get `reconnect_time` (R38).
+//! Tests that a player counts as connected while their own stream is open. A disconnected player gets `reconnect_time`
+//! (R38).
 
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ async fn watch(client: &mut Client, as_player: &str) -> Updates {
     updates
 }
 
-/// Checks the next events of a stream.
+/// Checks that the next events on the stream have the `expected` texts.
 async fn expect(updates: &mut Updates, expected: &[&str]) {
     let mut texts = Vec::new();
     let read = async {
@@ -56,7 +57,8 @@ async fn r38_a_player_is_connected_while_they_watch() {
     let mut table = watch(&mut platform, "").await;
     let (mut ann, mut bob) = (scene.client(&[Role::Player], "ann").await, scene.client(&[Role::Player], "bob").await);
 
-    // The platform's stream says nothing about ann. Bob has another stream.
+    // Closing these streams disconnects nobody: the platform's stream does not count for ann, and bob has a second
+    // stream.
     drop(watch(&mut platform, "ann").await);
     let of_bob = watch(&mut bob, "").await;
     drop(watch(&mut bob, "").await);
@@ -67,14 +69,14 @@ async fn r38_a_player_is_connected_while_they_watch() {
     let of_ann = watch(&mut ann, "").await;
     expect(&mut table, &["Seat 1 has reconnected"]).await;
 
-    // The dealer that ann used before reports her too late.
+    // Simulate a late disconnect report from ann's previous dealer. Her stream is still open, so she is reconnected.
     let (dealer, id) = (scene.dealer.clone(), table_id(TABLE));
     let of_dealer = RequestContext { actor: "dealer".to_owned(), ..context() };
     let gone = TableCommand::SetConnected { player: player_id("ann"), connected: false };
     dealer.change_table(id, gone, &of_dealer).await.expect("reported");
     expect(&mut table, &["Seat 1 has disconnected", "Seat 1 has reconnected"]).await;
 
-    // The platform can know that a stream is dead. Only a new one proves that bob is back.
+    // The platform may know that an open stream is dead, so after its report only a new stream reconnects bob.
     let (table_id, player_id, request_id) = (TABLE.to_owned(), "bob".to_owned(), "late".to_owned());
     let late = pb::SetConnectedRequest { table_id, player_id, connected: Some(false), request_id };
     platform.tables.set_connected(late).await.expect("reported");
@@ -86,7 +88,8 @@ async fn r38_a_player_is_connected_while_they_watch() {
     let of_bob = watch(&mut bob, "").await;
     expect(&mut table, &["Seat 2 has reconnected"]).await;
 
-    // A dealer that stops sends its players to another one. Only bob, who does not answer, has lost the connection.
+    // On shutdown, players are expected to move to another dealer. Only bob, whose client does not respond, is reported
+    // as disconnected.
     relay.stall();
     let _folder = scene.stop().await;
     tokio::time::sleep(Duration::from_secs(3)).await;

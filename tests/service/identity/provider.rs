@@ -1,4 +1,4 @@
-//! An identity provider on 127.0.0.1: it publishes a key set over HTTPS, and signs tokens with RSA.
+//! A mock identity provider on 127.0.0.1 that publishes a key set over HTTPS and signs tokens with RSA.
 
 use std::path::Path;
 use std::process::Command;
@@ -23,7 +23,7 @@ use tonic::{Request, Status};
 
 use super::tokens::{base64, signed};
 
-/// An RSA key, as providers use them.
+/// A 2048-bit RSA key pair, as identity providers use for signing.
 pub struct RsaKey(KeyPair);
 
 impl RsaKey {
@@ -54,19 +54,20 @@ pub fn openssl(folder: &Path, arguments: &str) -> Vec<u8> {
     ended.stdout
 }
 
-/// An HTTP answer. `head` is the status, and perhaps more headers.
+/// Formats an HTTP response. `head` is the status, optionally followed by extra headers.
 pub fn answer(head: &str, body: &str) -> String {
     format!("HTTP/1.1 {head}\r\ncontent-length: {}\r\n\r\n{body}", body.len())
 }
 
 #[derive(Default)]
 struct State {
-    /// Each request takes the first one, unless it is the last. Without any, the provider hangs.
+    /// The queued responses. Each request consumes the first, but the last is reused. If the queue is empty, the
+    /// provider hangs.
     answers: Mutex<Vec<String>>,
     requests: AtomicUsize,
 }
 
-/// It serves until the test ends.
+/// A mock identity provider that runs until the test ends.
 pub struct Provider {
     pub url: String,
     folder: TempDir,
@@ -85,7 +86,7 @@ impl Provider {
         Provider::start_in(folder).await
     }
 
-    /// With `tls.crt` and `tls.key` of this folder.
+    /// Starts a provider that uses `tls.crt` and `tls.key` from `folder`.
     pub async fn start_in(folder: TempDir) -> Provider {
         let certificate = CertificateDer::from_pem_file(folder.path().join("tls.crt")).expect("a certificate");
         let key = PrivateKeyDer::from_pem_file(folder.path().join("tls.key")).expect("a key");
@@ -116,7 +117,7 @@ impl Provider {
         self.state.requests.load(Ordering::SeqCst)
     }
 
-    /// `serve` with the keys of this provider.
+    /// Builds a `serve` command that downloads its token keys from this provider.
     pub fn dealer(&self) -> Command {
         let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", "sqlite:x.db"]);
         serve.current_dir(self.folder.path()).env("RAZZ_TOKEN_KEYS", &self.url);
@@ -135,11 +136,11 @@ async fn respond(tls: TlsAcceptor, socket: TcpStream, state: Arc<State>) -> std:
     state.requests.fetch_add(1, Ordering::SeqCst);
     let Some(answer) = answer else { return std::future::pending().await };
     socket.write_all(answer.as_bytes()).await?;
-    // Like many simple servers, it closes without ending TLS.
+    // Close the connection without a TLS `close_notify`, as many simple servers do.
     socket.flush().await
 }
 
-/// Who the service thinks that the owner of this token is.
+/// Calls `GetServerInfo` with `token`. The response shows the identity that the dealer read from the token.
 pub async fn caller(serve: &Serve, token: &str) -> Result<pb::GetServerInfoResponse, Status> {
     let channel = tonic::transport::Endpoint::from_shared(format!("http://{}", serve.addr())).expect("an address");
     let mut client = ServerServiceClient::new(channel.connect().await.expect("serve listens"));

@@ -1,4 +1,4 @@
-//! Requests that are sent again under another name, and the names in the record.
+//! Tests request IDs that are reused by a different caller, and the caller names stored in records.
 
 use razz_dealer::client::reason;
 use razz_dealer::identity::Role;
@@ -13,8 +13,8 @@ fn bytes(id: &str) -> [u8; 16] {
     Uuid::parse_str(id).expect("an id").into_bytes()
 }
 
-/// Platforms share their request ids, so that a new service account can repeat what the old one has sent. Each player
-/// has their own ids, also a player whose name is that of a platform.
+/// All platforms share one namespace of request IDs, so that a new service account can retry the old one's requests.
+/// Each player has a separate namespace, even if the player has the same name as a platform.
 #[tokio::test]
 async fn request_ids_count_for_all_platforms_and_for_each_player() {
     let scene = Guarded::start().await;

@@ -1,4 +1,4 @@
-//! The table of roles, tried out: every method with every role, about the player who calls and about another one.
+//! Tests the role table by calling every method with every role, both for the calling player and for another player.
 
 use std::collections::BTreeMap;
 
@@ -17,15 +17,15 @@ use super::guarded::{Guarded, TABLE, key, token};
 use crate::json::{Http, descriptor};
 
 const PACKAGE: &str = "razz.dealer.v1";
-/// An id that no table and no hand has.
+/// An ID that belongs to no table or hand.
 const NOTHING: &str = "0198c0de-0000-7000-8000-0000000000ff";
 
-/// The fields that name a player. A platform may set them for everybody.
+/// The request fields that identify a player. A platform may set them to any player.
 const PLAYERS: [&str; 2] = ["player_id", "as_player"];
-/// A player gets only hands that they were dealt into.
+/// The methods that return a hand to a player only if the player was dealt into it.
 const OWN_HANDS: [&str; 2] = ["HistoryService/GetHandHistory", "LogService/GetEvidence"];
 
-/// All methods of the contract, with their requests.
+/// Returns every API method with the descriptor of its request.
 pub fn methods() -> BTreeMap<String, MessageDescriptor> {
     let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
     let services = pool.services().filter(|service| service.package_name() == PACKAGE).collect::<Vec<_>>();
@@ -35,7 +35,7 @@ pub fn methods() -> BTreeMap<String, MessageDescriptor> {
     methods.collect()
 }
 
-/// Who may call a method, by its comment in the contract.
+/// Returns the roles that may call a method according to the `Callers:` line in its proto comment.
 fn promised(name: &str) -> Vec<Role> {
     let (service, method) = name.split_once('/').expect("a service");
     let file = service.trim_end_matches("Service").to_lowercase();
@@ -63,7 +63,8 @@ fn the_table_is_that_of_the_contract() {
     assert_eq!(table.keys().find(|name| !methods.contains_key(**name)), None, "there is no such method");
 }
 
-/// A request whose ids are these, and whose other fields are missing. Returns whether it names a player.
+/// Builds a request in which only the table, hand and player IDs are set. Also returns whether the request has a field
+/// that identifies a player.
 fn request(kind: &MessageDescriptor, hand: &str, player: &str) -> (DynamicMessage, bool) {
     let (mut message, mut is_about_player) = (DynamicMessage::new(kind.clone()), false);
     for field in kind.fields() {
@@ -89,8 +90,8 @@ fn request(kind: &MessageDescriptor, hand: &str, player: &str) -> (DynamicMessag
     (message, is_about_player)
 }
 
-/// The reason if the caller may not do this, or if there is no such method. All other errors mean that the caller would
-/// be allowed to. The same call as JSON must have the same outcome.
+/// Calls a method, and returns the error reason if access is denied or the method does not exist. Any other error means
+/// that the caller was authorised. Also checks that the JSON call has the same outcome.
 async fn refusal(
     (channel, http): &(Channel, Http),
     name: &str,
@@ -123,7 +124,7 @@ async fn compare_json(http: &Http, name: &str, message: &DynamicMessage, token: 
     }
 }
 
-/// What the contract says about a caller with one role.
+/// Returns whether the API contract allows a caller with only `role` to make this call.
 fn is_allowed(name: &str, role: Role, names_player: bool, is_own: bool, is_platform_only: bool) -> bool {
     let may_call = ROLES.iter().any(|(method, roles)| *method == name && roles.contains(&role));
     let may_name = match role {
@@ -131,12 +132,12 @@ fn is_allowed(name: &str, role: Role, names_player: bool, is_own: bool, is_platf
         Role::Player => is_own || !names_player,
         Role::Auditor | Role::Operator | Role::Cashier | Role::TableManager => !is_platform_only,
     };
-    // Only an operator may take chips out of the wallet of the house, and nobody here asks for that.
+    // An operator may withdraw only from the house wallet, which these requests never specify.
     may_call && may_name && (name, role) != ("WalletService/Withdraw", Role::Operator)
 }
 
-/// Promise 3: no request shows or does more than its caller may see and do. The answer is the same for ids that do not
-/// exist, so nobody can find out which ones exist.
+/// No request may reveal or do more than its caller is allowed (promise 3 in `docs/guarantees.md`). Unknown IDs get the
+/// same response, so that callers cannot discover which IDs exist.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn every_method_with_every_role_about_oneself_and_others() {
@@ -157,7 +158,7 @@ async fn every_method_with_every_role_about_oneself_and_others() {
             for (role, word, token) in &tokens {
                 let is_own = player != "bob";
                 let mut allowed = is_allowed(&name, *role, names_player, is_own, sets_viewer);
-                // A player may only ask for own hands, and this one does not exist.
+                // Players may request only their own hands, and a hand that does not exist is not one of them.
                 allowed &= !(OWN_HANDS.contains(&&name[..]) && (*role, hand) == (Role::Player, NOTHING));
                 let expected = (!allowed).then_some("NOT_ALLOWED");
                 let told = refusal(&channel, &name, &message, token).await;
@@ -169,7 +170,7 @@ async fn every_method_with_every_role_about_oneself_and_others() {
     scene.stop().await;
 }
 
-/// Nobody but an operator gets at the rake, and an operator gets at nothing else.
+/// Only an operator can withdraw the rake, and an operator cannot withdraw from any other wallet.
 #[tokio::test]
 async fn the_wallet_of_the_house_belongs_to_the_operator() {
     let scene = Guarded::start().await;

@@ -1,4 +1,4 @@
-//! A stream is only as long as the token of its caller.
+//! Tests that a stream ends when its caller's token expires.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use super::guarded::{Guarded, TABLE, key, token};
 
 const WATCH: &str = "razz.dealer.v1.WatchService/WatchTable";
 
-/// The stream ends with the token. With a new one, it goes on where it has ended.
+/// Also checks that a caller with a new token can resume the stream where it ended.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
 async fn a_stream_ends_when_its_token_expires() {
@@ -45,7 +45,7 @@ async fn a_stream_ends_when_its_token_expires() {
     let cards = |table: Option<pb::Table>| table.and_then(|table| table.hand).is_some_and(|hand| hand.confidential);
     assert!(cards(first.table), "ann sees her own cards");
 
-    // The resume token holds no rights: an auditor sees no cards with it.
+    // A resume token grants no access, so an auditor who uses ann's sees no hidden cards.
     let mut auditor = scene.client(&[Role::Auditor], "board").await;
     let mut updates = auditor.watch.watch_table(ask).await.expect("a stream").into_inner();
     let first = updates.message().in_time("a message").await.expect("a message").expect("a table");
@@ -54,7 +54,7 @@ async fn a_stream_ends_when_its_token_expires() {
     scene.stop().await;
 }
 
-/// Who reads slowly gets no more than others. Nothing that happens after the end of the token is sent.
+/// Reading slowly must not extend a stream: events that happen after the token expires are never sent.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
 async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
@@ -105,7 +105,7 @@ async fn the_time_of_a_token_runs_before_the_request_is_complete() {
     let scene = Guarded::start().await;
     scene.deal().await;
     let mut raw = Raw::connect(scene.address(), 100_000).await;
-    // Its end is rounded down to a second. So 3 to 4 seconds are left when the request is complete.
+    // The token's expiry is rounded down to a whole second, so 3 to 4 seconds remain when the request is complete.
     let bearer = format!("Bearer {}", token(&key(1), &[Role::Player], "ann", 9));
     let mut call = raw.begin(WATCH, &[("authorization", &bearer)]).await.expect("a call");
     tokio::time::sleep(Duration::from_secs(5)).await;

@@ -1,4 +1,4 @@
-//! Which tokens are accepted, and which keys.
+//! Tests which tokens and key sets are accepted.
 
 use std::fs;
 use std::time::Duration;
@@ -22,14 +22,14 @@ pub fn base64(bytes: impl AsRef<[u8]>) -> String {
     URL_SAFE_NO_PAD.encode(bytes)
 }
 
-/// A token with this signature over its first two parts.
+/// Builds a JWT from `header` and `claims`, and signs it with `sign`.
 pub fn signed(header: &Value, claims: &Value, sign: impl FnOnce(&[u8]) -> Vec<u8>) -> String {
     let message = format!("{}.{}", base64(header.to_string()), base64(claims.to_string()));
     let signature = sign(message.as_bytes());
     format!("{message}.{}", base64(signature))
 }
 
-/// Claims that the service accepts.
+/// Returns claims that the test server accepts.
 fn claims() -> Value {
     let exp = now() / 1_000_000 + 3600;
     json!({ "sub": "lobby", "iss": "tests", "aud": "razz-dealer", "exp": exp, "roles": ["platform", "other"] })
@@ -39,7 +39,7 @@ fn ring_key() -> Ed25519KeyPair {
     Ed25519KeyPair::from_seed_unchecked(&[1; 32]).expect("a key")
 }
 
-/// The right claims with these changes, signed with the right key.
+/// Returns a correctly signed token whose valid default claims are overridden by `changes`.
 pub fn with_all(changes: &Value) -> String {
     let mut claims = claims();
     for (name, value) in changes.as_object().expect("claims") {
@@ -115,7 +115,7 @@ async fn callers_learn_who_they_are() {
     scene.stop().await;
 }
 
-/// A new key set is used without a restart. One that cannot be used changes nothing.
+/// A new key set takes effect without a restart, and an invalid one is ignored.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
 async fn a_changed_key_set_is_read_again() {
@@ -134,7 +134,7 @@ async fn a_changed_key_set_is_read_again() {
     scene.stop().await;
 }
 
-/// The modulus of an RSA key, and a token that was signed with it. It is valid until 2100.
+/// The modulus of the RSA key that signed the token `RS256`, which is valid until 2100.
 const MODULUS: &str = "\
     wiJzftwOrUtTDCMtHiJL-cDbAjd-NI-VQKkgDe9E3c430xHBKpxdIMNNUHbczu85wVlqeYpYH0g8OB0Sfg6XaRxOgmhxClJ1BHN6YV1OM_i0\
     X-9vZdVnHl7SC-o9skCv7aQY1Gr8XzhQkQ16Rix4N4eu_GBBITi-XlqBgO3XFyMsq-SI1UUqFqIWxG3VfuRhfZ7QqTZRhh7THeMCKTabknHm\
@@ -147,7 +147,8 @@ const RS256: &str = "\
     5tMqSQe4LjAJnm1_0Z56tnFNXr6OVGQdw7s4gApuBr8HYWV24Mo7vQxHHOP7W7aXIqBXXROqzYfjSlcURB6jbaBgwi8XACdaCp2pEf5yUJzKZ\
     W7cSge30JzvByB80cdxq__5PQYb4RpJy_mOgaZI8ga3nu4tBBUVmXiA";
 
-/// Identity providers sign with ES256 and RS256 too. A key set can have all of them, and keys for other purposes.
+/// Identity providers also sign with ES256 and RS256. One key set can mix all these algorithms, and can include keys
+/// for other purposes.
 #[test]
 fn tokens_of_identity_providers_are_accepted() {
     let random = SystemRandom::new();
@@ -176,7 +177,7 @@ fn tokens_of_identity_providers_are_accepted() {
     assert_eq!(verify(&token(&key(1), &[Role::Auditor], "board", 60)), Ok("board".to_owned()));
 }
 
-/// A key set without a usable key would lock everybody out, so it is refused at the start.
+/// A key set without a usable key would lock out every caller, so it is rejected at startup.
 #[test]
 fn broken_key_sets_are_refused() {
     let short = json!({ "kty": "OKP", "crv": "Ed25519", "kid": "short", "x": "AAAA" });
@@ -192,7 +193,7 @@ fn broken_key_sets_are_refused() {
     }
 }
 
-/// The id of a key is its thumbprint by RFC 7638, so other tools give it the same id.
+/// A key's ID is its RFC 7638 thumbprint, so other tools compute the same ID.
 #[test]
 fn a_key_survives_its_file() {
     let key = key(7);

@@ -1,4 +1,4 @@
-//! What an audit reads.
+//! Tests the store queries that audits use.
 
 use std::sync::Arc;
 
@@ -80,7 +80,8 @@ pub(super) async fn wallets_are_listed_by_player(store: Shared) {
     }
 }
 
-/// Ten thousand full wallets hold more than 2^63. To fill them takes long in a database on a server.
+/// Ten thousand full wallets hold more than 2^63 chips. This test runs only on SQLite, because filling the wallets is
+/// slow on Postgres.
 pub(super) async fn large_sums_are_exact(store: Shared) {
     const WALLETS: u16 = 10_000;
     let model = Model::new(&*store, 0).await;
@@ -89,7 +90,7 @@ pub(super) async fn large_sums_are_exact(store: Shared) {
         let (store, mut model) = (Arc::clone(&store), model.clone());
         callers.spawn(async move {
             for number in (first..=WALLETS).step_by(100) {
-                // Another table has other players.
+                // The model derives player IDs from the table ID, so changing that ID selects a new wallet.
                 model.id.0[..2].copy_from_slice(&number.to_be_bytes());
                 model.commit(&*store, model.deposit(1, "all", Chips::MAX.units())).await.expect("deposited");
             }

@@ -1,4 +1,4 @@
-//! Many commands at once: each is carried out as if it were alone.
+//! Tests that concurrent commits are isolated from each other.
 
 use std::sync::Arc;
 
@@ -11,7 +11,8 @@ use tokio::task::JoinSet;
 
 use super::{Shared, stands};
 
-/// Commits all of them at once. Returns the one that was accepted, and checks that each of the others got `lost`.
+/// Submits all `commits` concurrently, and returns the only one that succeeds. Checks that each of the others fails
+/// with an error in `lost`.
 async fn race(store: &Shared, model: &Model, commits: Vec<Commit>, lost: &[StoreError]) -> Commit {
     let mut racers = JoinSet::new();
     for commit in commits {
@@ -26,7 +27,7 @@ async fn race(store: &Shared, model: &Model, commits: Vec<Commit>, lost: &[Store
     won.into_iter().next().expect("the winner").1
 }
 
-/// What races. The last two need an open hand.
+/// The kinds of command to race. The last two need an open hand.
 const RACES: [(&str, Make); 6] = [
     ("change", |model, id| model.sit_out(1, id)),
     ("deposit", |model, id| model.deposit(1, id, 1)),
@@ -48,7 +49,7 @@ pub(super) async fn one_of_many_commands_wins(store: Shared) {
         model.take(&won);
         stands(&*store, &model).await;
     }
-    // Different commands for the same number.
+    // Race different kinds of command for the same sequence number.
     let mut model = Model::dealt(&*store, 99).await;
     let commits = (0..16).map(|racer| if racer % 2 == 0 { model.act("a") } else { model.void("v") }).collect();
     let won = race(&store, &model, commits, &[StoreError::Conflict]).await;
@@ -72,7 +73,7 @@ pub(super) async fn a_request_that_is_sent_twice_counts_once(store: Shared) {
     }
 }
 
-/// Each table sends one command in each round, at the same time as all others. Most of them must be refused.
+/// In each round, all tables send one command concurrently. Most of the commands must be rejected.
 pub(super) async fn a_refused_command_hurts_no_other(store: Shared) {
     let mut models = Vec::new();
     for number in 0..35 {
@@ -107,21 +108,21 @@ pub(super) async fn a_refused_command_hurts_no_other(store: Shared) {
     }
 }
 
-/// An end that gives a player a chip from nowhere.
+/// Changes the end of a hand so that a player wins a chip that nobody put in.
 fn made_up(mut commit: Commit) -> Commit {
     let Commit::End(end) = &mut commit else { panic!("not an end") };
     end.results[0].won += chips(1);
     commit
 }
 
-/// An action with a number that is taken.
+/// Gives an action a sequence number that is already in use.
 fn late(mut commit: Commit) -> Commit {
     let Commit::Act(act) = &mut commit else { panic!("not an action") };
     act.record.seq = Seq(1);
     commit
 }
 
-/// A buy-in that the wallet cannot pay fails after the table has been written to.
+/// A buy-in that exceeds the wallet's balance fails after the table has been written. Readers must not see that write.
 pub(super) async fn what_is_not_committed_is_not_seen(store: Shared) {
     let model = Model::seated(&*store, 1, &[100]).await;
     let writer = {
@@ -142,7 +143,7 @@ pub(super) async fn what_is_not_committed_is_not_seen(store: Shared) {
     writer.await.expect("all were refused");
 }
 
-/// Eight players buy in at one table, again and again, while somebody reads the transfers of the table page by page.
+/// Eight players repeatedly add chips at one table while a reader pages through the table's transfers.
 pub(super) async fn no_transfer_is_skipped(store: Shared) {
     const ROUNDS: usize = 20;
     let model = Model::seated(&*store, 1, &[100; 8]).await;
@@ -153,7 +154,7 @@ pub(super) async fn no_transfer_is_skipped(store: Shared) {
             model.commit(&*store, model.deposit(seat, "more", 100)).await.expect("deposited");
             for round in 0..ROUNDS {
                 while model.commit(&*store, model.add_chips(seat, &format!("{seat} {round}"), 1)).await.is_err() {
-                    // Somebody else was faster. Only the tip matters for the next attempt.
+                    // Another writer committed first. The retry only needs the table's new tip.
                     model.tip = store.table(model.id).await.expect("a table").expect("the table").record.tip();
                 }
             }
@@ -177,7 +178,7 @@ pub(super) async fn no_transfer_is_skipped(store: Shared) {
     assert_eq!(all.len(), seen, "a transfer was skipped");
 }
 
-/// Prints how fast that was.
+/// Also prints the elapsed time.
 pub(super) async fn many_hands_are_played_at_once(store: Shared) {
     let mut models = Vec::new();
     for number in 0..32 {

@@ -1,4 +1,4 @@
-//! Chips of different currencies never mix.
+//! Tests that the store keeps chips of different currencies apart.
 
 use razz_dealer::engine::{Currency, PlayerId, TableCommand};
 use razz_dealer::ledger::{HOUSE, TransferKind};
@@ -14,7 +14,7 @@ fn wallet(key: &str) -> PlayerId {
     PlayerId::from_wallet_key(key).expect("a key")
 }
 
-/// Deposits into the wallet with this key.
+/// Deposits `amount` into the wallet whose key is `wallet`.
 async fn deposit(store: &dyn Store, wallet: &PlayerId, request: &str, amount: i64) {
     let (epoch, StoredWallet { player, tip, balance }) = store.wallet(wallet).await.expect("a wallet");
     let before = PlayedWallet { player, tip, balance: chips(balance) };
@@ -70,7 +70,7 @@ pub(super) async fn no_transfer_crosses_currencies(store: Shared) {
             let (_, found) = store.wallet(&moved.transfer.player.wallet_key(&currency(other))).await.expect("a wallet");
             let found = PlayedWallet { player: found.player, tip: found.tip, balance: chips(found.balance) };
             change.transfer = Some(transfer(&found, &moved.request, moved.transfer.chips, moved.transfer.kind));
-            // It does not help to claim the other currency for the table.
+            // The commit must fail even if it claims that the table uses the other currency.
             change.currency = currency(other);
             let refusal = refused(&*store, &model, Commit::Table(change)).await;
             assert!(matches!(&refusal, StoreError::Corrupt(why) if why.contains("currency")), "{refusal:?}");
@@ -81,7 +81,7 @@ pub(super) async fn no_transfer_crosses_currencies(store: Shared) {
 pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: Shared) {
     let longest = format!("{} {}", "p".repeat(64), "z".repeat(40));
     let all = ["an cup", "ann", "ann cup", "ann cup-2", "ann!", "anna cup", "cup", &longest];
-    // A request id counts for one wallet.
+    // Request IDs are scoped to a wallet, so all deposits can use the same ID.
     for key in all {
         deposit(&*store, &wallet(key), "first", 5).await;
     }
@@ -107,7 +107,7 @@ pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: Shared) {
 pub(super) async fn the_transfers_of_an_owner_are_merged_by_time(store: Shared) {
     for (amount, key) in (1..).zip(["ann play", "ann", "anna", "ann cup", "ann", "ann! cup", "ann play"]) {
         deposit(&*store, &wallet(key), &amount.to_string(), amount).await;
-        // The clock of SQLite counts milliseconds.
+        // Give each transfer a distinct timestamp. SQLite's clock has millisecond resolution.
         tokio::time::sleep(std::time::Duration::from_millis(2)).await;
     }
     let lists = store.wallet_lists().expect("lists");

@@ -1,4 +1,5 @@
-//! No SQL moves a chip from one currency into another: not as `razz_dealer` in Postgres, and not by a slip in `SQLite`.
+//! Tests that the schema rejects SQL that moves chips between currencies, whether the role `razz_dealer` runs it in
+//! Postgres or it is run by mistake in `SQLite`.
 
 use razz_dealer::store::Store;
 use sqlx::sqlite::SqliteConnectOptions;
@@ -7,12 +8,13 @@ use support::database::{Database, url};
 use support::house::Ground;
 use support::model::{Model, currency};
 
-/// Statements, and the words with which Postgres and `SQLite` refuse them. Empty words: they are accepted.
+/// SQL statements, each with part of the error expected from Postgres and from `SQLite`. An empty string means that the
+/// statement must succeed.
 ///
-/// `transfer:` has the wallet, its next record, the amount, the seat and the table's currency. Each table has its first
-/// player in seat 1, and `{p3}` is the column of seat 3.
+/// `transfer:` is followed by the wallet, its next sequence number, the amount, the seat and the table's currency. Each
+/// table has its first player in seat 1, and `{p3}` is a placeholder for the column of seat 3.
 const ATTEMPTS: &[(&str, &str, &str)] = &[
-    // The same statements within one currency.
+    // As a control, transfers within one currency succeed.
     ("transfer: 'p1-of-1', 3, 10, 1, ''", "", ""),
     ("transfer: 'p1-of-2 cup', 3, 10, 1, 'cup'", "", ""),
     ("UPDATE tables SET {p3} = 'p2-of-2' | transfer: 'p2-of-2 cup', 2, -10, 3, 'cup'", "", ""),
@@ -28,13 +30,13 @@ const ATTEMPTS: &[(&str, &str, &str)] = &[
         "another currency",
         "currency of the table",
     ),
-    // A seat that names a wallet in another currency.
+    // A seat whose player ID is the key of a wallet in another currency.
     (
         "UPDATE tables SET {p3} = 'p2-of-2 cup' | transfer: 'p2-of-2 cup', 2, -10, 3, ''",
         "seats_name_no_currency",
         "currency of the table",
     ),
-    // A table that changes its currency.
+    // Attempts to change a table's currency.
     ("UPDATE tables SET currency = ''", "permission denied", "a table keeps its currency"),
     (
         "INSERT INTO tables (id, seq, hash, small_bet, seat_count, closed) SELECT id, 1, hash, 10, 8, false \
@@ -44,7 +46,7 @@ const ATTEMPTS: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// A table in the default currency, and one in "cup". There, the second player has chips but no seat.
+/// Creates one table in the default currency and one in "cup". The second "cup" player has chips but no seat.
 async fn fill(store: &dyn Store) {
     Model::seated(store, 1, &[100]).await;
     let mut cup = Model::seated_in(store, 2, currency("cup"), &[100]).await;
@@ -79,7 +81,7 @@ async fn as_razz_dealer() {
     let mut conn = PgConnection::connect(&url(&Database::server(), None, database.name())).await.expect("a connection");
     let by_owner = sqlx::raw_sql("UPDATE tables SET currency = ''").execute(&mut conn).await;
     check("by the owner", &by_owner, "a table keeps its currency");
-    // Like a login of that role, and without its password.
+    // Act as that role without needing its password.
     sqlx::raw_sql("SET SESSION AUTHORIZATION razz_dealer").execute(&mut conn).await.expect("set");
     let two_words = "INSERT INTO tables (id, seq, hash, small_bet, seat_count, closed, currency) \
                      SELECT gen_random_uuid(), 1, hash, 10, 8, false, 'a cup' FROM tables";

@@ -1,4 +1,4 @@
-//! Sealed decks and their keys (promise 3).
+//! Tests the storage of sealed decks and the rotation of their keys (promise 3 in `docs/guarantees.md`).
 
 use razz_dealer::fairness::{SealingKey, SealingKeys};
 use razz_dealer::store::{SealedDeck, StoreError, StoredDeck};

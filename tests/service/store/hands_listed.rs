@@ -1,4 +1,4 @@
-//! Lists of hands: by player, by table and by time, as they began and as they ended.
+//! Tests listing hands by player, table and time, in both start order and end order.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use support::model::{Model, player};
 use super::lobby::sit;
 use super::{Shared, pages};
 
-/// A hand, as lists should know it.
+/// A hand that the lists are expected to contain.
 #[derive(Clone)]
 struct Known {
     id: HandId,
@@ -28,7 +28,7 @@ impl Known {
     }
 }
 
-/// A table where these two play.
+/// Creates a table and seats the two players in `names`.
 async fn table(store: &dyn Store, number: u16, names: [&str; 2], from: Option<&mut Model>) -> Model {
     let mut model = Model::new(store, number).await;
     model.wallets = from.map(|other| std::mem::take(&mut other.wallets)).unwrap_or_default();
@@ -41,7 +41,7 @@ async fn table(store: &dyn Store, number: u16, names: [&str; 2], from: Option<&m
 
 /// Deals the next hand.
 async fn deal(store: &dyn Store, model: &mut Model, names: [&str; 2]) -> Known {
-    // Hands of the same millisecond are listed in any order.
+    // Give each hand a distinct timestamp, because hands dealt in the same millisecond have no defined order.
     tokio::time::sleep(Duration::from_millis(2)).await;
     let request = format!("deal {}", model.table.next_number());
     model.commit(store, model.deal(&request)).await.expect("dealt");
@@ -59,7 +59,7 @@ async fn ended(store: &dyn Store, query: &HandQuery, limit: usize) -> Vec<HandId
     ends.into_iter().map(|end| end.hand).collect()
 }
 
-/// Every filter, alone and together with the others.
+/// Returns a query for every combination of filters.
 fn queries(known: &[Known]) -> Vec<HandQuery> {
     let mut queries = vec![HandQuery::default()];
     let mut vary = |change: &dyn Fn(&HandQuery) -> Vec<HandQuery>| {
@@ -84,13 +84,13 @@ pub(super) async fn hands_are_listed_by_time(store: Shared) {
     other.commit(&*store, other.void("void")).await.expect("voided");
     one.play(&*store).await;
     one.commit(&*store, one.settle("settle")).await.expect("settled");
-    // Both of these are still played in the end.
+    // These two hands stay open for the rest of the test.
     known.push(deal(&*store, &mut other, there).await);
     known.push(deal(&*store, &mut one, here).await);
     for query in queries(&known) {
         let found = |of: &[&Known]| of.iter().filter(|hand| hand.matches(&query)).map(|hand| hand.id).collect();
         let newest_first: Vec<HandId> = found(&known.iter().rev().collect::<Vec<_>>());
-        // The second hand has ended before the first one.
+        // The second hand ended before the first.
         let as_ended: Vec<HandId> = found(&[&known[1], &known[0]]);
         for limit in [1, 3, 50] {
             assert_eq!(all(&*store, &query, limit).await, newest_first, "{query:?} in pages of {limit}");

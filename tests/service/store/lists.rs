@@ -1,4 +1,4 @@
-//! Lists of tables and of open hands. Each can be read page by page.
+//! Tests the paginated lists of tables and open hands.
 
 use std::time::Duration;
 
@@ -59,7 +59,7 @@ pub(super) async fn open_hands_are_found(store: Shared) {
 
 pub(super) async fn overdue_hands_are_found(store: Shared) {
     let mut overdue = Vec::new();
-    // How long a hand may wait for its settlement, in milliseconds. 0: for ever.
+    // `settle_after_ms` is how long a hand may wait to be settled. 0 means no limit.
     for (number, settle_after_ms) in [(1, 0), (2, 1), (3, 3_600_000), (4, 1)] {
         let mut model = Model::seated(&*store, number, &[100, 100]).await;
         let rules = TableCommand::ChangeSettings(Settings { settle_after_ms, ..settings() }.into());
@@ -77,10 +77,11 @@ pub(super) async fn overdue_hands_are_found(store: Shared) {
     }
 }
 
-/// Where a dealer must let a player go, deal the next hand or act on a seat without chips, and none has done it.
+/// A table is idle if a dealer should have released a leaving player, dealt the next hand or handled a seat without
+/// chips, but none has.
 async fn idle_tables_are_found(store: Shared) {
     let mut idle = Vec::new();
-    // Whether a player leaves, the table is closed, and its next hand is dealt at once.
+    // Each case says whether a player is leaving, the table is closed, and the next hand is due immediately.
     let cases =
         [(true, true, false), (true, false, false), (false, false, true), (false, true, true), (false, false, false)];
     for (number, (leaves, closed, deals)) in (1..).zip(cases) {
@@ -101,7 +102,8 @@ async fn idle_tables_are_found(store: Shared) {
         assert!(!early.contains(&model.id), "its dealer may still be there");
         idle.extend((leaves || deals && !closed).then_some(model.id));
     }
-    // Whether the table frees seats, and whether the hand that takes all chips of a player has ended.
+    // Each case says whether the table frees seats, and whether the hand in which a player loses all their chips has
+    // ended.
     for (number, (frees_seats, has_ended)) in (6..).zip([(true, true), (true, false), (false, true)]) {
         let mut model = Model::seated(&*store, number, &[20, 20]).await;
         let (deal_after_ms, sit_out_limit_ms) = (Some(AN_HOUR), if frees_seats { AN_HOUR } else { 0 });

@@ -1,4 +1,4 @@
-//! The lobby: tables by filters, the newest first.
+//! Tests the lobby, a filtered list of tables with the newest first.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use super::{Shared, pages};
 
 type Listed = Row<(Micros, TableId), ListedTable>;
 
-/// A table as the lobby should know it.
+/// A table that the lobby is expected to contain.
 struct Known {
     number: u16,
     small_bet: i64,
@@ -25,7 +25,7 @@ struct Known {
     closed: bool,
 }
 
-/// In the order in which they are created, which is not that of their ids.
+/// The test tables in creation order, which differs from the order of their IDs.
 const TABLES: [Known; 7] = [
     Known { number: 5, small_bet: 10, seat_count: 8, players: &[], closed: false },
     Known { number: 2, small_bet: 10, seat_count: 2, players: &["ann", "bob"], closed: false },
@@ -37,7 +37,7 @@ const TABLES: [Known; 7] = [
 ];
 
 impl Known {
-    /// Creates it. The players bring their wallets from table to table.
+    /// Creates the table in `store`. `wallets` carries the players' wallets from one table to the next.
     async fn create(&self, store: &dyn Store, wallets: &mut BTreeMap<PlayerId, PlayedWallet>) {
         let mut model = Model::new(store, self.number).await;
         model.wallets = std::mem::take(wallets);
@@ -46,7 +46,7 @@ impl Known {
         let settings = TableSettings { seat_count: self.seat_count, ..Settings { stakes, ..settings() }.into() };
         let change = model.change("settings", &TableCommand::ChangeSettings(settings));
         model.commit(store, change).await.expect("changed");
-        // Somebody who has left is not there any more.
+        // Seat and remove a player, who must then not match the player filter.
         sit(store, &mut model, 1, "guest").await;
         let leave = TableCommand::LeaveSeat { player: player("guest"), after_hand: false };
         model.commit(store, model.change("leave", &leave)).await.expect("left");
@@ -82,7 +82,7 @@ async fn lobby(store: &dyn Store, filter: &LobbyFilter, limit: usize) -> Vec<Lis
     pages(limit, |row: &Listed| row.key, async |before, limit| store.lobby(filter, before, limit).await).await
 }
 
-/// Every filter, alone and together with the others.
+/// Returns every combination of lobby filters.
 fn filters() -> Vec<LobbyFilter> {
     let bets = [None, Some(chips(10)), Some(chips(20)), Some(chips(21))];
     let mut filters = vec![LobbyFilter::default()];
@@ -102,7 +102,7 @@ pub(super) async fn the_lobby_shows_the_tables_that_match(store: Shared) {
     let mut wallets = BTreeMap::new();
     for known in &TABLES {
         known.create(&*store, &mut wallets).await;
-        // SQLite tells times in milliseconds.
+        // Give each table a distinct timestamp. SQLite's clock has millisecond resolution.
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     let all = LobbyFilter { closed: true, ..LobbyFilter::default() };
@@ -131,7 +131,7 @@ fn numbers(listed: &[Listed]) -> Vec<u16> {
 }
 
 pub(super) async fn new_tables_do_not_disturb_the_pages(store: Shared) {
-    // At once, so that some may have the same time.
+    // Create the tables concurrently, so that some may share a timestamp.
     let mut created = JoinSet::new();
     for number in 1..=12 {
         let store = Arc::clone(&store);

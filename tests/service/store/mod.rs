@@ -1,6 +1,7 @@
-//! What every store promises (promises 2 and 5). Each test runs over every store, on a new database.
+//! Conformance tests that every store must pass (promises 2 and 5 in `docs/guarantees.md`). Each test runs against each
+//! store, on a new database.
 //!
-//! To add a store, add a module with a function `fresh`, and its name to the lists below.
+//! To add a store, add a module with a `fresh` function, and add the module's name to the lists below.
 
 mod audit;
 mod concurrency;
@@ -27,7 +28,8 @@ use support::model::Model;
 
 type Shared = Arc<dyn Store>;
 
-/// Makes a test of each promise for each store. `fresh` returns a new store, and something to keep until the test ends.
+/// Generates a test for each combination of store and test function. The store's `fresh` function returns a new store,
+/// and resources that must live until the test ends.
 macro_rules! over {
     ($($store:ident),+: $promises:tt) => { $( over! { @needs $store $promises } )+ };
     (@needs sqlite $promises:tt) => { over! { @one sqlite #[cfg(test)] $promises } };
@@ -89,7 +91,7 @@ mod over {
     } }
 }
 
-/// Only the owner of a database may change its decks and keys.
+/// These tests change decks and keys, which only the database owner may do.
 mod over_by_owner {
     over! { sqlite, postgres_owner: {
         decks::a_deck_can_be_sealed_with_another_key,
@@ -97,7 +99,7 @@ mod over_by_owner {
     } }
 }
 
-/// All rows of a list that is read in pages of this size. Each page begins after the key of the last row before.
+/// Reads all rows of a list in pages of `limit` rows. Each page starts after the key of the previous page's last row.
 async fn pages<T, K>(
     limit: usize,
     key: impl Fn(&T) -> K,
@@ -114,7 +116,7 @@ async fn pages<T, K>(
     }
 }
 
-/// Checks that the store has the table, its latest hand and its wallets exactly as the model has them.
+/// Checks that the stored table, its latest hand and its wallets match the model exactly.
 async fn stands(store: &dyn Store, model: &Model) {
     let table = store.table(model.id).await.expect("a table").expect("the model's table");
     assert_eq!((table.record.tip(), table.chips, table.latest), (model.tip, *model.table.chips(), model.latest()));
@@ -129,7 +131,7 @@ async fn stands(store: &dyn Store, model: &Model) {
     }
 }
 
-/// Commits a command that must be refused, and checks that nothing has changed.
+/// Checks that the store rejects `commit` and stays unchanged. Returns the error.
 async fn refused(store: &dyn Store, model: &Model, commit: Commit) -> StoreError {
     let refusal = store.commit(model.epoch, commit).await.expect_err("a command that must be refused");
     stands(store, model).await;

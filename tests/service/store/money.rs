@@ -1,4 +1,4 @@
-//! No chip is made or lost (promise 2).
+//! Tests that the store never creates or loses a chip (promise 2 in `docs/guarantees.md`).
 
 use razz_dealer::engine::{Chips, TableCommand};
 use razz_dealer::store::{Commit, Store, StoreError, Total};
@@ -6,7 +6,7 @@ use support::model::{Model, chips, player};
 
 use super::{Shared, refused, stands};
 
-/// Checks that the chips that came in are all there: so many in wallets, the others at tables.
+/// Checks that all `deposited` chips are accounted for: `in_wallets` of them in wallets, and the rest at tables.
 async fn holds(store: &dyn Store, model: &Model, deposited: i128, in_wallets: i128) {
     stands(store, model).await;
     assert_eq!(store.total().await, Ok(Total { deposited, in_wallets, at_tables: deposited - in_wallets }));
@@ -53,7 +53,7 @@ pub(super) async fn nobody_spends_what_they_do_not_have(store: Shared) {
     for (what, commit) in too_much {
         assert_eq!(refused(&*store, &model, commit).await, StoreError::BalanceTooLow, "{what}");
     }
-    // The ids are still free.
+    // The request IDs of the rejected commands can be reused.
     model.commit(&*store, model.add_chips(1, "b", 20)).await.expect("added");
     model.commit(&*store, model.withdraw(1, "a", 30)).await.expect("withdrawn to the last chip");
     stands(&*store, &model).await;
@@ -94,7 +94,7 @@ pub(super) async fn results_that_make_chips_are_refused(store: Shared) {
 pub(super) async fn the_chips_of_a_seat_belong_to_its_player(store: Shared) {
     let mut model = Model::seated(&*store, 1, &[100, 100]).await;
     model.commit(&*store, model.deposit(3, "deposit", 100)).await.expect("deposited");
-    // The first player leaves, and the chips go to the wallet of the third.
+    // Player 1 leaves, but the cash-out is redirected to player 3's wallet.
     let Commit::Table(mut theft) = model.leave(1, "leave") else { panic!("not a change") };
     let mut moved = theft.transfer.take().expect("chips");
     moved.transfer.player = model.player(3);

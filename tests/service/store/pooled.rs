@@ -1,4 +1,4 @@
-//! The Postgres store through pgbouncer in transaction mode. It keeps the same promises.
+//! Sets up the Postgres store behind pgbouncer in transaction mode, where it must pass the same tests.
 
 use std::sync::Arc;
 

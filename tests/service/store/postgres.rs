@@ -1,4 +1,4 @@
-//! The Postgres store.
+//! Setup and tests that are specific to the Postgres store.
 
 use std::time::Duration;
 
@@ -11,14 +11,14 @@ use support::wait::eventually;
 
 use super::Shared;
 
-/// A store in a new database.
+/// Opens a store on a new database.
 pub(super) async fn fresh() -> (Shared, Database) {
     let database = Database::fresh().await;
     (database.store().await, database)
 }
 
-/// Transactions are not committed in the order in which they number the ends of hands. An export must not go past one
-/// that is still in progress.
+/// Transactions may commit in a different order from the one in which they numbered their hand ends. An export must not
+/// move past a number whose transaction is still in progress.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn no_end_of_a_hand_appears_late() {
@@ -38,12 +38,13 @@ async fn no_end_of_a_hand_appears_late() {
     assert_eq!(asked.await.expect("joined"), Ok(2));
 }
 
-/// Clients may cancel calls as often as they like. If each cost a connection, the server would mostly start sessions.
+/// Clients can cancel calls at any rate. If each cancellation closed a connection, Postgres would spend most of its
+/// time starting sessions.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn a_cancelled_read_keeps_its_connection() {
     let database = Database::fresh().await;
-    // With a pooler, the store has no connection that waits for news.
+    // In pooler mode, the store opens no extra connection to listen for notifications.
     let settings = PostgresSettings { connections: 1, pooler: true, ..PostgresSettings::new(&database.dealer()) };
     let store = PostgresStore::open(settings).await.expect("a store");
     let ann = PlayerId::new("ann").expect("a name");
@@ -67,7 +68,7 @@ async fn a_closed_store_has_no_connections() {
     let store = database.connect().await;
     store.close().await;
     let mut open = PgConnection::connect(&Database::server()).await.expect("a connection");
-    // The server ends a session a moment after its connection was closed.
+    // Postgres ends a session shortly after its connection closes, so poll the count.
     eventually("the end of all sessions", async || {
         let count = sqlx::query_scalar("SELECT count(*) FROM pg_stat_activity WHERE datname = $1");
         let count: i64 = count.bind(database.name()).fetch_one(&mut open).await.expect("a number");

@@ -1,4 +1,4 @@
-//! The Postgres store, as the owner of the schema uses it.
+//! Sets up the Postgres store with the role that owns the schema.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use super::Shared;
 
 pub(super) async fn fresh() -> (Shared, Database) {
     let database = Database::fresh().await;
-    // The suite makes deposits too. Postgres fails if two sessions do this at once.
+    // The tests also make deposits, which need this role. Take a lock, because concurrent grants fail in Postgres.
     run(&Database::server(), "BEGIN; SELECT pg_advisory_xact_lock(1); GRANT razz_cashier TO owner; COMMIT").await;
     let store = PostgresStore::open(PostgresSettings::new(&database.owner())).await.expect("a store");
     (Arc::new(store), database)

@@ -1,11 +1,11 @@
-//! A repeated request is not carried out again, and no other request is taken for a repeated one.
+//! Tests that the store detects duplicate requests, and never mistakes a different request for a duplicate.
 
 use razz_dealer::store::{Commit, RequestKey, StoreError};
 use support::model::{Model, key};
 
 use super::{Shared, refused};
 
-/// The same command, as if another caller had sent it.
+/// Changes a commit so that its request comes from a different caller.
 fn of_another_caller(mut commit: Commit) -> Commit {
     let request = match &mut commit {
         Commit::Table(change) => &mut change.request,
@@ -29,7 +29,7 @@ pub(super) async fn a_request_counts_once_where_it_was_made(store: Shared) {
     model.commit(&*store, of_another_caller(model.deposit(1, "a", 10))).await.expect("another caller may use it");
     model.commit(&*store, model.deposit(2, "a", 10)).await.expect("for another wallet too");
 
-    // A player who leaves gets chips, but the request was made to the table.
+    // Leaving moves chips to the wallet, but the request ID belongs to the table.
     model.commit(&*store, model.leave(1, "b")).await.expect("left");
     assert_eq!(refused(&*store, &model, model.leave(2, "b")).await, StoreError::DuplicateRequest);
     model.commit(&*store, model.deposit(1, "b", 10)).await.expect("a new id for this wallet");
@@ -38,7 +38,7 @@ pub(super) async fn a_request_counts_once_where_it_was_made(store: Shared) {
     other.commit(&*store, other.sit_out(1, "a")).await.expect("another table has ids of its own");
 }
 
-/// Two ids that an earlier version took for one: it compared only a part of a hash of them.
+/// Two IDs whose hashes are partly equal. An earlier version compared only that part, and treated them as the same ID.
 const ALIKE: [&str; 2] = ["192bcbf060880e5f", "117e5e12683a8da2"];
 
 pub(super) async fn ids_are_compared_in_full(store: Shared) {
@@ -57,7 +57,7 @@ pub(super) async fn ids_are_compared_in_full(store: Shared) {
         assert_eq!(store.table_request(model.id, &of_another).await, Ok(None), "{id:?}");
         assert_eq!(store.wallet_request(&player, &of_another).await, Ok(None), "{id:?}");
     }
-    // The deposit that the player sat down with is no request to the table, and the seat none to the wallet.
+    // The initial deposit's request ID belongs only to the wallet, and the buy-in's only to the table.
     assert_eq!(store.table_request(model.id, &key("deposit")).await, Ok(None));
     assert_eq!(store.wallet_request(&player, &key("sit 1")).await, Ok(None));
 }

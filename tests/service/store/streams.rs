@@ -1,4 +1,4 @@
-//! Hands, tables and wallets, each with one chain of records.
+//! Tests writing and reading the record streams of hands, tables and wallets.
 
 use std::time::Duration;
 
@@ -77,8 +77,8 @@ const SIT_OUT: Make = |model, id| model.sit_out(1, id);
 const DEPOSIT: Make = |model, id| model.deposit(1, id, 5);
 const ADD_CHIPS: Make = |model, id| model.add_chips(1, id, 5);
 
-/// Commands that were decided before another one was committed. The first nine are made before a hand begins, the
-/// others during a hand.
+/// Pairs of a stale command and the command that is committed after the stale one was decided. The first nine pairs run
+/// before a hand starts, and the rest during a hand.
 const LATE: [(&str, Make, &str, Make); 15] = [
     ("a deal", Model::deal, "a change", SIT_OUT),
     ("a deal", Model::deal, "the same deal", Model::deal),
@@ -97,7 +97,7 @@ const LATE: [(&str, Make, &str, Make); 15] = [
     ("an end with a free number", skip, "another end", Model::void),
 ];
 
-/// An end that skips a record.
+/// Builds a commit that voids the hand but skips a sequence number.
 fn skip(model: &Model, id: &str) -> Commit {
     let Commit::End(mut end) = model.void(id) else { panic!("not an end") };
     end.record.seq = end.record.seq.next();
@@ -129,7 +129,7 @@ pub(super) async fn a_table_can_change_during_a_hand(store: Shared) {
 }
 
 pub(super) async fn a_hand_without_decisions_is_one_command(store: Shared) {
-    // The antes take everything.
+    // The antes put both players all-in.
     let mut model = Model::seated(&*store, 1, &[1, 1]).await;
     let Commit::Deal(deal) = model.deal("deal") else { panic!("not a deal") };
     assert!(deal.end.is_some(), "nobody can act");

@@ -1,4 +1,4 @@
-//! Transfers of a wallet, of a table, or of both, in pages.
+//! Tests the paginated lists of transfers by wallet, by table, or by both.
 
 use std::time::Duration;
 
@@ -10,13 +10,15 @@ use support::model::{Model, chips, seat};
 
 use super::{Shared, pages};
 
-/// Commits a command a little later than the one before. `SQLite` tells times in milliseconds.
+/// Waits briefly and then commits a command, so that it gets a distinct timestamp. `SQLite`'s clock has millisecond
+/// resolution.
 async fn later(store: &dyn Store, model: &mut Model, make: impl Fn(&Model) -> Commit) {
     tokio::time::sleep(Duration::from_millis(2)).await;
     model.commit(store, make(model)).await.expect("committed");
 }
 
-/// A player moves chips to two tables, where somebody else sits too. Returns each list, oldest first.
+/// Moves one player's chips to two tables, each of which also has another player. Returns each filter with its expected
+/// transfers, oldest first.
 async fn moved(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)> {
     let mut first = Model::seated(store, 1, &[100, 50]).await;
     let player = first.player(1);
@@ -34,7 +36,7 @@ async fn moved(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)> {
     let of = |player, units, kind| Transfer::of_wallet(&player, chips(units), kind);
     let of_player = |units, kind| of(player.clone(), units, kind);
     let (table, other) = (first.id, second.id);
-    // The first record has created the table.
+    // Record 1 created the table, so the buy-ins start at record 2.
     let bought_in = of_player(100, TransferKind::BuyIn { table, seq: Seq(2), seat: seat(1) });
     let neighbour = of(first.player(2), 50, TransferKind::BuyIn { table, seq: Seq(3), seat: seat(2) });
     let added = of_player(9, TransferKind::BuyIn { table, seq: Seq(4), seat: seat(1) });

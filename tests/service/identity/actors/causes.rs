@@ -1,4 +1,5 @@
-//! One command with an auditor's token says who folded a hand or moved chips, also if the dealer did it for them.
+//! Tests that one CLI command shows an auditor who folded a hand or moved chips, even if the dealer acted on that
+//! caller's behalf.
 
 use prost_types::Duration;
 use razz_dealer::engine::{Action, Cut};
@@ -110,7 +111,8 @@ async fn check_sitting_out(ground: Ground) {
     )
     .await;
     staff(&scene, "desk").await.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
-    // The cause is more than one read away, and later requests do not replace it.
+    // Add enough records that finding the original request takes several reads. These later requests must not be
+    // reported as the cause.
     let mut other = staff(&scene, "other").await;
     for _ in 0..40 {
         other.tables.sit_out(ask::sit_out(1)).await.expect("sat out");

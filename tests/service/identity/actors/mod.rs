@@ -1,4 +1,4 @@
-//! Auditors and operators see who did what, and nobody else does.
+//! Tests that only auditors and operators can see who requested each action.
 
 mod causes;
 mod visibility;
@@ -20,7 +20,7 @@ fn cash() -> pb::TableSettings {
     ask::settings(pb::RulesPreset::FullTilt)
 }
 
-/// The caller "lobby" creates the table and seats two players.
+/// Creates the table and seats two players, as the caller "lobby".
 async fn seat_two(scene: &Guarded, settings: pb::TableSettings) {
     let mut lobby = staff(scene, "lobby").await;
     lobby.tables.create_table(ask::create(TABLE, settings.clone())).await.expect("a table");
@@ -35,7 +35,7 @@ async fn deal(scene: &Guarded, number: i32) -> pb::Hand {
     staff(scene, "lobby").await.dealer.deal(ask::deal(number)).await.expect("a deal").into_inner().hand.expect("a hand")
 }
 
-/// Deals the first hand, in which one player brings it in. Returns the hand and the seat of the other player.
+/// Deals the first hand and has the first player post the bring-in. Returns the hand and the other player's seat.
 async fn face_a_bet(scene: &Guarded) -> (pb::Hand, i32) {
     let hand = deal(scene, 1).await;
     let seat = hand.turn.as_ref().expect("a turn").seat;
@@ -44,7 +44,7 @@ async fn face_a_bet(scene: &Guarded) -> (pb::Hand, i32) {
     (acted.into_inner().hand.expect("a hand"), 3 - seat)
 }
 
-/// Runs a command with a token of this role.
+/// Runs a CLI command with a token for `role`.
 fn command(scene: &Guarded, role: Role, line: &str) -> Ended {
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, token(&key(1), &[role], &player(1), 3600)).expect("written");
@@ -53,7 +53,7 @@ fn command(scene: &Guarded, role: Role, line: &str) -> Ended {
     tokio::task::block_in_place(|| run(&args))
 }
 
-/// Checks that an auditor's command prints a line with all these parts.
+/// Runs a CLI command as an auditor, and checks that one line of its output contains all of `parts`.
 #[track_caller]
 fn prints(scene: &Guarded, line: &str, parts: &[&str]) {
     let Ended { code, out, err } = command(scene, Role::Auditor, line);

@@ -1,4 +1,4 @@
-//! Every role against every place that can name an actor.
+//! Tests, for every role, each output that can show who requested an action.
 
 use razz_dealer::client::{Client, reason};
 use razz_dealer::engine::Action;
@@ -10,7 +10,8 @@ use tonic::Status;
 
 use super::{Guarded, cash, command, deal, face_a_bet, prints, seat_two, staff};
 
-/// A caller folds for a player, raises the rake, withdraws chips and voids a hand. Returns the ids of the two hands.
+/// Folds for a player, increases the rake, withdraws chips and voids a hand, all as the caller `name`. Returns the IDs
+/// of the folded hand and the voided hand.
 async fn interfere(scene: &Guarded, name: &str) -> [String; 2] {
     let (mut desk, (hand, seat)) = (staff(scene, name).await, face_a_bet(scene).await);
     desk.dealer.act(ask::act(&hand, seat, Action::Fold)).await.expect("a fold");
@@ -50,7 +51,8 @@ async fn only_auditors_and_operators_see_actors() {
         let api =
             |text: Result<String, Status>| text.inspect_err(|status| assert_eq!(reason(status), "NOT_ALLOWED")).ok();
         let hands = client.histories.list_hands(pb::ListHandsRequest::default()).await.map(|page| format!("{page:?}"));
-        // The text, whether the role may ask, and how often it names the caller and who opened the deck.
+        // Each case has an output, whether the role may request it, how often it mentions the caller "desk", and how
+        // often it mentions the caller who opened the deck.
         for (text, is_allowed, acts, openings) in [
             (cli(&format!("show {folded}")), role != Cashier, 1, 0),
             (cli(&format!("show {voided}")), role != Cashier, 1, 0),
@@ -71,7 +73,7 @@ async fn only_auditors_and_operators_see_actors() {
     }
     prints(&scene, &format!("table-history {TABLE}"), &["desk", "rake.amount from 0 to 3"]);
 
-    // A caller with all roles may pass these on to players.
+    // A caller may forward these responses to players, so they contain no actors even if the caller is also an auditor.
     let request = pb::GetHandHistoryRequest { hand_id: folded, as_player: player(1) };
     let mut events = owner.histories.get_hand_history(request).await.expect("a history").into_inner().events;
     while !events.iter().any(|event| event.r#type() == pb::GameEventType::DeckOpened) {

@@ -1,4 +1,4 @@
-//! A seated player who is no guest gets everything up to their `SEAT_LEFT`, and nothing after it.
+//! Tests that a seated player who is not a guest receives every event up to their `SEAT_LEFT`, and none after it.
 
 use std::sync::Arc;
 
@@ -18,7 +18,8 @@ type Message = pb::WatchTableResponse;
 
 support::on_both!(the_stream_ends_with_the_elimination, the_stream_ends_in_the_hand_of_others);
 
-/// A dealer, and on Postgres a second one for the streams.
+/// Starts one dealer on SQLite, or two on Postgres. Also returns a client for streams, which uses the second dealer if
+/// there is one.
 async fn dealers(ground: &Ground) -> (Scene, Option<Scene>, Client) {
     let first = Scene::over(ground.store().await).await;
     let second = match ground {
@@ -40,7 +41,7 @@ async fn watch(client: &mut Client, number: i32, token: &str) -> Result<Streamin
     Ok(client.watch.watch_table(pb::WatchTableRequest { table_id, as_player, resume_token }).await?.into_inner())
 }
 
-/// A stream of player 1, and the token of its first message.
+/// Opens a stream for player 1, and returns it with the resume token of its first message.
 async fn start(client: &mut Client) -> (Streaming<Message>, String) {
     let mut stream = watch(client, 1, "").await.expect("a stream");
     let first = stream.message().in_time("the table").await.expect("no error").expect("a message");
@@ -48,7 +49,8 @@ async fn start(client: &mut Client) -> (Streaming<Message>, String) {
     (stream, first.resume_token)
 }
 
-/// Checks that the live stream of player 1 and a resumed one have the same events, and end at this table.
+/// Checks that player 1's live stream and a resumed stream deliver the same events, and that both finish with the table
+/// state `end`.
 async fn check(client: &mut Client, (live, token): (Streaming<Message>, String), hands: &[String], end: &pb::Table) {
     let position = |table: &pb::Table| (table.next_hand_number, table.hand.as_ref().map(|hand| hand.seq), table.seq);
     let mut stories = Vec::new();
@@ -109,7 +111,8 @@ async fn finish(s: &mut Scene, hand: pb::Hand) -> String {
     hand.hand_id
 }
 
-/// The last table has the stacks of players who play, who sit out, and who have never played.
+/// The stream's last message must have the right stacks for players who are in the hand, are sitting out, or have never
+/// played.
 async fn the_stream_ends_in_the_hand_of_others(ground: &Ground) {
     let (mut s, _second, mut client) = dealers(ground).await;
     s.create(pb::TableSettings { spectator_delay: AN_HOUR, ..private(&[]) }).await;

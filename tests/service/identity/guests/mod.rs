@@ -1,4 +1,4 @@
-//! Self-service, and private tables.
+//! Tests self-service seating and private tables.
 
 mod departure;
 mod removal;
@@ -24,7 +24,7 @@ fn private(guests: &[i32]) -> pb::TableSettings {
     }
 }
 
-/// The reason of a refusal. Empty after a success.
+/// Returns the error's reason, or an empty string on success.
 fn outcome<T>(answer: Result<T, Status>) -> String {
     answer.err().map(|status| reason(&status)).unwrap_or_default()
 }
@@ -36,7 +36,7 @@ async fn client_of(scene: &Guarded, number: i32) -> Client {
 struct Host(Client);
 
 impl Host {
-    /// Players 1 to 4 have 500 each. The host seats the first two with 100.
+    /// Creates the table, deposits 500 chips for each of players 1 to 4, and seats the first two with 100 chips each.
     async fn opens(scene: &Guarded, settings: pb::TableSettings) -> Host {
         let mut host = scene.client(&[Role::Platform, Role::Cashier, Role::Operator], "host").await;
         host.tables.create_table(create(TABLE, settings)).await.expect("a table");

@@ -1,4 +1,4 @@
-//! A guest is removed at one dealer, and calls another, whose cache still has them.
+//! Tests a guest who is removed through one dealer and then calls another, whose cache still lists them as a guest.
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
@@ -45,7 +45,7 @@ async fn remove_a_guest(here: &Guarded, there: &Guarded) {
         assert_eq!(found, expected, "case {case}");
     }
 
-    // The end of a stream does not wait for the delay.
+    // A removed guest's streams end immediately, without waiting for the spectator delay.
     let delayed = pb::TableSettings { spectator_delay: AN_HOUR, ..private(&[3]) };
     host.0.tables.update_table(update(delayed, &["guests", "spectator_delay"])).await.expect("a delay");
     host.voids(&other).await;

@@ -1,4 +1,4 @@
-//! Players who seat themselves, and those whom staff seat before they arrive.
+//! Tests players who seat themselves, and players whom staff seat before they arrive.
 
 use razz_dealer::identity::Role;
 use razz_dealer::pb;

@@ -1,4 +1,4 @@
-//! Every call of the contract, made by a stranger to a private table.
+//! Makes every API call as an outsider to a private table, and checks that none reveals the table.
 
 use prost::Message;
 use prost_reflect::{DynamicMessage, Kind, MessageDescriptor, Value};
@@ -17,7 +17,7 @@ use crate::identity::roles::methods;
 
 on_both!(a_stranger_gets_the_answers_of_an_unknown_id: slow, lists_and_their_tokens_leave_it_out);
 
-/// A valid request, as far as players may send it.
+/// Builds a valid request, using only fields that a player may send.
 fn request(kind: &MessageDescriptor, [table, hand]: [&str; 2], player: &str) -> DynamicMessage {
     let mut message = DynamicMessage::new(kind.clone());
     for field in kind.fields() {
@@ -26,7 +26,7 @@ fn request(kind: &MessageDescriptor, [table, hand]: [&str; 2], player: &str) -> 
             ("table_id", _) => Value::String(table.to_owned()),
             ("hand_id", _) => Value::String(hand.to_owned()),
             ("request_id", _) => Value::String(fresh()),
-            // Too much, so that the walk changes nothing.
+            // The amount exceeds every balance, so that the call changes nothing.
             ("buy_in" | "amount", _) => Value::I64(9_999),
             ("expected_seq", _) => Value::I32(99),
             ("action" | "format", _) => Value::EnumNumber(1),
@@ -39,7 +39,7 @@ fn request(kind: &MessageDescriptor, [table, hand]: [&str; 2], player: &str) -> 
     message
 }
 
-/// The first message, or the error with all its details.
+/// Calls a method, and returns the first response message or the full error as text.
 async fn answer(channel: &Channel, name: &str, message: &DynamicMessage, token: &str) -> String {
     let mut raw = tonic::client::Grpc::new(channel.clone());
     raw.ready().await.expect("ready");
@@ -50,7 +50,8 @@ async fn answer(channel: &Channel, name: &str, message: &DynamicMessage, token: 
     first.await.map_or_else(|error| describe(&error), |bytes| bytes.unwrap_or_default().escape_ascii().to_string())
 }
 
-/// The metadata of an `ErrorInfo` is a map, so its bytes have no fixed order.
+/// Formats an error for comparison. The `ErrorInfo` is decoded because its metadata is a map, whose encoding has no
+/// fixed order.
 fn describe(error: &Status) -> String {
     let status = tonic_types::pb::Status::decode(error.details()).expect("details");
     let (first, others) = status.details.split_first().expect("a reason");
@@ -60,7 +61,8 @@ fn describe(error: &Status) -> String {
     format!("{:?}", (error.code(), error.message(), &status.message, info.reason, info.domain, metadata, others))
 }
 
-/// The calls that tell this player of the table. A platform makes those that have `as_player`.
+/// Returns the names of the calls that reveal the private table to player `number`. With the platform role, only calls
+/// that have `as_player` are made.
 async fn telling_calls(scene: &Guarded, role: Role, number: i32, hand: &str) -> String {
     let (channel, player, mut telling) = (scene.channel().await, player(number), Vec::new());
     let token = token(&key(1), &[role], &player, 3600);
@@ -92,7 +94,7 @@ async fn a_stranger_gets_the_answers_of_an_unknown_id(ground: &Ground) {
             assert_eq!(telling_calls(&scene, role, 4, &hand.hand_id).await, "", "{role:?}, hand {}", hand.hand_number);
         }
     }
-    // The same requests reach the table for a guest.
+    // As a control, the same requests do reveal the table to a guest.
     let own = "Act GetHand Cut GetCardProofs PledgeCut SetCardKey AddChips GetTable LeaveSeat SitIn SitOut \
                TakeSeat WatchHand WatchTable";
     assert_eq!(telling_calls(&scene, Role::Player, 3, &open.hand_id).await, own);
@@ -104,7 +106,7 @@ async fn a_stranger_gets_the_answers_of_an_unknown_id(ground: &Ground) {
 
 async fn lists_and_their_tokens_leave_it_out(ground: &Ground) {
     let scene = Guarded::over(ground.store().await).await;
-    // The id of the stranger is a part of a guest's.
+    // The outsider's ID (player 4) is a prefix of a guest's ID (player 44).
     let mut host = Host::opens(&scene, private(&[44, 3])).await;
     let hidden = host.deals(1).await;
     host.voids(&hidden).await;
@@ -117,7 +119,7 @@ async fn lists_and_their_tokens_leave_it_out(ground: &Ground) {
         assert_eq!(shown.expect("a page").into_inner(), own);
     }
 
-    // An export goes on behind the hidden hand.
+    // An export skips the hidden hand and continues with the next one.
     host.0.tables.create_table(create(OTHER, settings(pb::RulesPreset::FullTilt))).await.expect("a table");
     for number in [1, 2] {
         let sit = pb::TakeSeatRequest { table_id: OTHER.to_owned(), ..take_seat(number, 100) };
@@ -135,7 +137,7 @@ async fn lists_and_their_tokens_leave_it_out(ground: &Ground) {
     let text = String::from_utf8_lossy(&text);
     assert!(text.contains(&public.hand_id) && !text.contains(&hidden.hand_id), "{text}");
 
-    // Only the store can hide a table whose record is damaged.
+    // If a table's record is damaged, the dealer cannot read its guest list, so the store must hide the table.
     ground.damage("UPDATE table_records SET bytes = hash").await;
     let page = client_of(&scene, 4).await.tables.list_tables(pb::ListTablesRequest::default()).await;
     assert_eq!(page.expect("a page").into_inner().damaged_table_ids, [OTHER]);

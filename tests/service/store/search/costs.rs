@@ -1,4 +1,5 @@
-//! A page costs about its size, however much else there is. Postgres counts rows, and SQLite pages of its file.
+//! Tests that the cost of reading a page depends on the page size, not on the size of the database. Cost is measured in
+//! rows on Postgres, and in file pages on SQLite.
 
 use razz_dealer::engine::{Currencies, Currency, Micros};
 use razz_dealer::ledger::HandId;
@@ -12,7 +13,7 @@ use super::{Made, fill, matches, only, table};
 
 const PAGE: u32 = 20;
 
-/// Two numbers of hands, one ten times the other. `tests/run --long` has larger ones.
+/// Returns two database sizes in hands, one ten times the other. `tests/run --long` uses larger sizes.
 fn sizes() -> [u32; 2] {
     let most = std::env::var("RAZZ_SEARCH_HANDS").map_or(32_000, |hands| hands.parse().expect("a number"));
     [most / 10, most]
@@ -26,8 +27,8 @@ enum Page {
     Wallets(&'static str),
 }
 
-/// One hand has the default currency. The first quarter is in a currency that is no longer played, and 40 hands all
-/// over the rest are in a rare one.
+/// Generates `count` hands, of which one uses the default currency. The first quarter use a currency that is no longer
+/// played, and 40 hands spread over the rest use a rare one.
 fn hands(count: u32) -> Vec<Made> {
     let start = World::system().now() - 1_000_000_000;
     let made = |number: u32| {
@@ -108,7 +109,7 @@ async fn a_page_reads_few_rows_with_and_without_statistics() {
     }
 }
 
-/// It counts the reads of the whole process.
+/// The read counter covers the whole process, so concurrent tests would distort the result.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
 async fn a_page_reads_little_of_the_file() {

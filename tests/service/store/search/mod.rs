@@ -1,4 +1,4 @@
-//! Searches in made-up hands. They have only the rows that lists read.
+//! Tests hand searches on synthetic hands, which have only the rows that the list queries read.
 
 mod costs;
 
@@ -41,8 +41,8 @@ fn matches<'a>(hands: &'a [Made], query: &HandQuery) -> impl Iterator<Item = &'a
     })
 }
 
-/// Stores the hands, their tables and a buy-in for each seat. Then so many wallets, and closed tournament tables
-/// that ann has left.
+/// Inserts the hands, their tables and a buy-in for each seat. Also inserts `tournaments` extra wallets, and as many
+/// closed tournament tables that ann has left.
 async fn fill(ground: &Ground, hands: &[Made], tournaments: u32) {
     let (blob, hash, column, value) = match ground {
         Ground::File(_) => ("x", "zeroblob(32)", ", wake_after", ", 0"),
@@ -96,9 +96,10 @@ async fn every_filter_finds_the_same_as_a_plain_search(ground: &Ground) {
         let [at, one, other, late]: [u8; 4] = dice.random().expect("dice");
         let table = u32::from(at % 3 + number / 20);
         Made {
-            // Over 27 days, so mostly in two months.
+            // Spread the hands over 27 days, so that they usually span two months.
             id: HandId::first_at(Micros(now - i64::from(120 - number) * 19_000_000_000)),
-            // Out of order, with gaps, and some twice, as older dealers left them after a move.
+            // The end numbers are out of order and have gaps and duplicates, as older dealers left them after a
+            // database move.
             ended: if (60..72).contains(&number) { 7 } else { u64::from(number) * 2 + u64::from(late % 40) + 1 },
             table,
             currency: ["", "play", "cup", "play"][table as usize % 4],

@@ -1,4 +1,4 @@
-//! `backup`, and the other commands that read a file while a dealer writes it.
+//! Tests `backup` and the other commands that read a database file while a dealer writes to it.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -19,7 +19,7 @@ fn names(folder: &Path) -> BTreeSet<PathBuf> {
     fs::read_dir(folder).expect("the folder").map(|file| file.expect("a file").path()).collect()
 }
 
-/// The hand that has ended last, as soon as a few have.
+/// Waits until a few hands have ended, and returns the ID of the last one to end.
 async fn ended_hand(path: &Path) -> String {
     let mut conn = plain(path).await;
     let hand = eventually("some hands to end", async || {
@@ -125,7 +125,7 @@ async fn a_backup_that_fails_leaves_nothing() {
     }
     assert_eq!(fs::read(file("letter")).expect("the file"), b"Dear auditor");
 
-    // A limit on the size of files acts like a full disk.
+    // Simulate a full disk with a file size limit.
     let script = r#"ulimit -f 80 && exec "$0" backup --database razz.db --out copy.db"#;
     let full =
         Command::new("sh").args(["-c", script, &program()]).current_dir(&folder).output_in_time().expect("a shell");

@@ -1,4 +1,5 @@
-//! What only the `SQLite` store has: a file that one process writes, and rules that hold for everybody who opens it.
+//! Tests that are specific to the `SQLite` store: a file with a single writer, and schema rules that apply to every
+//! program that opens it.
 
 mod backup;
 mod rules;
@@ -19,7 +20,7 @@ use tempfile::TempDir;
 
 use super::{Shared, stands};
 
-/// A new store, and the folder that it is in.
+/// Opens a new store, and returns it with its temporary directory.
 pub(super) async fn fresh() -> (Shared, TempDir) {
     let (folder, path) = place();
     (Arc::new(open(&path).await), folder)
@@ -39,19 +40,19 @@ async fn refusal(path: &Path) -> StoreError {
     SqliteStore::open(path).await.err().expect("a database that must be refused")
 }
 
-/// The file, as any database tool opens it.
+/// Opens the file directly, as a generic database tool would.
 async fn plain(path: &Path) -> SqliteConnection {
     SqliteConnectOptions::new().filename(path).foreign_keys(false).connect().await.expect("a connection")
 }
 
-/// Runs all statements, or none.
+/// Runs the statements in `sql` in one transaction.
 async fn run(conn: &mut SqliteConnection, sql: &str) -> Result<(), String> {
     let mut transaction = conn.begin().await.expect("a transaction");
     sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut *transaction).await.map_err(|error| error.to_string())?;
     transaction.commit().await.map_err(|error| error.to_string())
 }
 
-/// The version of a file's schema.
+/// Returns the schema version of a database file.
 async fn schema(path: &Path) -> i64 {
     let mut conn = plain(path).await;
     let version = sqlx::query_scalar("SELECT max(version) FROM _sqlx_migrations").fetch_one(&mut conn).await;
@@ -63,7 +64,8 @@ fn text(path: &Path) -> &str {
     path.to_str().expect("UTF-8")
 }
 
-/// Runs a command on a database, checks its exit code and some of its words, and returns all of them.
+/// Runs a CLI command on `database`, and checks that it exits with `code` and prints `words`. Returns its stdout and
+/// stderr combined.
 fn ends(database: &Path, command: &[&str], code: i32, words: &str) -> String {
     let ended = support::command::run(&[command, &["--database", text(database)]].concat());
     let said = ended.out + &ended.err;
@@ -71,7 +73,7 @@ fn ends(database: &Path, command: &[&str], code: i32, words: &str) -> String {
     said
 }
 
-/// A closed database with one settled hand and an open one.
+/// Creates a database with one settled hand and one open hand, closes it, and returns its model.
 async fn filled(path: &Path) -> Model {
     let store = open(path).await;
     let mut model = Model::played(&store, 1).await;
@@ -169,7 +171,7 @@ async fn other_files_are_refused() {
     assert!(matches!(nowhere, StoreError::Unreachable(_)), "{nowhere:?}");
 }
 
-/// Somebody removes the rules, and then rows.
+/// Damages the database by dropping the protective triggers and then deleting rows.
 #[tokio::test]
 async fn damage_is_found_and_hides_nothing_else() {
     let (_folder, path) = place();
@@ -194,7 +196,7 @@ async fn damage_is_found_and_hides_nothing_else() {
     assert!(matches!(store.table(model.id).await, Err(StoreError::Corrupt(_))));
     let tables = store.tables(None, 9).await.expect("both tables");
     assert!(tables[0].row.is_err() && tables[1].row.is_ok(), "{tables:?}");
-    // The damaged table is the older one. Its key leads to the next page all the same.
+    // The damaged table is the older one, so it is listed last. Its key still works as a page cursor.
     let lobby = store.lobby(&LobbyFilter::default(), None, 9).await.expect("both tables");
     assert!(lobby[0].row.is_ok() && matches!(lobby[1].row, Err(StoreError::Corrupt(_))), "{lobby:?}");
     assert_eq!(store.lobby(&LobbyFilter::default(), Some(lobby[1].key), 9).await, Ok(vec![]));

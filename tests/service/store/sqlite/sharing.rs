@@ -1,4 +1,4 @@
-//! One process writes a file, and any number read it.
+//! Tests that a database file allows one writing process and any number of readers.
 
 use std::fs;
 use std::path::Path;
@@ -14,7 +14,7 @@ use support::model::Model;
 use super::upgrade::write_old;
 use super::{ends, filled, open, place, plain, refusal, run, schema, stands, text};
 
-/// The file, as release 0.1.0 opens it.
+/// Opens the file with the exclusive locking that release 0.1.0 uses.
 async fn as_released(path: &Path) -> Result<SqliteConnection, sqlx::Error> {
     let options = SqliteConnectOptions::new().filename(path).busy_timeout(Duration::from_millis(250));
     let options = options.locking_mode(SqliteLockingMode::Exclusive).journal_mode(SqliteJournalMode::Wal);
@@ -35,7 +35,7 @@ async fn a_second_writer_is_refused_under_every_name() {
         assert_eq!(refusal(name).await, StoreError::Held, "{name:?}");
     }
     ends(&soft, &["reconcile"], 0, "");
-    // Under this name, a reader would miss the write-ahead log.
+    // A reader that used the hard link would not find the write-ahead log, so it must be rejected.
     ends(&hard, &["reconcile"], 3, "another process is using it");
     fs::remove_file(&hard).expect("deleted");
     fs::rename(&path, &moved).expect("moved");
@@ -52,7 +52,7 @@ async fn a_second_store_in_the_process_does_not_end_the_locks_of_the_first() {
     let _store = open(&path).await;
     assert_eq!(SqliteStore::open_existing(&path).await.err(), Some(StoreError::Held));
     SqliteStore::open_reader(&path).await.expect("a reader").close().await;
-    // A process that finds no lock takes itself for the last one, and deletes the write-ahead log.
+    // If the locks were lost, this command would assume that it is the last user and delete the write-ahead log.
     ends(&path, &["keys", "list"], 0, "");
     assert!(folder.path().join("razz.db-wal").exists());
 }
@@ -117,7 +117,7 @@ async fn an_outside_write_lock_is_an_outage_in_which_no_other_writer_gets_in() {
     stands(&store, &model).await;
     assert_eq!(store.commit(model.epoch, model.act("act")).await, Err(refused));
     outside.close().await.expect("closed");
-    // The store has not connected again yet.
+    // Other writers must be rejected even though the store has not reconnected yet.
     assert_eq!(refusal(&path).await, StoreError::Held);
     assert!(as_released(&path).await.is_err());
     model.commit(&store, model.act("act")).await.expect("the hand goes on");

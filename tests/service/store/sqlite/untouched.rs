@@ -1,4 +1,4 @@
-//! Readers work on write-protected files, and leave every folder as they found it.
+//! Tests that read-only commands work on write-protected files and leave the directory unchanged.
 
 use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
@@ -21,16 +21,17 @@ use super::{ends, filled, open, place, plain, stands, text};
 
 const NOBODY: u32 = 65_534;
 
-/// The modes of a folder and of its files.
+/// Pairs of permission modes for a directory and for its files.
 const MODES: [(u32, u32); 4] = [(0o500, 0o400), (0o500, 0o600), (0o700, 0o400), (0o700, 0o600)];
 
-/// A user for whom modes count, so not root.
+/// A user other than root, so that file permissions apply.
 struct Auditor {
     home: TempDir,
     user: Option<u32>,
 }
 
-/// The time of a folder also shows files that came and went.
+/// Returns the modification time and contents of each file. The directory's own time is included, to detect files that
+/// were created and then deleted.
 fn contents(folder: &Path) -> BTreeMap<PathBuf, (SystemTime, Option<Vec<u8>>)> {
     let files = fs::read_dir(folder).expect("the folder").map(|file| file.expect("a file").path());
     let read = |path: &Path| (path.metadata().and_then(|it| it.modified()).expect("a time"), fs::read(path).ok());
@@ -42,7 +43,7 @@ impl Auditor {
         let home = tempfile::tempdir().expect("a folder");
         let user = (home.path().metadata().expect("its owner").uid() == 0).then_some(NOBODY);
         chown(&home, user, user).expect("given away");
-        // The other user may have no way to the program.
+        // Link or copy the binary, because the unprivileged user may not have access to the original path.
         let own = home.path().join("program");
         if fs::hard_link(program(), &own).is_err() {
             assert!(command_of("cp", &[&program(), text(&own)]).status().expect("cp").success());
@@ -50,7 +51,8 @@ impl Auditor {
         Auditor { home, user }
     }
 
-    /// Runs commands on a copy of these files of a database, with each of the modes. It must not change.
+    /// For each of `modes`, copies the database files that have the given `suffixes` and runs `commands` on the copy.
+    /// Checks that the copy does not change.
     fn runs(&self, source: &Path, suffixes: &[&str], modes: &[(u32, u32)], commands: &[(&[&str], i32, &str)]) {
         let (home, folder) = (self.home.path(), self.home.path().join("copy #1 %41"));
         let give = |path: &Path, mode| {
@@ -90,7 +92,7 @@ impl Auditor {
 #[ignore = "needs an optimised build: tests/run"]
 async fn readers_find_every_hand_and_writers_are_refused() {
     let ((_folder, path), auditor) = (place(), Auditor::new());
-    // From now on the file is a valid house without its write-ahead log too.
+    // Create and close the database first, so that the main file is valid even without its write-ahead log.
     open(&path).await.close().await;
     let serve = Serve::start(&path);
     let (mut client, mut table) = (serve.client().await, Sixes::new(1, 1000, AT_ONCE));

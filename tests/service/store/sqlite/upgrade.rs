@@ -1,4 +1,5 @@
-//! A file of an older schema keeps its rows, its rules and its log, although the table of wallets is made again.
+//! Tests that migrating an older file preserves its rows, schema rules and signed log, even though the `wallets` table
+//! is recreated.
 
 use std::path::Path;
 
@@ -17,14 +18,14 @@ async fn texts(conn: &mut SqliteConnection, sql: &str) -> Vec<String> {
     sqlx::query_scalar(AssertSqlSafe(sql)).fetch_all(conn).await.expect(sql)
 }
 
-/// Writes a file of an older schema, with the rows of another file.
+/// Creates a database at `path` with the older version `schema`, and copies the rows of `source` into it.
 pub(super) async fn write_old(path: &Path, schema: i64, source: &Path) {
     std::fs::write(path, "").expect("written");
     let mut conn = plain(path).await;
     let migrator = Migrator::new(support::root().join("migrations/sqlite")).await.expect("the migrations");
     migrator.run_to(schema, &mut conn).await.expect("an older schema");
     sqlx::query("ATTACH ? AS source").bind(source.to_str()).execute(&mut conn).await.expect("attached");
-    // The rows are copied as they are, so the triggers are taken away meanwhile.
+    // Drop the triggers during the copy, so that the rows are inserted unchanged.
     let triggers = "FROM main.sqlite_schema WHERE type = 'trigger'";
     let drops = texts(&mut conn, &format!("SELECT 'DROP TRIGGER main.' || name {triggers}")).await;
     let creates = texts(&mut conn, &format!("SELECT sql {triggers}")).await;
@@ -36,7 +37,7 @@ pub(super) async fn write_old(path: &Path, schema: i64, source: &Path) {
     conn.close().await.expect("closed");
 }
 
-/// All wallets, all leaves, and the schema.
+/// Returns all wallets, all leaves of the signed log, and the schema, as text.
 async fn contents(path: &Path) -> Vec<String> {
     let mut conn = plain(path).await;
     let sql = "SELECT concat_ws(' ', player, seq, hex(hash), balance) FROM wallets \
