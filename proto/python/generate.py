@@ -24,18 +24,18 @@ from .requests import build
 
 
 class {Async}Each:
-    """The items of all pages of a list. A page is fetched when it is needed."""
+    """List methods that iterate over the items of all pages, fetching each page on demand."""
 
     def __init__(self, caller: {Async}Caller) -> None:
         self._caller = caller
 {lists}
 
 class {Async}Client({Async}CuttingCaller):
-    """All calls of a dealer. {users} can share a client."""
+    """A client for a dealer, with a typed method for each call of the API. {users} can share a client."""
 
     @property
     def each(self) -> {Async}Each:
-        """The items of all pages: `{for} hand in client.each.list_hands()`."""
+        """Iterates over the items of all pages of a list, as in `{for} hand in client.each.list_hands()`."""
         return {Async}Each(self)
 {calls}'''
 

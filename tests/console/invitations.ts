@@ -24,14 +24,14 @@ test("invitations go into a new private file, and wrong ones are refused with ad
   const many = (length: number) => Array.from({ length }, (_, index) => String(index).padStart(64, "x")).join(" ");
   const refusals: [string, RegExp][] = [
     [url, /<PLAYER>/],
-    [`${url} ann bob ann`, /ann is named twice/],
+    [`${url} ann bob ann`, /ann is listed twice/],
     [`${url} ann house`, /house is reserved/],
     [`${url} --host ann ann`, /needs two names/],
     [`${url} José`, /without accents/],
     [`${url} ann, bob`, /commas/],
     [`${url} ${many(101)}`, /at most 100/],
     [`${url} --host host ${many(50)}`, /invite fewer/],
-    [`${url}/poker ann`, /no path/],
+    [`${url}/poker ann`, /without a path/],
     ["--url https://me@club.test ann", /or user/],
     ["--url club.test:8080 ann", /such as https:/],
     ["--url http://0.0.0.0:8080 --plain-http ann", /no phone can open/],

@@ -50,7 +50,7 @@ fn lines(log: &Path) -> BTreeMap<String, i64> {
 fn is_health_check(line: &str) -> bool {
     let is_listen = line.contains(r#"summary="LISTEN razz_dealer" db.statement="" "#)
         || line.ends_with("summary=LISTEN razz_dealer");
-    (is_listen || line.contains("-- Where a table stands")) && line.contains("rows_returned=0")
+    (is_listen || line.contains("-- Returns the position of a table")) && line.contains("rows_returned=0")
 }
 
 /// Slow-statement warnings, each paired with the normal text that replaces it, because any statement can be slow on a

@@ -49,7 +49,7 @@ fn switch_on() -> pb::UpdateTableRequest {
 async fn cut_time_needs_a_clock_and_at_most_seven_seats() {
     let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
     let new = |settings| change!(tables.create_table(create(OTHER, settings)));
-    let seven = || wrong("settings.seat_count", "from 2 to 7 seats, or nothing for 7: with cut_time");
+    let seven = || wrong("settings.seat_count", "from 2 to 7 seats, or no value for 7: with cut_time");
     let mut rows = vec![
         (new(pb::TableSettings { seat_count: 8, ..cut_time(1000) }), seven()),
         (change!(tables.update_table(update(cut_time(1000), &["cut_time", "time_to_act"]))), seven()),

@@ -159,7 +159,7 @@ async fn pages_that_are_none() {
         pb::ListTransfersRequest { player_id, table_id, ..Default::default() }
     };
     let mut rows = vec![
-        (read!(wallets.list_transfers(of("", ""))), wrong("player_id", "a player, or a table in table_id")),
+        (read!(wallets.list_transfers(of("", ""))), wrong("player_id", "a player ID, unless table_id is set")),
         (read!(wallets.list_transfers(of("", "x"))), wrong("table_id", "UUID")),
     ];
     let tokens = ["x", "t", "zz", &"t0".repeat(20), &format!("t{}", "0g".repeat(24)), &format!("x{}", "é".repeat(8))];

@@ -43,9 +43,9 @@ fn mistakes() -> Vec<(pb::TableSettings, &'static str, &'static str)> {
         (stakes(1_000_000_000_000_000, Some(1), 2), "stakes.small_bet", "from 2 to 500000000000000"),
         (stakes(10, Some(10), 2), "stakes.ante", "less than small_bet, 10"),
         (stakes(10, Some(-1), 2), "stakes.ante", "not -1"),
-        (stakes(10, None, 2), "stakes.ante", "no usual one"),
+        (stakes(10, None, 2), "stakes.ante", "have no default"),
         (stakes(10, Some(1), 10), "stakes.bring_in", "less than small_bet, 10"),
-        (stakes(10, Some(1), 0), "stakes.bring_in", "no usual one"),
+        (stakes(10, Some(1), 0), "stakes.bring_in", "have no default"),
         (pb::TableSettings { stakes: None, ..usual() }, "stakes", "small_bet"),
         (pb::TableSettings { rules: None, ..usual() }, "rules", "preset"),
         (rules(|rules| rules.preset = 0), "rules.preset", "this version knows"),
@@ -238,10 +238,10 @@ async fn masks_that_cannot_be() {
     for path in
         ["", "*", "raek", "maxBuyIn", "settings.rake", "rake.step", "rules.preset", "rules.", "stakes.x", "a.b.c"]
     {
-        let unknown = wrong("update_mask", &format!("\"{path}\" is not one"));
+        let unknown = wrong("update_mask", &format!("\"{path}\" is not a setting"));
         rows.push((change!(tables.update_table(update(usual(), &[path]))), unknown));
     }
-    let unknown = |path: &str| ("update_mask".to_owned(), format!("\"{path}\" is not one"));
+    let unknown = |path: &str| ("update_mask".to_owned(), format!("\"{path}\" is not a setting"));
     let twice = Refusal { fields: vec![unknown("x"), unknown("y")], ..refusal!("FIELD_INVALID") };
     rows.push((change!(tables.update_table(update(usual(), &["x", "rake", "y"]))), twice));
     check_all(&mut s, rows).await;

@@ -120,7 +120,7 @@ async fn a_second_run_changes_nothing(ground: &Ground) {
     assert_eq!(machine.files(), files);
     machine.1 = databases;
     fs::remove_file(machine.path("deck.key")).expect("lost");
-    machine.init(&[], 2, "restore that from a backup");
+    machine.init(&[], 2, "is missing: restore it from a backup");
     fs::remove_file(machine.path("razz.toml")).expect("lost");
     machine.init(&[], 2, "already in use");
     assert_eq!(ground.store().await.log().expect("a log").state().await.expect("its state").checkpoint, None);
@@ -136,7 +136,7 @@ async fn a_database_in_use_is_refused(ground: &Ground) {
     for file in ["razz.toml", "deck.key"] {
         fs::remove_file(first.path(file)).expect("lost");
     }
-    first.init(&[], 2, "deck.key: it does not exist");
+    first.init(&[], 2, "deck.key does not exist");
     ground.damage("DELETE FROM tlog_leaves; UPDATE tlog_head SET size = 0, checkpoint = NULL").await;
     second.init(&[], 2, "already in use");
     assert!(second.files().is_empty() && !first.path("deck.key").exists());

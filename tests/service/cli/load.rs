@@ -104,7 +104,7 @@ fn watchers_get_the_updates_of_another_load() {
     let waiting = run(&[&late[..], &["--repeat"]].concat());
     assert!(waiting.code == Some(0) && waiting.out.is_empty(), "no line, so no measurement: {}", waiting.err);
     let too_late = run(&late);
-    assert!(too_late.code != Some(0) && too_late.err.contains("nothing has happened"), "{}", too_late.err);
+    assert!(too_late.code != Some(0) && too_late.err.contains("tables are idle"), "{}", too_late.err);
 }
 
 #[test]

@@ -28,11 +28,11 @@ const PLACE: &str = "RAZZ_TEST_PANIC";
 fn only_a_panic_in_the_background_ends_the_process() {
     let program = std::env::current_exe().expect("this test").display().to_string();
     let places = [
-        ("task", 3, "the dealer ends"),
-        ("thread", 3, "the dealer ends"),
-        ("blocking", 3, "the dealer ends"),
-        ("call", 0, "the dealer goes on"),
-        ("clock", 0, "the dealer goes on"),
+        ("task", 3, "the dealer is exiting"),
+        ("thread", 3, "the dealer is exiting"),
+        ("blocking", 3, "the dealer is exiting"),
+        ("call", 0, "the dealer keeps running"),
+        ("clock", 0, "the dealer keeps running"),
     ];
     for (place, code, line) in places {
         let folder = tempfile::tempdir().expect("a folder");

@@ -23,7 +23,7 @@ fn a_wrong_start_is_refused_with_advice() {
     let (console, other) = (format!("console --connect {}", dealer.addr()), "serve --listen 127.0.0.1:0");
     let cases = [
         (format!("{console} --listen 0.0.0.0:0"), 2, "Give the dealer --token-keys"),
-        (format!("{console} --listen {taken}"), 3, "of the console"),
+        (format!("{console} --listen {taken}"), 3, "console address"),
         (format!("{console} --ca ca.pem"), 3, "does not use TLS"),
         (format!("{console} --time-zone Berlin"), 2, "Europe/Berlin"),
         (format!("{console} --verifier-key nothing"), 2, "--verifier-key"),
@@ -31,7 +31,7 @@ fn a_wrong_start_is_refused_with_advice() {
         (format!("{console} --token-file token"), 2, "unexpected argument"),
         (format!("{other} --console 0.0.0.0:0 --trust-callers"), 2, "Give the dealer --token-keys"),
         (format!("{other} --console 127.0.0.1:0 {TLS} --client-ca ca.pem"), 2, "Add --token-keys"),
-        (format!("serve --listen {taken} --console {taken}"), 2, "another port"),
+        (format!("serve --listen {taken} --console {taken}"), 2, "need different ports"),
     ];
     for (line, code, advice) in cases {
         let ended = Running::spawn(in_folder(&folder, &line)).ended(PATIENCE);

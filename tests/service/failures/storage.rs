@@ -159,7 +159,7 @@ async fn missing_keys_of_ended_hands_are_reported() {
     }
     for url in [fleet.path("x.db").display().to_string(), fleet.database.dealer()] {
         let mut table = Sixes::new(1, 500, AN_HOUR);
-        for (hand, keys, expected) in [(1, &old, None), (2, &new, Some("open none")), (3, &new, Some("only some"))] {
+        for (hand, keys, expected) in [(1, &old, None), (2, &new, Some("decrypt none")), (3, &new, Some("only some"))] {
             let args = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &url, "--key-file", keys];
             let serve = Serve::spawn(command(&args));
             if let Some(expected) = expected {
@@ -172,7 +172,7 @@ async fn missing_keys_of_ended_hands_are_reported() {
             }
             table.deal(hand).send(&mut client).await.expect("dealt");
             assert_eq!(void(&mut client, &table).await.status(), pb::HandStatus::Voided);
-            assert_eq!(serve.log().contains("ended hands"), expected.is_some(), "{}", serve.log());
+            assert_eq!(serve.log().contains("finished hands"), expected.is_some(), "{}", serve.log());
             assert_eq!(serve.terminate(), Some(0));
         }
     }

@@ -146,7 +146,7 @@ async fn only_the_option_sets_a_proxy() {
         (format!("RAZZ_HTTPS_PROXY={url} SSL_CERT_FILE="), 1, "TLS failed"),
         (format!("RAZZ_HTTPS_PROXY={url} RAZZ_NO_PROXY=corp.test,127.0.0.0/8"), 0, ""),
         (format!("RAZZ_HTTPS_PROXY=http://geheim@{address} RAZZ_NO_PROXY=*"), 0, ""),
-        (format!("RAZZ_HTTPS_PROXY=http://me:geheim@{address}"), 0, "authorization required. The route is through"),
+        (format!("RAZZ_HTTPS_PROXY=http://me:geheim@{address}"), 0, "authorization required. The request used"),
         (format!("RAZZ_HTTPS_PROXY=socks5://geheim@{address}"), 0, "--https-proxy: expected"),
         (format!("RAZZ_HTTPS_PROXY={address}:me:geheim"), 0, "--https-proxy: expected"),
         (format!("RAZZ_HTTPS_PROXY={url} RAZZ_NO_PROXY=corp.test:443"), 0, "--no-proxy: expected"),
@@ -157,7 +157,7 @@ async fn only_the_option_sets_a_proxy() {
 
     // Reuse the provider as a webhook receiver that closes each connection without responding.
     provider.answer_with(&[String::new()]);
-    for (variable, words) in [("HTTPS_PROXY", "name the proxy in --https-proxy"), ("RAZZ_HTTPS_PROXY", "route is")] {
+    for (variable, words) in [("HTTPS_PROXY", "proxy with --https-proxy"), ("RAZZ_HTTPS_PROXY", "request used")] {
         let arguments = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--log", "debug", "--database", variable];
         let mut serve = beside(&provider, &arguments, &format!("SSL_CERT_FILE=tls.crt {variable}={url}"));
         let secrets = serve.get_current_dir().expect("a folder").join("secrets");

@@ -117,7 +117,7 @@ async fn a_player_gets_evidence_of_own_hands_only() {
     let mut cat = scene.client(&[Role::Player], "cat").await;
     for hand in [&hand, &open.hand_id, OTHER] {
         let refused = cat.log.get_evidence(evidence(hand, "")).await.expect_err("cat was not dealt in");
-        let expected = ("NOT_ALLOWED", "you may only ask for hands that you were dealt into");
+        let expected = ("NOT_ALLOWED", "you may only request hands that you were dealt into");
         assert_eq!((reason(&refused).as_str(), refused.message()), expected);
     }
     scene.stop().await;

@@ -104,7 +104,7 @@ async fn platforms_and_probes_get_in_whoever_fills_the_dealer() {
             assert_eq!(answer.is_err(), is_refused, "{crowd}, connection {number}: {answer:?}");
             if let Err(status) = answer {
                 assert_eq!(status.code(), Code::ResourceExhausted, "{status:?}");
-                assert!(status.message().contains("6 connections from one address"), "{status:?}");
+                assert!(status.message().contains("connections from one address (the limit is 6)"), "{status:?}");
             }
             held.push(raw);
         }
@@ -146,7 +146,7 @@ async fn a_player_loses_the_oldest_connection_and_a_gateway_keeps_its_own() {
     let status = Status::from_header_map(&stream.trailers().await.expect("an end").expect("trailers"));
     let status = status.expect("a status");
     assert_eq!(razz_dealer::client::reason(&status), "STREAM_CLOSED");
-    assert!(status.message().contains("4 connections of one player"), "{status:?}");
+    assert!(status.message().contains("connections from one player (the limit is 4)"), "{status:?}");
     for raw in newer.iter_mut().chain([&mut gateway]) {
         dealer.list(raw, ann).await.expect("still served");
     }

@@ -100,7 +100,7 @@ async fn a_connection_holds_little_memory_and_not_for_long(served: Served) {
         assert!(held < 10 * MAX_CONNECTION_BYTES, "{held} bytes are held");
         over.expect("the server does something about it");
     }
-    serve.logs("did not read their answers");
+    serve.logs("did not read their responses");
     assert_eq!(serve.terminate(), Some(0));
 }
 

@@ -111,6 +111,6 @@ async fn one_address_cannot_take_all_connections() {
         _ = ended.expect("closed before the preface is overdue");
     }
     ask(&mut serve.client().await).await.expect("others are served");
-    eventually("a line in the log", async || serve.log().contains("the limit of one address")).await;
+    eventually("a line in the log", async || serve.log().contains("the per-address limit")).await;
     assert_eq!(serve.terminate(), Some(0));
 }

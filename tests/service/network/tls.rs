@@ -68,7 +68,7 @@ async fn only_clients_of_the_authority_may_call() {
         let path = client.map(|client| client.certificate.display().to_string());
         assert_eq!(answers(own.client(serve.addr(), client).await).await, may, "{path:?}");
     }
-    eventually("a line in the log", async || serve.log().contains("the TLS handshake has failed")).await;
+    eventually("a line in the log", async || serve.log().contains("the TLS handshake failed")).await;
     let address = serve.addr().to_string();
     let (certificate, key) = (known.certificate.display().to_string(), known.key.display().to_string());
     let health = ["health", "--tls", "--connect", &address];

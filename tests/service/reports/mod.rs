@@ -60,7 +60,7 @@ async fn later_pages_count_the_hands_of_the_first(ground: &Ground) {
 
     room.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
     let refused = ask(0, &first.next_page_token).await.expect_err("the rows are gone");
-    assert!(refused.message().contains("begin with the first page"), "{refused}");
+    assert!(refused.message().contains("start from the first page"), "{refused}");
     counted(&mut room.client).await;
     ask(0, &first.next_page_token).await.expect_err("the new rows can be other ones");
 }

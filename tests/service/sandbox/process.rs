@@ -60,7 +60,7 @@ fn a_failed_start_says_why_and_leaves_nothing() {
     let taken = listener.local_addr().expect("an address").to_string();
     for (args, code, text) in [
         (["--listen", &taken], 3, &*taken),
-        (["--console", &taken], 3, "of the console"),
+        (["--console", &taken], 3, "console address"),
         (["--listen", "0.0.0.0:0"], 2, "--trust-callers"),
         (["--console", "0.0.0.0:0"], 2, "no access control"),
         (["--token-keys", "missing.json"], 2, "missing.json"),

@@ -28,7 +28,7 @@ async fn an_invalid_script_names_its_field_and_keeps_the_old_one() {
         (eight(&["🂡🂡🂡🂡🂡🂡🂡🂡🂡"; 7].join(" ")), "the first 8 of 56 errors"),
         (eight("?? ?? ?? ?? ?? ?? ??"), "seats: expected at most 52 cards, not 56"),
         (common("As"), "common_card: expected each card once"),
-        (common("9c"), "common_card: expected nothing, not 9c"),
+        (common("9c"), "common_card: expected no value, not 9c"),
     ] {
         assert_refused(sandbox.scripts.script_hand(request).await, Code::InvalidArgument, "FIELD_INVALID", text);
     }

@@ -110,9 +110,11 @@ async fn settings_cannot_move_the_clock(ground: &Ground) {
     assert_eq!(stops(&s.update(shown.clone(), &["tournament"]).await), (None, resumed.1));
     assert_eq!(stops(&open(&mut s.client, &Uuid::from_u128(7).to_string(), &shown, &[]).await), resumed);
     schedule(&mut given).start_time.as_mut().expect("a start").seconds += 1;
-    for (mask, said) in
-        [("tournament", "is fixed"), ("tournament.start_time", "is fixed"), ("tournament.paused_for", "is not one")]
-    {
+    for (mask, said) in [
+        ("tournament", "is fixed"),
+        ("tournament.start_time", "is fixed"),
+        ("tournament.paused_for", "is not a setting"),
+    ] {
         let refusal = s.client.tables.update_table(update(given.clone(), &[mask])).await.expect_err(mask);
         assert!(refusal.message().contains(said), "{refusal}");
     }

@@ -57,7 +57,7 @@ async fn a_finding_is_listed_but_passes_until_it_changes() {
 
         house.owner.run(&format!("UPDATE {table} SET {further} WHERE {rows}")).await;
         house.both_end(1, &[]);
-        ends(&house.acknowledge(&ids), 2, &["no finding has the id"]);
+        ends(&house.acknowledge(&ids), 2, &["no finding has the ID"]);
         house.owner.sign(&house.honest).await;
         let fixed = house.check(&["--full"]);
         assert_eq!((fixed.code, fixed.out.contains("acknowledged")), (Some(0), false), "{damage}: {}", fixed.out);

@@ -32,7 +32,7 @@ async fn the_command_tells_by_its_exit_code() {
     ends(&reconcile(&path, &[]), 0, &["2 tables, 4 hands, 5 wallets, ", " chips: 0 findings\n"]);
     ends(&reconcile(&path, &[]), 0, &["not checked: the reports", "not checked: the positions of webhooks"]);
     ends(&reconcile(&path, &["--table", &TABLE.to_string()]), 0, &["1 table, 4 hands, 0 wallets, ", ": 0 findings\n"]);
-    ends(&reconcile(&path, &["--table", "nine"]), 2, &["expected the id of a table"]);
+    ends(&reconcile(&path, &["--table", "nine"]), 2, &["expected a table ID"]);
     ends(&reconcile(&path, &["--table", NOBODY]), 1, &["there is no such table\n", ": 1 finding\n"]);
     ends(&run(&["reconcile", "--database", "mysql://127.0.0.1/razz"]), 2, &["sqlite:PATH"]);
 

@@ -31,7 +31,7 @@ impl Audited {
         owner.sign(&owner.books(&history()[..12])).await;
         let (honest, state) = (owner.books(&history()), folder.path().join("audit.state"));
         let mut house = Audited { owner, honest, folder, state };
-        ends(&house.check(&[]), 2, &["audit.state: it does not exist. If this is the first check, add --full"]);
+        ends(&house.check(&[]), 2, &["audit.state: the file does not exist. If this is the first check, add --full"]);
         ends(&house.check(&["--full"]), 0, &["not checked: that the log only grew: there was no state file"]);
         house.owner.sign(&house.honest).await;
         house
@@ -171,7 +171,7 @@ async fn a_file_that_cannot_be_used_is_refused_and_left_alone() {
         }
     };
     for text in ["", "notes", &whole[..whole.len() / 2], body, &whole.replace("\"balance\":300", "\"balance\":301")] {
-        is_refused(&house, text, "cut short, changed, or not a state file");
+        is_refused(&house, text, "truncated, modified, or not a state file");
     }
     let older = body.replace("\"checks\":", "\"checks\":10").replace("\"stacks\"", "\"other\"");
     let sum = razz_dealer::record::Hash(Sha256::digest(&older).into());
@@ -186,7 +186,7 @@ async fn a_file_that_cannot_be_used_is_refused_and_left_alone() {
     house.owner = Owner::of_file().await;
     let other = house.owner.books(&history());
     house.owner.write(&other, &other, &other).await;
-    is_refused(&house, &whole, "it is of another house");
+    is_refused(&house, &whole, "the file belongs to another house");
 }
 
 #[tokio::test]

@@ -132,7 +132,7 @@ async fn an_older_dealer_is_named_as_the_cause() {
     for list in ["tables", "hands"] {
         office.run(list, 0);
         let ended = office.run(&format!("{list} --currency play --csv"), 2);
-        says(&ended.err, &["too old to know currencies"]);
+        says(&ended.err, &["too old to support currencies"]);
         assert_eq!(ended.out, "");
     }
 }

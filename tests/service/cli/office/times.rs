@@ -30,7 +30,7 @@ async fn a_period_is_read_in_the_time_zone() {
         ("--from 2027-02-28~25:00", "expected a time such as"),
         ("--from 27-01-31", "expected a time such as"),
         ("--from 3m", "30min"),
-        ("--from 7000000d", "too far away"),
+        ("--from 7000000d", "the time is out of range"),
         ("--from 2027-03-28~02:30", "skip 2027-03-28T02:30"),
         ("--until 2027-10-31~02:30", "2027-10-31T02:30:00+02 or 2027-10-31T02:30:00+01"),
         ("--from yesterday --until yesterday", "use --day"),

@@ -25,7 +25,7 @@ fn the_help_lists_every_command_under_a_heading() {
     let command = Cli::command();
     assert_eq!(names, command.get_subcommands().map(clap::Command::get_name).collect::<Vec<_>>());
     assert_eq!(names[..3], ["demo", "serve", "health"], "what everybody needs comes first");
-    assert_eq!((headings[0], headings.len()), ("Every day", 7));
+    assert_eq!((headings[0], headings.len()), ("Getting started", 7));
     assert!(help.lines().all(|line| line.chars().count() <= 120), "{help}");
     says(&help, &["completions", "man", "--version", "Usage: razz-dealer [OPTIONS] <COMMAND>"]);
 }

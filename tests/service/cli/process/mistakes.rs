@@ -109,7 +109,7 @@ fn each_mistake_with_tls_names_its_remedy() {
         (format!("{self_signed} --ca ca.pem"), "CA:FALSE"),
         (format!("{mutual} --ca ca.pem"), "add --certificate FILE"),
         (client("foreign", "foreign"), "--client-ca"),
-        (client("old", "old"), "renew the one in --certificate"),
+        (client("old", "old"), "renew the --certificate file"),
         (client("good", "old"), "--certificate-key its"),
     ] {
         folder.expect_remedy(&["show ID", "watch ID", "tlog checkpoint"], &connect, 3, remedy);
@@ -169,7 +169,7 @@ fn a_file_of_another_kind_names_the_right_way() {
         ("replay csv", ["--format phh", "a CSV export"]),
         ("replay evidence", ["--format phh", "razz-dealer verify"]),
         ("replay x", ["--format phh", "--database"]),
-        ("show evidence", ["the id of a hand", "razz-dealer verify"]),
+        ("show evidence", ["expected a hand ID", "razz-dealer verify"]),
         ("verify phh", ["razz-dealer evidence", "razz-dealer replay"]),
         ("verify receipts", ["razz-dealer evidence", "--receipts"]),
         ("verify --proof checkpoint", ["razz-dealer proof", "reconcile --checkpoint"]),

@@ -37,7 +37,7 @@ fn url(path: &Path) -> String {
 #[test]
 fn help_teaches_and_the_version_is_told() {
     let help = ends_with(&["--help"], 0).out;
-    says(&help, &["Exit codes: 0 everything is right, 1 something wrong was found, 2 wrong usage or unreadable input"]);
+    says(&help, &["Exit codes: 0 success, 1 a problem was found, 2 invalid usage or unreadable input"]);
     says(&help, &["serve", "demo", "replay", "reconcile", "load", "verify", "razz-dealer demo", "reflection"]);
     let help = ends_with(&["serve", "--help"], 0).out;
     says(&help, &["RAZZ_LISTEN", "RAZZ_DATABASE", "RAZZ_KEY_FILE", "127.0.0.1:50051", "razz-dealer.db"]);
@@ -99,7 +99,7 @@ fn what_is_not_to_be_had_ends_with_3() {
     let held = folder.path().join("held.db");
     let serve = Serve::start(&held);
     let second = ends_with(&["serve", "--listen", "127.0.0.1:0", "--database", &url(&held)], 3).err;
-    says(&second, &["another process is using it", "held.db"]);
+    says(&second, &["another process is using the database", "held.db"]);
     let taken = serve.addr().to_string();
     let other = url(&folder.path().join("other.db"));
     says(&ends_with(&["serve", "--listen", &taken, "--database", &other], 3).err, &["address", &taken]);

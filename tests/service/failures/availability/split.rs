@@ -83,7 +83,7 @@ async fn a_dealer_that_reaches_only_the_former_primary_stops() {
         let status = table.hand(&mut other, "").await.expect_err("what it would show is out of date");
         assert_eq!(status.code(), Code::Unavailable, "{status:?}");
     }
-    cut_off.logs("it does not confirm commits");
+    cut_off.logs("the server does not confirm commits");
     // Sessions that wait for a standby must not use up all connections of the server.
     let waiting =
         "DO $$ BEGIN ASSERT (SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep') < 12; END $$";

@@ -60,7 +60,7 @@ const BROKEN: &[(&str, &[&str])] = &[
         &["hand 2: line 18: variant is missing"],
     ),
     ("[1._notes]\nvariant = 'FR'\n[1.notes]\nauthor = 'nobody'\n", &[]),
-    ("[1.2]\nvariant = 'FR'\n", &["line 18: a hand is in the sub-table 1.2; expected a header of its own for each"]),
+    ("[1.2]\nvariant = 'FR'\n", &["line 18: a hand is in the sub-table 1.2; expected a separate header for each"]),
     ("[2.a.b]\nactions = []\n", &["line 18: a hand is in the sub-table 2.a.b; "]),
     ("[[1.more]]\nactions = []\n", &["line 18: a hand is in the array of tables 1.more; "]),
     ("more = [{ variant = 'FR' }]\n", &["line 18: a hand is in the inline table 1.more; "]),

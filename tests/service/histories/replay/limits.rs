@@ -52,7 +52,7 @@ fn a_hand_of_twenty_thousand_raises_is_within_the_limits() {
 #[test]
 fn endless_input_is_refused() {
     let cases = [
-        ("", "\0", "line 1: cannot be read: it is a binary file"),
+        ("", "\0", "line 1: cannot be read: the file is binary"),
         ("", "a", "line 1: the hand is too large"),
         ("", "y\n", "line 1: the hand is too large"),
         ("[1]\n_x = '", "a", "(the rest of the file was not read)"),

@@ -109,7 +109,7 @@ fn amounts_are_exact_and_in_the_unit_of_the_file() {
     cases.add(&changed(&cents, "+2E-1", "0.3"), "line 6: big_bet is 0.3; expected 0.20, twice small_bet");
     cases.add(&with(STOLEN, &[("[100, 100]", "[1e2, 0x64]"), ("cbr 10", "cbr 1E+1")]), "ok");
     cases.add(&changed(STOLEN, "[100, 100]", "[1e400, 100]"), "line 7: ");
-    cases.add(&changed(STOLEN, "[100, 100]", "[1e15, 100]"), "line 1: the service refuses this hand: a table can");
+    cases.add(&changed(STOLEN, "[100, 100]", "[1e15, 100]"), "line 1: the service rejects this hand: a table can");
     let unknown = with(STOLEN, &[("[100, 100]", "[inf, 100]"), ("[103, 97]", "[inf, 97]")]);
     cases.add(&unknown, "ok (unknown stacks were not compared)");
     cases.add(&changed(&unknown, "97]", "98]"), "seat 5 ends with 97, the file says 98");
@@ -174,7 +174,8 @@ fn an_unfinished_hand_is_played_as_far_as_it_goes() {
     let early = "seat 1 ends with 0, the file says 16 (16 less); the actions end before the hand does";
     cases.add(&cut_after(&short_stack("10"), "'d dh p2 Qd'", "[16, 92]"), early);
     cases.add(&(changed(&showing("'p1 sm -'"), "[103, 97]", "[97, 97]") + "_rake_amount = 1\n_rake_step = 1\n"), "ok");
-    let missing = "line 12: 'the end of the actions' is not legal: the service waits for p1 (seat 1) on third street";
+    let missing =
+        "line 12: 'the end of the actions' is not legal: the service is waiting for p1 (seat 1) on third street";
     cases.add(&cut_after(&changed(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb'"), "'d dh p1 4c'", "[99, 97]"), missing);
     cases.add(&changed(SHOWDOWN, "8d', 'p1 cc', 'p2 cc'", "8d', 'p1 cc'"), "line 17: 'the end of the actions' is not");
     cases.check_both_ways();

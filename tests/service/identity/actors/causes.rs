@@ -141,7 +141,7 @@ async fn check_sitting_out(ground: Ground) {
     let scene = Guarded::over(ground.store().await).await;
     prints(&scene, &show, &["player-1 is away", "[by the dealer, cause not found]"]);
     for (line, kept, lost) in [
-        (&*format!("table-history {TABLE}"), "created", "record 10 is left out"),
+        (&*format!("table-history {TABLE}"), "created", "record 10 is omitted"),
         ("transfers --player player-1 --currency cup", "deposit", "transfer 2 of the wallet"),
     ] {
         let ended = command(&scene, Role::Auditor, line);

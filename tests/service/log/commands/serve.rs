@@ -102,7 +102,7 @@ async fn play_goes_on_if_no_key_can_be_written() {
     // Block the permit file with a directory, because permissions would have no effect if the test runs as root.
     fs::create_dir(files.path(PERMIT)).expect("a folder");
     let serve = files.serve();
-    says(&serve.log(), &["no key can be created", "--tlog-key-file"]);
+    says(&serve.log(), &["cannot create a log key", "--tlog-key-file"]);
     add_leaves(&serve, 1).await;
     assert!(!files.path(KEY).exists(), "a key without its permit could never start the log");
 }

@@ -77,7 +77,7 @@ async fn a_restore_is_an_alarm_until_the_log_is_started_anew() {
     says(&once(&files, &serve, &["--verifier-key", &wrong], 1).err, &["ALARM", "bad signature"]);
     assert!(!files.path("out/verifier-key").exists() && !files.path(&name(3)).exists());
     let right = once(&files, &serve, &["--verifier-key", &files.arg("x.db.tlog-key.pub")], 0);
-    assert!(!right.err.contains("WARNING") && right.err.contains("alarms of earlier runs"), "{}", right.err);
+    assert!(!right.err.contains("WARNING") && right.err.contains("alarms from earlier runs"), "{}", right.err);
     stop(serve);
 
     files.copy("backup.db", "x.db");

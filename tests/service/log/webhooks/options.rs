@@ -26,7 +26,7 @@ fn mistakes_are_explained_and_no_credential_is_shown() {
         (url, &secret, 2, "not the secret"),
         (url, "missing", 2, "secret file missing"),
         (url, "short", 2, "line 1: expected whsec_"),
-        (url, "empty", 2, "it has no secret"),
+        (url, "empty", 2, "no secret found"),
         (url, "many", 2, "expected at most 8"),
     ] {
         let mut print = command(&["config", "print", "--strict"]);

@@ -49,7 +49,7 @@ async fn a_single_entry_is_never_skipped(ground: &Ground) {
     assert_eq!(receiver.answer(TOO_LARGE).await.indexes(), [0, 1, 2]);
     let single = receiver.answer(TOO_LARGE).await;
     assert_eq!(single.indexes(), [0]);
-    let advice = format!("let the receiver take {} bytes", single.body.len());
+    let advice = format!("configure the receiver to accept {} bytes", single.body.len());
     eventually("advice", async || serve.log().contains(&advice)).await;
     let _hanging = receiver.next().await;
     shows(&serve, "razz_webhook_lag_seconds", |seconds| seconds >= 1).await;

@@ -46,8 +46,8 @@ async fn under_load_readers_work_and_a_backup_has_every_acknowledged_command() {
         (&["show", &hand], 0, ""),
         (&["openings"], 0, ""),
         (&["recover", "--dry-run"], 0, ""),
-        (&["recover"], 3, "another process is using it"),
-        (&["keys", "rewrap"], 3, "another process is using it"),
+        (&["recover"], 3, "another process is using the database"),
+        (&["keys", "rewrap"], 3, "another process is using the database"),
         (&["show", &hand, "--open", "--reason", "a complaint"], 3, "--connect"),
     ];
     for (command, code, words) in commands {
@@ -58,7 +58,7 @@ async fn under_load_readers_work_and_a_backup_has_every_acknowledged_command() {
     fs::write(&before, &lines[..=lines.rfind('\n').expect("a whole line")]).expect("written");
     let backup = ["backup", "--out", text(&copy), "--key-file", "typo", "--tlog-key-file", "typo"];
     let said = ends(&path, &backup, 0, "razz.db.key: the key ");
-    assert_eq!(said.matches("typo: it does not exist: give the file that `serve` uses").count(), 2, "{said}");
+    assert_eq!(said.matches("typo does not exist: specify the file that `serve` uses").count(), 2, "{said}");
     assert!(said.contains("razz.db.tlog-key: the key of the log"), "{said}");
     assert!(load.is_running(), "no command was refused");
     drop(load);

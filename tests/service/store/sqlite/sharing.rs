@@ -36,7 +36,7 @@ async fn a_second_writer_is_refused_under_every_name() {
     }
     ends(&soft, &["reconcile"], 0, "");
     // A reader that used the hard link would not find the write-ahead log, so it must be rejected.
-    ends(&hard, &["reconcile"], 3, "another process is using it");
+    ends(&hard, &["reconcile"], 3, "another process is using the database");
     fs::remove_file(&hard).expect("deleted");
     fs::rename(&path, &moved).expect("moved");
     assert_eq!(refusal(&moved).await, StoreError::Held);
@@ -68,7 +68,7 @@ async fn the_last_release_and_this_version_refuse_each_other() {
 
     let released = as_released(&old).await.expect("nobody has it");
     for command in [&["serve", "--listen", "127.0.0.1:0"][..], &["reconcile"], &["backup", "--out", text(&copy)]] {
-        ends(&old, command, 3, "another process is using it");
+        ends(&old, command, 3, "another process is using the database");
     }
     released.close().await.expect("closed");
     assert_eq!(schema(&old).await, 1);
