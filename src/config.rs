@@ -31,12 +31,12 @@ pub use webhooks::WebhooksConfig;
 pub struct ServeConfig {
     /// The address to listen on. Port 0 selects a free port.
     #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "ADDR",
-          value_parser = own_address)]
+          value_parser = parse_listen_address)]
     pub listen: SocketAddr,
 
     /// Allow a --listen address that other machines can reach, without --token-keys. Anyone who can connect can then do
     /// anything.
-    #[arg(long, env = "RAZZ_TRUST_CALLERS", value_parser = switch)]
+    #[arg(long, env = "RAZZ_TRUST_CALLERS", value_parser = parse_switch)]
     pub trust_callers: bool,
 
     /// Authentication options.
@@ -60,19 +60,19 @@ pub struct ServeConfig {
 
     /// Also accept unary calls as JSON over HTTP. This is the Connect protocol, for curl and other clients without
     /// gRPC. Without access control, any program that can be made to post JSON to this address can then deposit chips.
-    #[arg(long, env = "RAZZ_HTTP_JSON", value_parser = switch)]
+    #[arg(long, env = "RAZZ_HTTP_JSON", value_parser = parse_switch)]
     pub http_json: bool,
 
     /// Accept gRPC-Web calls from pages with these origins, such as `https://poker.example`. For several origins,
     /// repeat the option or separate them with commas. Without this option, browsers cannot call the service.
     #[arg(long = "grpc-web-origin", env = "RAZZ_GRPC_WEB_ORIGINS", value_name = "ORIGIN", value_delimiter = ',',
-          value_parser = origin)]
+          value_parser = parse_origin)]
     pub grpc_web_origins: Vec<String>,
 
     /// Serve the web console at this address, such as 127.0.0.1:8080. The console uses the certificate from
     /// --tls-certificate, if set. Without --token-keys, the address must be a loopback address.
     #[arg(long, env = "RAZZ_CONSOLE", value_name = "ADDR", default_value = "", hide_default_value = true,
-          value_parser = address)]
+          value_parser = parse_optional_address)]
     pub console: std::option::Option<SocketAddr>,
 
     /// An SQLite file or a Postgres URL. Use `sqlite:PATH`, a bare path, or
@@ -93,7 +93,7 @@ pub struct ServeConfig {
     pub postgres: PostgresConfig,
 
     /// Update the schema of a Postgres database at start-up, using the role in --owner-database.
-    #[arg(long, env = "RAZZ_MIGRATE", value_parser = switch)]
+    #[arg(long, env = "RAZZ_MIGRATE", value_parser = parse_switch)]
     pub migrate: bool,
 
     /// The database URL for --migrate, with the role that owns the schema. The default is the URL in --database.
@@ -112,7 +112,8 @@ pub struct ServeConfig {
     /// the players' page need these keys to verify older evidence. For several keys, repeat the option or separate them
     /// with spaces. Keys in the `.tlog-key.pub` file of an SQLite database are used automatically. Never pass a stolen
     /// key.
-    #[arg(long, env = "RAZZ_OLD_VERIFIER_KEY", value_name = "KEY", hide_env_values = true, value_parser = public_key)]
+    #[arg(long, env = "RAZZ_OLD_VERIFIER_KEY", value_name = "KEY", hide_env_values = true)]
+    #[arg(value_parser = parse_public_key)]
     pub old_verifier_key: Vec<String>,
 
     /// The webhooks that receive the feed.
@@ -143,7 +144,7 @@ pub struct ServeConfig {
 
     /// Serve metrics for Prometheus at `http://ADDR/metrics`. Anyone who can connect to this address can read them.
     #[arg(long, env = "RAZZ_METRICS_LISTEN", value_name = "ADDR", default_value = "", hide_default_value = true,
-          value_parser = address)]
+          value_parser = parse_optional_address)]
     pub metrics_listen: std::option::Option<SocketAddr>,
 
     /// The log level, or a filter such as `info,razz_dealer=debug`. A bare level applies only to this service. Other
@@ -152,7 +153,7 @@ pub struct ServeConfig {
     pub log: String,
 
     /// Write each log line as a JSON object.
-    #[arg(long, env = "RAZZ_LOG_JSON", value_parser = switch)]
+    #[arg(long, env = "RAZZ_LOG_JSON", value_parser = parse_switch)]
     pub log_json: bool,
 }
 
@@ -166,7 +167,7 @@ pub struct KeysConfig {
     /// that file is created on the first start. Dealers that share a database need the same keys, so copy the file to
     /// each dealer. The environment variable `RAZZ_KEYS` can hold additional keys, in the key file format.
     #[arg(long, env = "RAZZ_KEY_FILE", value_name = "PATH", value_delimiter = ':',
-          value_parser = PathBufValueParser::new().try_map(key_path))]
+          value_parser = PathBufValueParser::new().try_map(parse_key_path))]
     pub key_file: Vec<PathBuf>,
 }
 
@@ -179,7 +180,7 @@ pub struct LogKeysConfig {
     /// the default is the database path with `.tlog-key` appended, and `serve` creates that file. With Postgres, the
     /// log is not signed without this option.
     #[arg(long, env = "RAZZ_TLOG_KEY_FILE", value_name = "FILE", value_delimiter = ':',
-          value_parser = OsStringValueParser::new().map(PathBuf::from).try_map(key_path))]
+          value_parser = OsStringValueParser::new().map(PathBuf::from).try_map(parse_key_path))]
     tlog_key_file: Vec<PathBuf>,
 }
 
@@ -216,7 +217,7 @@ pub struct PostgresConfig {
     pub database_wait_ms: u32,
 
     /// Set this if the URL points to a pooler in transaction mode, such as pgbouncer with `pool_mode = transaction`.
-    #[arg(long, env = "RAZZ_DATABASE_POOLER", value_parser = switch)]
+    #[arg(long, env = "RAZZ_DATABASE_POOLER", value_parser = parse_switch)]
     pub database_pooler: bool,
 }
 
@@ -224,26 +225,26 @@ pub struct PostgresConfig {
 pub(crate) fn has_secret_key(text: &str) -> bool {
     ["PRIVATE+KEY+", "razz-dealer-key v"].iter().any(|prefix| text.contains(prefix))
         || webhooks::has_secret(text)
-        || is_token(text)
+        || looks_like_jwt(text)
 }
 
 /// Returns whether `text` looks like a JWT, whose header and claims are base64-encoded JSON objects.
-fn is_token(text: &str) -> bool {
+fn looks_like_jwt(text: &str) -> bool {
     text.starts_with("eyJ") && text.contains(".eyJ")
 }
 
 /// Rejects a secret key given in place of a key file's path, because error messages quote the path.
-pub(crate) fn key_path(path: PathBuf) -> Result<PathBuf, &'static str> {
+pub(crate) fn parse_key_path(path: PathBuf) -> Result<PathBuf, &'static str> {
     if has_secret_key(&path.to_string_lossy()) { Err("expected the path of a key file, not the key") } else { Ok(path) }
 }
 
 /// Rejects a secret key given in place of a verifier key, because `config print` would show it.
-fn public_key(text: &str) -> Result<String, &'static str> {
+fn parse_public_key(text: &str) -> Result<String, &'static str> {
     if has_secret_key(text) { Err("expected a verifier key, not the secret key") } else { Ok(text.to_owned()) }
 }
 
 /// Parses a boolean from the environment. An empty value means off, because scripts often pass on unset variables.
-pub(crate) fn switch(text: &str) -> Result<bool, String> {
+pub(crate) fn parse_switch(text: &str) -> Result<bool, String> {
     match text.to_ascii_lowercase().as_str() {
         "1" | "true" | "yes" | "on" => Ok(true),
         "" | "0" | "false" | "no" | "off" => Ok(false),
@@ -252,7 +253,7 @@ pub(crate) fn switch(text: &str) -> Result<bool, String> {
 }
 
 /// Parses an origin in the form that browsers send: scheme, host, and the port unless it is the scheme's default.
-pub(crate) fn origin(text: &str) -> Result<String, String> {
+pub(crate) fn parse_origin(text: &str) -> Result<String, String> {
     let origin = Url::parse(text).map(|url| url.origin().ascii_serialization());
     match origin {
         Ok(origin) if origin == text => Ok(origin),
@@ -262,11 +263,11 @@ pub(crate) fn origin(text: &str) -> Result<String, String> {
 }
 
 /// Parses an optional listen address. An empty value gives `None`, because scripts often pass on unset variables.
-fn address(text: &str) -> Result<Option<SocketAddr>, &'static str> {
-    if text.is_empty() { Ok(None) } else { own_address(text).map(Some) }
+fn parse_optional_address(text: &str) -> Result<Option<SocketAddr>, &'static str> {
+    if text.is_empty() { Ok(None) } else { parse_listen_address(text).map(Some) }
 }
 
 /// Parses an address to listen on.
-pub(crate) fn own_address(text: &str) -> Result<SocketAddr, &'static str> {
+pub(crate) fn parse_listen_address(text: &str) -> Result<SocketAddr, &'static str> {
     text.parse().map_err(|_| "expected an IP address and a port, such as 127.0.0.1:50051")
 }

@@ -23,7 +23,7 @@ use crate::trust::{SIGNATURE_ADVICE, Verifier};
 pub(crate) use proxy::Proxy;
 
 /// The `User-Agent` header. Some firewalls reject requests that have none.
-const AGENT: &str = concat!(env!("CARGO_PKG_NAME"), "/", env!("CARGO_PKG_VERSION"));
+const USER_AGENT_VALUE: &str = concat!(env!("CARGO_PKG_NAME"), "/", env!("CARGO_PKG_VERSION"));
 const MAX_REDIRECTS: usize = 3;
 /// Shorter than the idle timeout of typical servers, so that a POST rarely reuses a connection that is being closed.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -64,13 +64,13 @@ impl HttpsError {
     }
 
     /// Classifies a transport error by its root cause.
-    fn of(error: &(dyn Error + 'static)) -> HttpsError {
+    fn from_transport(error: &(dyn Error + 'static)) -> HttpsError {
         // `io::Error::source` skips the error that it wraps, so get that error with `get_ref`.
         let wrapped = error.downcast_ref::<std::io::Error>().and_then(std::io::Error::get_ref);
         match (error.downcast_ref::<rustls::Error>(), wrapped, error.source()) {
             (Some(tls), _, _) => HttpsError::Tls(format!("{tls}. {}", tls_advice(tls))),
-            (_, Some(cause), _) => HttpsError::of(cause),
-            (_, _, Some(cause)) => HttpsError::of(cause),
+            (_, Some(cause), _) => HttpsError::from_transport(cause),
+            (_, _, Some(cause)) => HttpsError::from_transport(cause),
             _ => HttpsError::Unreachable(error.to_string()),
         }
     }
@@ -80,7 +80,10 @@ fn tls_advice(error: &rustls::Error) -> &'static str {
     let text = error.to_string();
     if text.contains("UnsupportedSignatureAlgorithm") {
         SIGNATURE_ADVICE
-    } else if ["UnsupportedCertVersion", "CaUsedAsEndEntity", "not valid for name"].iter().any(|it| text.contains(it)) {
+    } else if ["UnsupportedCertVersion", "CaUsedAsEndEntity", "not valid for name"]
+        .iter()
+        .any(|marker| text.contains(marker))
+    {
         "The server needs an X.509 version 3 certificate with its host name in subjectAltName. If the certificate is \
          marked as a CA, it must itself be in SSL_CERT_FILE"
     } else {
@@ -90,7 +93,7 @@ fn tls_advice(error: &rustls::Error) -> &'static str {
 
 type ClientOver<C> = Client<HttpsConnector<C>, Full<Bytes>>;
 
-/// An HTTPS client that trusts the same certificates as [`Verifier::as_curl`].
+/// An HTTPS client that trusts the same certificates as [`Verifier::like_curl`].
 pub(crate) struct HttpsClient {
     direct: ClientOver<HttpConnector>,
     proxied: Option<(Proxy, ClientOver<Tunnel<HttpsConnector<HttpConnector>>>)>,
@@ -103,13 +106,21 @@ impl HttpsClient {
     pub fn new(timeout: Duration, max_bytes: usize, proxy: Option<&Proxy>) -> Result<HttpsClient, HttpsError> {
         let mut pool = Client::builder(TokioExecutor::new());
         // Keep no idle connections, so that none can go stale and the client works on any runtime.
-        Ok(HttpsClient { max_bytes, ..HttpsClient::build(pool.pool_max_idle_per_host(0), &tls(true)?, timeout, proxy) })
+        Ok(HttpsClient {
+            max_bytes,
+            ..HttpsClient::build(pool.pool_max_idle_per_host(0), &tls_config(true)?, timeout, proxy)
+        })
     }
 
     /// Creates a client for many POST requests to `url`, which reuses its connection between them.
     pub fn for_posts(url: &Url, timeout: Duration, proxy: Option<&Proxy>) -> Result<HttpsClient, HttpsError> {
         let mut pool = Client::builder(TokioExecutor::new());
-        Ok(HttpsClient::build(pool.pool_idle_timeout(IDLE_TIMEOUT), &tls(url.scheme() != "http")?, timeout, proxy))
+        Ok(HttpsClient::build(
+            pool.pool_idle_timeout(IDLE_TIMEOUT),
+            &tls_config(url.scheme() != "http")?,
+            timeout,
+            proxy,
+        ))
     }
 
     fn build(pool: &Builder, tls: &ClientConfig, timeout: Duration, proxy: Option<&Proxy>) -> HttpsClient {
@@ -118,25 +129,26 @@ impl HttpsClient {
         tcp.set_nodelay(true);
         let https = || HttpsConnectorBuilder::new().with_tls_config(tls.clone()).https_or_http().enable_http1();
         let direct = https().wrap_connector(tcp);
-        let through = |proxy: &Proxy| (proxy.clone(), pool.build(https().wrap_connector(proxy.tunnel(direct.clone()))));
-        HttpsClient { proxied: proxy.map(through), direct: pool.build(direct), timeout, max_bytes: DRAIN_BYTES }
+        let via_proxy =
+            |proxy: &Proxy| (proxy.clone(), pool.build(https().wrap_connector(proxy.tunnel(direct.clone()))));
+        HttpsClient { proxied: proxy.map(via_proxy), direct: pool.build(direct), timeout, max_bytes: DRAIN_BYTES }
     }
 
     fn request(&self, request: Request<Full<Bytes>>) -> ResponseFuture {
         match &self.proxied {
-            Some((proxy, client)) if proxy.is_for(request.uri()) => client.request(request),
+            Some((proxy, client)) if proxy.applies_to(request.uri()) => client.request(request),
             _ => self.direct.request(request),
         }
     }
 
-    fn timed_out(&self) -> HttpsError {
+    fn timeout_error(&self) -> HttpsError {
         HttpsError::Timeout(format!("{}s", self.timeout.as_secs()))
     }
 
     /// Appends a hint about the proxy settings to a connection error.
-    fn with_route(&self, mut error: HttpsError, target: &Uri) -> HttpsError {
+    fn with_proxy_hint(&self, mut error: HttpsError, target: &Uri) -> HttpsError {
         if let HttpsError::Unreachable(text) | HttpsError::Timeout(text) | HttpsError::Tls(text) = &mut error
-            && let Some(hint) = proxy::hint(self.proxied.as_ref().map(|(proxy, _)| proxy), target)
+            && let Some(hint) = proxy::error_hint(self.proxied.as_ref().map(|(proxy, _)| proxy), target)
         {
             text.extend([". ", &hint]);
         }
@@ -145,11 +157,13 @@ impl HttpsClient {
 
     /// Sends a POST request, and returns the status and headers of the response. Does not follow redirects.
     pub async fn post(&self, request: request::Builder, body: String) -> Result<response::Parts, HttpsError> {
-        let request = request.header(USER_AGENT, AGENT).body(Full::from(body)).map_err(|_| HttpsError::BadUrl)?;
+        let request =
+            request.header(USER_AGENT, USER_AGENT_VALUE).body(Full::from(body)).map_err(|_| HttpsError::BadUrl)?;
         let target = request.uri().clone();
-        let answer = tokio::time::timeout(self.timeout, self.request(request)).await;
-        let answer = answer.map_err(|_| self.with_route(self.timed_out(), &target))?;
-        let (head, body) = answer.map_err(|error| self.with_route(HttpsError::of(&error), &target))?.into_parts();
+        let response = tokio::time::timeout(self.timeout, self.request(request)).await;
+        let response = response.map_err(|_| self.with_proxy_hint(self.timeout_error(), &target))?;
+        let (head, body) =
+            response.map_err(|error| self.with_proxy_hint(HttpsError::from_transport(&error), &target))?.into_parts();
         let _ = tokio::time::timeout(DRAIN_TIMEOUT, Limited::new(body, self.max_bytes).collect()).await;
         Ok(head)
     }
@@ -160,19 +174,19 @@ impl HttpsClient {
             return Err(HttpsError::BadUrl);
         }
         let mut url = url.clone();
-        let read = tokio::time::timeout(self.timeout, self.follow(&mut url)).await;
-        let read = read.unwrap_or_else(|_| Err(self.timed_out()));
-        read.map_err(|error| self.with_route(error, &url.as_str().parse().unwrap_or_default()))
+        let read = tokio::time::timeout(self.timeout, self.get_with_redirects(&mut url)).await;
+        let read = read.unwrap_or_else(|_| Err(self.timeout_error()));
+        read.map_err(|error| self.with_proxy_hint(error, &url.as_str().parse().unwrap_or_default()))
     }
 
     /// Sends a GET request and follows redirects. On return, `url` is the last URL that was tried.
-    async fn follow(&self, url: &mut Url) -> Result<Bytes, HttpsError> {
+    async fn get_with_redirects(&self, url: &mut Url) -> Result<Bytes, HttpsError> {
         for _ in 0..=MAX_REDIRECTS {
             let request = Request::get(url.as_str()).header(ACCEPT, "application/json, */*").body(Full::default());
-            let answer = self.send(request.map_err(|_| HttpsError::BadUrl)?).await?;
-            let location = answer.headers().get(LOCATION).and_then(|location| location.to_str().ok());
-            *url = match (answer.status(), location) {
-                (StatusCode::OK, _) => return Ok(answer.into_body()),
+            let response = self.send(request.map_err(|_| HttpsError::BadUrl)?).await?;
+            let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
+            *url = match (response.status(), location) {
+                (StatusCode::OK, _) => return Ok(response.into_body()),
                 (status, Some(location)) if status.is_redirection() => {
                     url.join(location).ok().filter(|next| next.scheme() == "https").ok_or(HttpsError::Redirect)?
                 }
@@ -183,8 +197,9 @@ impl HttpsClient {
     }
 
     async fn send(&self, mut request: Request<Full<Bytes>>) -> Result<Response<Bytes>, HttpsError> {
-        request.headers_mut().insert(USER_AGENT, HeaderValue::from_static(AGENT));
-        let (head, body) = self.request(request).await.map_err(|error| HttpsError::of(&error))?.into_parts();
+        request.headers_mut().insert(USER_AGENT, HeaderValue::from_static(USER_AGENT_VALUE));
+        let (head, body) =
+            self.request(request).await.map_err(|error| HttpsError::from_transport(&error))?.into_parts();
         let ends_by_closing = ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| head.headers.contains_key(name));
         let (mut body, mut bytes) = (Limited::new(body, self.max_bytes), Vec::new());
         while let Some(frame) = body.frame().await {
@@ -194,7 +209,7 @@ impl HttpsClient {
                 // Simple servers close without a TLS shutdown. Accepting that is safe, since truncated JSON fails to
                 // parse.
                 Err(_) if ends_by_closing => break,
-                Err(error) => return Err(HttpsError::of(&*error)),
+                Err(error) => return Err(HttpsError::from_transport(&*error)),
             }
         }
         Ok(Response::from_parts(head, bytes.into()))
@@ -202,12 +217,12 @@ impl HttpsClient {
 }
 
 /// Builds the TLS config. Roots are loaded only if needed, because plain HTTP must work on a system without any.
-fn tls(needs_roots: bool) -> Result<ClientConfig, HttpsError> {
+fn tls_config(needs_roots: bool) -> Result<ClientConfig, HttpsError> {
     let tls = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-    let tls = tls.with_safe_default_protocol_versions().map_err(|error| HttpsError::of(&error))?;
+    let tls = tls.with_safe_default_protocol_versions().map_err(|error| HttpsError::from_transport(&error))?;
     if !needs_roots {
         return Ok(tls.with_root_certificates(RootCertStore::empty()).with_no_client_auth());
     }
-    let verifier = Verifier::as_curl().map_err(HttpsError::NoRoots)?;
+    let verifier = Verifier::like_curl().map_err(HttpsError::NoRoots)?;
     Ok(tls.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth())
 }

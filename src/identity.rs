@@ -13,8 +13,8 @@ pub use certificate::BadCertificate;
 pub(crate) use claims::ClaimRules;
 pub use issue::SigningKey;
 pub use keys::{KeysError, TokenKeys};
-pub(crate) use revocations::{Revocations, Revoked, Verified};
-pub(crate) use token::Rejected;
+pub(crate) use revocations::{Revocations, Revoked, VerifiedCaller};
+pub(crate) use token::TokenError;
 pub use token::{TokenRules, Unverified};
 
 use crate::engine::{Micros, PlayerId};

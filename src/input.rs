@@ -43,7 +43,7 @@ pub(crate) fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
 
 /// Like [`decode`], but fails unless the text is valid UTF-8 or UTF-16.
 pub(crate) fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
-    String::from_utf8(decode(bytes)?).map_err(|_| not_unicode())
+    String::from_utf8(decode(bytes)?).map_err(|_| not_unicode_error())
 }
 
 /// Converts UTF-16 to UTF-8 and removes byte order marks. All other bytes are preserved, because a password or a
@@ -68,14 +68,14 @@ pub(crate) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
 }
 
 fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<Zeroizing<Vec<u8>>> {
-    let (pairs, []) = bytes.as_chunks() else { return Err(not_unicode()) };
+    let (pairs, []) = bytes.as_chunks() else { return Err(not_unicode_error()) };
     let mut text = Zeroizing::new(Vec::with_capacity(3 * pairs.len()));
     for letter in char::decode_utf16(pairs.iter().copied().map(unit)) {
-        text.extend_from_slice(letter.map_err(|_| not_unicode())?.encode_utf8(&mut [0; 4]).as_bytes());
+        text.extend_from_slice(letter.map_err(|_| not_unicode_error())?.encode_utf8(&mut [0; 4]).as_bytes());
     }
     Ok(text)
 }
 
-fn not_unicode() -> io::Error {
+fn not_unicode_error() -> io::Error {
     io::Error::new(ErrorKind::InvalidData, "expected text in UTF-8 or UTF-16")
 }

@@ -95,12 +95,12 @@ pub fn load(path: &Path) -> Result<Option<SealingKeys>, KeyFileError> {
 }
 
 /// A key file's raw contents and permission bits.
-struct Contents {
+struct KeyFileContents {
     text: Zeroizing<Vec<u8>>,
     mode: u32,
 }
 
-impl Contents {
+impl KeyFileContents {
     fn check_private(&self, path: &Path) -> Result<(), KeyFileError> {
         let (mode, is_open) = (self.mode, self.mode & 0o077 != 0);
         if is_open { Err(KeyFileError::TooOpen { path: path.to_owned(), mode }) } else { Ok(()) }
@@ -108,7 +108,7 @@ impl Contents {
 }
 
 /// Reads a deck or log key file without parsing it. Returns `None` if the file does not exist.
-fn read(path: &Path) -> Result<Option<Contents>, KeyFileError> {
+fn read(path: &Path) -> Result<Option<KeyFileContents>, KeyFileError> {
     let unreadable = |source| KeyFileError::Unreadable { path: path.to_owned(), source };
     let file = match File::open(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -131,7 +131,7 @@ fn read(path: &Path) -> Result<Option<Contents>, KeyFileError> {
     if text.len() as u64 > MAX_BYTES {
         return Err(too_long());
     }
-    Ok(Some(Contents { text, mode: metadata.permissions().mode() & 0o7777 }))
+    Ok(Some(KeyFileContents { text, mode: metadata.permissions().mode() & 0o7777 }))
 }
 
 /// Parses keys from text in the key file format. Lines may also end with a semicolon. Errors show `name` in place of a
@@ -146,7 +146,7 @@ pub fn from_text(name: &str, text: &str) -> Result<SealingKeys, KeyFileError> {
 
 fn parse(path: &Path, text: &[u8]) -> Result<SealingKeys, KeyFileError> {
     let damaged = |what| KeyFileError::Damaged { path: path.to_owned(), what };
-    let text = saved::text(text);
+    let text = saved::decode_leniently(text);
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let mut keys = lines.map(|line| parse_line(path, line)).collect::<Result<Vec<_>, _>>()?.into_iter();
     let current = keys.next().ok_or_else(|| damaged("the file contains no key"))?;
@@ -186,7 +186,7 @@ fn create(path: &Path, world: &World) -> Result<(), KeyFileError> {
     // Allocate each string once at its final length, so that no copy of the key is left in freed memory.
     let digits = Zeroizing::new(hex::encode(bytes.as_slice()));
     let text = Zeroizing::new([NAME, " ", VERSION, " ", &key.id().to_string(), " ", &digits, "\n"].concat());
-    match write_new(path, text.as_bytes()) {
+    match write_new_file(path, text.as_bytes()) {
         Err(error) if error.kind() != ErrorKind::AlreadyExists => {
             Err(KeyFileError::Unwritable { path: path.to_owned(), source: error })
         }
@@ -195,7 +195,7 @@ fn create(path: &Path, world: &World) -> Result<(), KeyFileError> {
 }
 
 /// Creates a file atomically via a temporary name, so `path` is never partly written. Fails if `path` exists.
-fn write_new(path: &Path, text: &[u8]) -> std::io::Result<()> {
+fn write_new_file(path: &Path, text: &[u8]) -> std::io::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mut builder = tempfile::Builder::new();
     let mut file =

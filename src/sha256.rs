@@ -10,7 +10,7 @@ use sha2::Digest;
 pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
     #[cfg(target_arch = "x86_64")]
     if !is_x86_feature_detected!("sha") {
-        return with_ring(parts);
+        return sha256_with_ring(parts);
     }
     let mut hash = sha2::Sha256::new();
     for part in parts {
@@ -20,7 +20,7 @@ pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
 }
 
 #[cfg(any(target_arch = "x86_64", test))]
-fn with_ring(parts: &[&[u8]]) -> [u8; 32] {
+fn sha256_with_ring(parts: &[&[u8]]) -> [u8; 32] {
     let mut hash = ring::digest::Context::new(&ring::digest::SHA256);
     for part in parts {
         hash.update(part);
@@ -36,13 +36,17 @@ mod tests {
 
     /// Compares the implementations directly, because other tests exercise only the one chosen for this processor.
     #[test]
-    fn both_implementations_agree_at_every_length_and_split() {
+    fn sha256_implementations_agree_at_every_length_and_split() {
         let bytes: Vec<u8> = (0..200).collect();
         for length in 0..bytes.len() {
             let expected: [u8; 32] = sha2::Sha256::digest(&bytes[..length]).into();
             for split in 0..=length {
                 let parts = [&bytes[..split], &bytes[split..length]];
-                assert_eq!([sha256(&parts), with_ring(&parts)], [expected; 2], "{length} bytes, split at {split}");
+                assert_eq!(
+                    [sha256(&parts), sha256_with_ring(&parts)],
+                    [expected; 2],
+                    "{length} bytes, split at {split}"
+                );
             }
         }
     }

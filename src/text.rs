@@ -26,16 +26,16 @@ pub(crate) fn for_terminal(text: &str) -> Cow<'_, str> {
 /// Escapes a whole line, which may contain already escaped values, for a terminal. Backslashes are left alone, so the
 /// result cannot be unescaped.
 pub(crate) fn for_message(line: &str) -> Cow<'_, str> {
-    replace(line, |_, letter| is_unsafe(letter), braced)
+    escape_chars(line, |_, letter| is_unsafe(letter), push_braced_escape)
 }
 
 /// Returns the width of `text` in terminal columns after [`for_terminal`] has escaped it.
-pub(crate) fn columns(text: &str) -> usize {
+pub(crate) fn display_width(text: &str) -> usize {
     for_terminal(text).width()
 }
 
 /// Returns the longest prefix of `text` that is at most `width` wide according to `measure`.
-pub(crate) fn cut(text: &str, width: usize, measure: fn(&str) -> usize) -> &str {
+pub(crate) fn truncate(text: &str, width: usize, measure: fn(&str) -> usize) -> &str {
     if measure(text) <= width {
         return text;
     }
@@ -45,18 +45,18 @@ pub(crate) fn cut(text: &str, width: usize, measure: fn(&str) -> usize) -> &str 
 }
 
 /// Truncates or pads a name to `width` columns and isolates right-to-left text. The result is not escaped.
-pub(crate) fn cell(name: &str, width: usize) -> String {
-    pad(&isolate(cut(name, width, columns)), width)
+pub(crate) fn fit_to_column(name: &str, width: usize) -> String {
+    pad(&isolate_rtl(truncate(name, width, display_width)), width)
 }
 
-/// Pads `text` with spaces until it is `width` [`columns`] wide.
+/// Pads `text` with spaces until it is `width` [`display_width`] wide.
 pub(crate) fn pad(text: &str, width: usize) -> String {
-    format!("{text}{}", " ".repeat(width.saturating_sub(columns(text))))
+    format!("{text}{}", " ".repeat(width.saturating_sub(display_width(text))))
 }
 
 /// Wraps a name that contains right-to-left letters in left-to-right marks. Otherwise a terminal would also reverse the
 /// numbers and cards next to the name.
-pub(crate) fn isolate(name: &str) -> Cow<'_, str> {
+pub(crate) fn isolate_rtl(name: &str) -> Cow<'_, str> {
     let is_right_to_left = |letter: char| {
         matches!(
             u32::from(letter),
@@ -73,7 +73,7 @@ pub(crate) fn for_history(text: &str, is_syntax: impl Fn(&str) -> bool) -> Cow<'
         let rest = &text[at..];
         is_unsafe(letter) || rest.starts_with("\\u{") || is_syntax(rest)
     };
-    replace(text, must_escape, braced)
+    escape_chars(text, must_escape, push_braced_escape)
 }
 
 /// Escapes a CSV field, and quotes it if necessary.
@@ -97,20 +97,20 @@ pub(crate) fn for_csv(text: &str) -> String {
 /// Escapes the unsafe characters that JSON allows in strings, without changing the document's value.
 pub(crate) fn for_json(json: &str) -> Cow<'_, str> {
     // Skip characters below U+0020: inside strings they are already escaped, and outside they are whitespace.
-    replace(json, |_, letter| letter > ' ' && is_unsafe(letter), four_digits)
+    escape_chars(json, |_, letter| letter > ' ' && is_unsafe(letter), push_json_escape)
 }
 
-fn braced(text: &mut String, letter: char) {
+fn push_braced_escape(text: &mut String, letter: char) {
     text.extend(letter.escape_unicode());
 }
 
 /// Appends a JSON `\uXXXX` escape. Four digits are enough for every unsafe character.
-fn four_digits(text: &mut String, letter: char) {
+fn push_json_escape(text: &mut String, letter: char) {
     // Writing to a string cannot fail.
     let _ = write!(text, "\\u{:04x}", u32::from(letter));
 }
 
-fn replace(text: &str, must_escape: impl Fn(usize, char) -> bool, escape: fn(&mut String, char)) -> Cow<'_, str> {
+fn escape_chars(text: &str, must_escape: impl Fn(usize, char) -> bool, escape: fn(&mut String, char)) -> Cow<'_, str> {
     if !text.char_indices().any(|(at, letter)| must_escape(at, letter)) {
         return Cow::Borrowed(text);
     }
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ordinary_text_stays() {
+    fn ordinary_text_is_not_escaped() {
         for text in ["ann", "O'Neil", "'t Hart", "CORP\\user", "a-b=c@d", "李雷", "می\u{200c}رود", "דן\u{200f}"]
         {
             assert_eq!([&*for_terminal(text), &for_message(text), &for_csv(text), &for_json(text)], [text; 4]);
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn each_output_has_its_escapes() {
+    fn unsafe_text_is_escaped_for_each_output_format() {
         let cases = [
             (for_terminal("a\n\u{1b}\u{7f}\u{85}\u{2029}\u{202e}").into(), r"a\u{a}\u{1b}\u{7f}\u{85}\u{2029}\u{202e}"),
             (for_terminal(r"\u{a}").into(), r"\u{5c}u{a}"),
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cell_has_its_width_in_any_script() {
+    fn names_fit_column_width_in_any_script() {
         let cases = [
             ("ann", "ann  "),
             ("Ju\u{308}rgen", "Ju\u{308}rge"),
@@ -168,12 +168,12 @@ mod tests {
             ("a\u{202e}b", "a    "),
         ];
         for (name, expected) in cases {
-            assert_eq!((cell(name, 5).as_str(), columns(expected)), (expected, 5));
+            assert_eq!((fit_to_column(name, 5).as_str(), display_width(expected)), (expected, 5));
         }
     }
 
     #[test]
-    fn no_two_texts_are_written_alike() {
+    fn distinct_texts_stay_distinct_after_escaping() {
         let pieces = ["", "\n", "\\", "u{a}", "u{5c}", "'", "\"", "=", ";", " "];
         let longer = |texts: BTreeSet<String>, _| {
             texts.iter().flat_map(|text| pieces.map(|piece| format!("{text}{piece}"))).collect()

@@ -3,34 +3,38 @@
 
 use std::collections::BTreeMap;
 
-use super::walk::Audit;
+use super::context::Audit;
 use super::{Finding, Place};
 use crate::engine::Currency;
 use crate::store::StoreError;
 
 impl Audit<'_> {
     /// Checks that the chips of each currency add up to its deposits minus withdrawals.
-    pub(super) async fn totals(&mut self) -> Result<(), StoreError> {
+    pub(super) async fn check_totals(&mut self) -> Result<(), StoreError> {
         let totals = match self.reads {
             Some(reads) => reads.totals().await,
             None => self.store.total().await.map(|total| BTreeMap::from([(String::new(), total)])),
         };
-        for (currency, total) in self.readable(&Place::default(), totals)?.unwrap_or_default() {
+        for (currency, total) in self.report_if_corrupt(&Place::default(), totals)?.unwrap_or_default() {
             let chips = total.in_wallets + total.at_tables;
             self.report.add_chips(&currency, chips);
             if chips != total.deposited {
                 let is_default = currency.is_empty();
-                self.find(if is_default { Finding::Total(total) } else { Finding::CurrencyTotal { currency, total } });
+                self.add_finding(if is_default {
+                    Finding::Total(total)
+                } else {
+                    Finding::CurrencyTotal { currency, total }
+                });
             }
         }
         Ok(())
     }
 
     /// Reports a finding if the currency `found` differs from the currency in the table's first record.
-    pub(super) fn compare_currency(&mut self, at: &Place, of: &str, found: &str, first: &Currency) {
-        let in_words = |name: &str| if name.is_empty() { "the default one".to_owned() } else { format!("{name:?}") };
+    pub(super) fn compare_currency(&mut self, at: &Place, label: &str, found: &str, first: &Currency) {
+        let describe = |name: &str| if name.is_empty() { "the default one".to_owned() } else { format!("{name:?}") };
         if found != first.as_str() {
-            self.compare(at, of, &in_words(found), &in_words(first.as_str()));
+            self.compare(at, label, &describe(found), &describe(first.as_str()));
         }
     }
 }

@@ -1,17 +1,17 @@
 //! Checks the encrypted decks. Without a deck's key, only its envelope can be checked.
 
+use super::context::Audit;
 use super::rows::PAGE;
-use super::walk::Audit;
 use super::{Finding, Place};
 use crate::engine::{DeckBond, DeckOrigin};
 use crate::fairness::{DeckSecret, HandRef, SaltedDeck, SealError, SealingKeys, sealed_with};
 use crate::ledger::{HandId, TableId};
 use crate::record::HandRecord;
-use crate::replay::{Foul, KnownDeck, check_play};
+use crate::replay::{KnownDeck, RuleViolation, check_play};
 use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError, StoredDeck, months};
 
 /// A hand whose deck has not been decrypted and checked yet.
-pub(super) struct Unopened {
+pub(super) struct PendingDeck {
     pub stored: AuditedHand,
     /// The deck commitment in the hand's first record. `None` if the hand cannot be replayed.
     pub bond: Option<DeckBond>,
@@ -23,18 +23,18 @@ impl<'a> Audit<'a> {
     /// Returns the reader for decks if they are read table by table. That is the case if the audit has keys to decrypt
     /// them, or is incremental.
     pub(super) fn deck_reader(&self) -> Option<&'a dyn LogAudit> {
-        self.reads.filter(|_| self.scope.keys.is_some() || self.start().is_some())
+        self.reads.filter(|_| self.scope.keys.is_some() || self.start_marks().is_some())
     }
 
     /// Checks the envelopes of all decks. Does nothing if decks are read table by table.
-    pub(super) async fn envelopes(&mut self) -> Result<(), StoreError> {
+    pub(super) async fn check_all_envelopes(&mut self) -> Result<(), StoreError> {
         let mut after = None;
         while self.deck_reader().is_none()
-            && let Some(page) = self.next_decks(&mut after).await?
+            && let Some(page) = self.read_next_decks(&mut after).await?
         {
             for stored in page {
                 if let Err(what) = check_envelope(&stored.deck) {
-                    self.find(Finding::Deck { at: Place::hand(stored.table, stored.number, stored.hand), what });
+                    self.add_finding(Finding::Deck { at: Place::hand(stored.table, stored.number, stored.hand), what });
                 }
             }
         }
@@ -43,30 +43,30 @@ impl<'a> Audit<'a> {
 
     /// Reads the next page of decks, in the order in which they were dealt, and advances `after` to the end of the
     /// page.
-    pub(super) async fn next_decks(
+    pub(super) async fn read_next_decks(
         &mut self,
         after: &mut Option<HandId>,
     ) -> Result<Option<Vec<StoredDeck>>, StoreError> {
         let page = self.store.decks(*after, 4 * PAGE).await;
         // Reading past the last deck fails if a monthly partition is missing, which has already been reported.
         if let Err(error @ StoreError::Corrupt(_)) = &page
-            && months::check(self.store, months::ALL_HANDS).await.as_ref() == Err(error)
+            && months::check_range(self.store, months::ALL_HANDS).await.as_ref() == Err(error)
         {
             return Ok(None);
         }
-        let page = self.readable(&Place::default(), page)?.unwrap_or_default();
+        let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
         *after = page.last().map(|last| last.hand);
         Ok(after.map(|_| page))
     }
 
     /// Decrypts the decks of `hands`, and compares each with its commitment and its records. Returns the number of
     /// decrypted decks whose hand has `is_marked` set.
-    pub(super) async fn open_decks(&mut self, table: TableId, hands: Vec<Unopened>) -> Result<u64, StoreError> {
+    pub(super) async fn check_decks(&mut self, table: TableId, hands: Vec<PendingDeck>) -> Result<u64, StoreError> {
         let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
-        let Some(decks) = self.readable(&Place::table(table), decks)? else { return Ok(0) };
+        let Some(decks) = self.report_if_corrupt(&Place::table(table), decks)? else { return Ok(0) };
         let (keys, mut marked) = (self.scope.keys.as_ref(), 0);
-        for Unopened { stored, bond, is_marked } in hands {
+        for PendingDeck { stored, bond, is_marked } in hands {
             let at = Place::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
             // Compare seeds here only for a single table. An audit of all tables compares them in a separate job.
@@ -74,35 +74,42 @@ impl<'a> Audit<'a> {
                 && self.scope.only.is_some()
                 && !stored.results.is_empty()
             {
-                self.compare_seed(&at, deck);
+                self.check_seed_reuse(&at, deck);
             }
-            let opened = deck.and_then(|(_, deck)| open(keys, &stored, bond, deck));
+            let opened = deck.and_then(|(_, deck)| decrypt_deck(keys, &stored, bond, deck));
             let is_opened = keys.is_some() && !matches!(opened, Ok(None));
             self.report.coverage.opened_decks += u64::from(is_opened);
             marked += u64::from(is_opened && is_marked);
             match opened {
-                Err(what) => self.find(Finding::Deck { at, what }),
+                Err(what) => self.add_finding(Finding::Deck { at, what }),
                 // Skip open hands, because a finding could reveal something about hidden cards to a player.
-                Ok(Some(deck)) if bond.is_some() && !stored.results.is_empty() => self.referee(at, &stored, &deck),
+                Ok(Some(deck)) if bond.is_some() && !stored.results.is_empty() => {
+                    self.check_play_with_deck(at, &stored, &deck);
+                }
                 Ok(_) => {}
             }
-            self.share_thread().await;
+            self.yield_periodically().await;
         }
         Ok(marked)
     }
 
     /// Runs each of the hand's commands through the engine again. With the whole deck, this also detects a mucked hand
     /// that would have won.
-    fn referee(&mut self, at: Place, stored: &AuditedHand, deck: &SaltedDeck) {
+    fn check_play_with_deck(&mut self, at: Place, stored: &AuditedHand, deck: &SaltedDeck) {
         // No record is dropped here, because the replay has already decoded all of them.
         let records = stored.records.iter().filter_map(|row| HandRecord::decode(&row.record.bytes).ok());
         let records: Vec<HandRecord> = records.collect();
         let cards = (0..).zip(deck.deck.order().iter().copied());
-        match KnownDeck::of(cards.chain(records.iter().flat_map(HandRecord::revealed))) {
-            Err(_) => self.find(Finding::Replay { at, what: "it shows a card that its deck has elsewhere".to_owned() }),
+        match KnownDeck::from_cards(cards.chain(records.iter().flat_map(HandRecord::revealed))) {
+            Err(_) => {
+                self.add_finding(Finding::Replay {
+                    at,
+                    what: "it shows a card that its deck has elsewhere".to_owned(),
+                });
+            }
             Ok(known) => {
-                if let Err(Foul { seq, what, .. }) = check_play(&records, &known) {
-                    self.find(Finding::Replay { at: at.record(seq), what });
+                if let Err(RuleViolation { seq, what, .. }) = check_play(&records, &known) {
+                    self.add_finding(Finding::Replay { at: at.record(seq), what });
                 }
             }
         }
@@ -120,7 +127,7 @@ fn check_envelope(deck: &SealedDeck) -> Result<(), String> {
 
 /// Decrypts a deck and compares it with the commitment in the hand's first record. Returns `None` if `keys` does not
 /// contain its key.
-fn open(
+fn decrypt_deck(
     keys: Option<&SealingKeys>,
     hand: &AuditedHand,
     bond: Option<DeckBond>,

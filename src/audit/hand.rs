@@ -1,7 +1,7 @@
 //! Checks a single hand: its records, its card proofs and its players' results.
 
-use super::conduct::SinceDeal;
-use super::walk::{Audit, in_words};
+use super::conduct::ActivitySinceDeal;
+use super::context::{Audit, format_list};
 use super::{Finding, Place};
 use crate::engine::{DeckOrigin, Event, Hand, Outcome, TableState};
 use crate::ledger::{PlayerResult, results};
@@ -12,14 +12,14 @@ use crate::store::AuditedHand;
 impl Audit<'_> {
     /// Replays and checks a table's next hand, and returns the hand with its events. Returns `None` if a record is
     /// invalid.
-    pub(super) fn hand(
+    pub(super) fn replay_hand(
         &mut self,
         at: &Place,
         stored: &AuditedHand,
         table: Option<&TableState>,
-        since: &mut SinceDeal,
+        activity: &mut ActivitySinceDeal,
     ) -> Option<(PlayedHand, Vec<Event>)> {
-        let pause = self.next_deal(since, stored.number, table);
+        let previous = self.begin_next_hand(activity, stored.number, table);
         let stream = Stream::Hand(stored.id);
         let (mut played, mut cards): (Option<PlayedHand>, Option<HandCards>) = (None, None);
         let (mut cut, mut events) = (None, Vec::new());
@@ -28,38 +28,41 @@ impl Audit<'_> {
             let before = played.as_ref().map_or(Tip::default(), |played| played.log.tip);
             let was_over = played.as_ref().is_some_and(|played| played.hand.is_played_out());
             let at = at.record(row.record.seq);
-            let taken = match &mut played {
-                Some(played) => played.take_with(&row.record, |hand, record| since.check_move(&at, hand, record)),
+            let applied = match &mut played {
+                Some(played) => {
+                    played.take_with(&row.record, |hand, record| activity.check_hand_record(&at, hand, record))
+                }
                 None => PlayedHand::begin(stored.id, &row.record).map(|(first, record)| {
                     played = Some(first);
-                    let is_due = table.map_or(Ok(()), |table| pause.check_deal(table, &record));
-                    let conduct = since.check_move(&at, &Hand::default(), &record).and(is_due);
+                    let is_due = table.map_or(Ok(()), |table| previous.check_deal(table, &record));
+                    let conduct = activity.check_hand_record(&at, &Hand::default(), &record).and(is_due);
                     (record, conduct)
                 }),
             };
-            let (record, conduct) = match taken {
-                Ok(taken) => taken,
+            let (record, conduct) = match applied {
+                Ok(applied) => applied,
                 Err(wrong) => {
-                    self.wrong(&at, &stream, before, &row.record, wrong);
+                    self.report_invalid_record(&at, &stream, before, &row.record, wrong);
                     return None;
                 }
             };
             let hand = &played.as_ref()?.hand;
-            let cuts = cut.get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening())).take(&record.events);
-            since.see_hand(hand, &record);
-            self.warn_of_order(&at, since.order.step_in_hand(&record));
+            let cuts =
+                cut.get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening())).check_events(&record.events);
+            activity.observe_hand_record(hand, &record);
+            self.warn_if_out_of_order(&at, activity.order.check_hand_time(&record));
             self.compare_origin(&at, &record.origin, row);
             match &mut cards {
                 Some(cards) => cards.take(&record),
                 None => cards = HandCards::begin(stored.id, &record),
             }
-            if let Err(what) = prove(hand, was_over, &record, cards.as_ref()).and(cuts).and(conduct) {
-                self.find(Finding::Replay { at, what });
+            if let Err(what) = check_card_proof(hand, was_over, &record, cards.as_ref()).and(cuts).and(conduct) {
+                self.add_finding(Finding::Replay { at, what });
             }
             events.extend(record.events);
         }
         let Some(played) = played else {
-            self.find(Finding::Record { at: at.clone(), what: "it has no records".to_owned() });
+            self.add_finding(Finding::Record { at: at.clone(), what: "it has no records".to_owned() });
             return None;
         };
         self.compare(at, "the number", &stored.number, &played.hand.number());
@@ -69,7 +72,8 @@ impl Audit<'_> {
         if !played.hand.is_open() {
             let expected = results(&played.hand);
             if stored.results != expected {
-                let (found, expected) = (unlike(&stored.results, &expected), unlike(&expected, &stored.results));
+                let (found, expected) =
+                    (describe_unmatched(&stored.results, &expected), describe_unmatched(&expected, &stored.results));
                 self.compare(at, "the result", &found, &expected);
             }
         }
@@ -79,7 +83,7 @@ impl Audit<'_> {
 
 /// Checks that a record has a valid card proof where one is required, and no proof elsewhere. The record must already
 /// have been applied to `hand` and `cards`.
-fn prove(hand: &Hand, was_over: bool, record: &HandRecord, cards: Option<&HandCards>) -> Result<(), String> {
+fn check_card_proof(hand: &Hand, was_over: bool, record: &HandRecord, cards: Option<&HandCards>) -> Result<(), String> {
     let ends = hand.is_played_out() && !was_over;
     if !record.proof.nodes.is_empty() && !ends {
         return Err("it has a proof of the cards, but it does not end the play".to_owned());
@@ -105,10 +109,10 @@ fn prove(hand: &Hand, was_over: bool, record: &HandRecord, cards: Option<&HandCa
 }
 
 /// Describes the entries of `results` that are missing from `others`.
-fn unlike(results: &[PlayerResult], others: &[PlayerResult]) -> String {
-    let one = |result: &PlayerResult| {
+fn describe_unmatched(results: &[PlayerResult], others: &[PlayerResult]) -> String {
+    let describe = |result: &PlayerResult| {
         let PlayerResult { player, seat, put_in, won, rake } = result;
         format!("{put_in} put in, {won} won and {rake} of rake for {player} in seat {seat}")
     };
-    in_words(results.iter().filter(|result| !others.contains(result)).map(one))
+    format_list(results.iter().filter(|result| !others.contains(result)).map(describe))
 }

@@ -6,16 +6,16 @@
 
 use std::collections::BTreeMap;
 
+use super::context::Audit;
 use super::rows::PAGE;
-use super::table::capped;
-use super::walk::Audit;
+use super::table::cap_millis;
 use super::{Finding, Place};
 use crate::ledger::{HandId, TableId};
 use crate::replay::PlayedHand;
 use crate::store::{HandColumns, StoreError, wake_after_ms};
 
 /// The number of result rows read per page.
-const RESULTS: u32 = 10 * PAGE;
+const RESULTS_PER_PAGE: u32 = 10 * PAGE;
 
 /// The expected `wake_after` of each hand at a table, computed from the records.
 #[derive(Default)]
@@ -30,13 +30,13 @@ pub(super) struct WakeTimes {
 impl WakeTimes {
     pub fn add(&mut self, number: u64, played: Option<&PlayedHand>) {
         let wake_after = played.map(|played| wake_after_ms(played.hand.opening()));
-        if self.of(self.last) != wake_after {
+        if self.for_hand(self.last) != wake_after {
             self.changes.insert(number, wake_after);
         }
         self.last = number;
     }
 
-    fn of(&self, number: u64) -> Option<u32> {
+    fn for_hand(&self, number: u64) -> Option<u32> {
         self.changes.range(..=number).next_back()?.1.filter(|_| number <= self.last)
     }
 }
@@ -44,7 +44,7 @@ impl WakeTimes {
 impl Audit<'_> {
     /// Checks the columns of all hands of a table, including hands whose number the replay does not reach. An
     /// incremental audit starts at hand number `marked`, which must have the lowest `ended`.
-    pub(super) async fn hand_columns(
+    pub(super) async fn check_hand_columns(
         &mut self,
         table: TableId,
         marked: u64,
@@ -56,17 +56,19 @@ impl Audit<'_> {
         let mut end_before = 0;
         loop {
             let page = reads.hand_columns(table, after, PAGE).await;
-            let page = self.readable(&Place::table(table), page)?.unwrap_or_default();
+            let page = self.report_if_corrupt(&Place::table(table), page)?.unwrap_or_default();
             let new_ends = page.iter().filter(|hand| hand.number > marked).filter_map(|hand| hand.min_ended);
-            self.reached(|reached| reached.first_end = new_ends.chain(reached.first_end).min());
+            self.with_next_marks(|reached| reached.first_end = new_ends.chain(reached.first_end).min());
             for columns in &page {
                 let (id, number) = (HandId(columns.hand.into_bytes()), u64::try_from(columns.number).unwrap_or(0));
                 let at = Place::hand(table, number, id);
-                if let Err(what) = check_number(columns.number, after.0).and_then(|()| check_end(columns, end_before)) {
-                    self.find(Finding::Record { at: at.clone(), what });
+                if let Err(what) =
+                    check_hand_number(columns.number, after.0).and_then(|()| check_end_number(columns, end_before))
+                {
+                    self.add_finding(Finding::Record { at: at.clone(), what });
                 }
-                if let Some((found, expected)) = columns.wake_after.zip(wake_times.of(number)) {
-                    self.compare(&at, "its `wake_after`", &capped(found), &capped(expected));
+                if let Some((found, expected)) = columns.wake_after.zip(wake_times.for_hand(number)) {
+                    self.compare(&at, "its `wake_after`", &cap_millis(found), &cap_millis(expected));
                 }
                 (after, end_before) = ((columns.number, id), columns.min_ended.unwrap_or(end_before));
             }
@@ -77,16 +79,17 @@ impl Audit<'_> {
     }
 
     /// Reports hands that share an `ended` number. An export that stops after one such hand would miss the other.
-    pub(super) async fn shared_ends(&mut self) -> Result<(), StoreError> {
+    pub(super) async fn check_unique_ends(&mut self) -> Result<(), StoreError> {
         let Some(reads) = self.reads else { return Ok(()) };
-        let mut next = self.start().map_or(Some(1), |_| self.reached(|reached| reached.first_end).flatten());
+        let mut next =
+            self.start_marks().map_or(Some(1), |_| self.with_next_marks(|reached| reached.first_end).flatten());
         while let Some(first) = next {
-            let page = reads.ends_from(first, RESULTS).await;
-            let page = self.readable(&Place::default(), page)?.unwrap_or_default();
+            let page = reads.ends_from(first, RESULTS_PER_PAGE).await;
+            let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
             for same in page.chunk_by(|one, other| one.0 == other.0) {
                 if let [(ended, one), (_, other), ..] = same {
                     let what = format!("`ended` is {ended} for both hand {one} and hand {other}");
-                    self.find(Finding::Record { at: Place::default(), what });
+                    self.add_finding(Finding::Record { at: Place::default(), what });
                 }
             }
             // Start the next page at the last number again, because a page may end between two hands that share it.
@@ -96,7 +99,7 @@ impl Audit<'_> {
     }
 }
 
-fn check_number(number: i64, before: i64) -> Result<(), String> {
+fn check_hand_number(number: i64, before: i64) -> Result<(), String> {
     if number < 1 {
         Err(format!("it has number {number}, but hands count from 1"))
     } else if number == before {
@@ -106,7 +109,7 @@ fn check_number(number: i64, before: i64) -> Result<(), String> {
     }
 }
 
-fn check_end(columns: &HandColumns, before: i64) -> Result<(), String> {
+fn check_end_number(columns: &HandColumns, before: i64) -> Result<(), String> {
     let Some((ended, highest)) = columns.min_ended.zip(columns.max_ended) else { return Ok(()) };
     let objection = match columns.last_end {
         _ if highest != ended => format!("also {highest}"),

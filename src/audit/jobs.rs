@@ -5,9 +5,9 @@
 
 use parking_lot::Mutex;
 
+use super::context::Audit;
 use super::log::Series;
 use super::rows::PAGE;
-use super::walk::Audit;
 use super::{Finding, Marks, Place};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
@@ -15,15 +15,15 @@ use crate::record::{Hash, TableRecord};
 use crate::store::{Row, Store, StoreError, StoredTable, StoredWallet, months};
 
 /// The maximum number of orphaned items reported per kind.
-const STRAYS: u32 = 100;
+const MAX_ORPHANS: u32 = 100;
 
 /// A check that can run independently of the others.
 enum Job {
     Table(Box<Row<TableId, StoredTable>>),
     Wallet(Row<String, StoredWallet>),
     Envelopes,
-    Strays,
-    Ends,
+    Orphans,
+    UniqueEnds,
     Total,
     Tree,
     Queue,
@@ -33,81 +33,82 @@ enum Job {
 
 impl Audit<'_> {
     /// Checks one table, and returns its last hash.
-    pub(super) async fn one_table(&mut self, id: TableId) -> Result<Hash, StoreError> {
+    pub(super) async fn audit_one_table(&mut self, id: TableId) -> Result<Hash, StoreError> {
         let at = Place::table(id);
         let row = self.store.table(id).await;
         let mut hash = Hash::default();
-        match self.readable(&at, row)? {
+        match self.report_if_corrupt(&at, row)? {
             Some(None) => {
-                self.find(Finding::Record { at, what: "there is no such table".to_owned() });
+                self.add_finding(Finding::Record { at, what: "there is no such table".to_owned() });
                 for series in [Series::Table(id), Series::Hands(id)] {
-                    self.end_trail(self.trail(series, 0), None).await?;
+                    self.finish_sequence(self.leaf_sequence(series, 0), None).await?;
                 }
             }
             row => {
                 let row = row.flatten();
-                self.untold.streams = row.as_ref().map_or(0, |row| row.hands).saturating_add(1);
+                self.unreported.streams = row.as_ref().map_or(0, |row| row.hands).saturating_add(1);
                 if let Some(row) = &row {
                     let record = TableRecord::decode(&row.record.bytes).ok();
                     let currency = record.map(|record| record.state.settings.currency).unwrap_or_default();
                     self.report.add_chips(currency.as_str(), row.bank.into());
                 }
-                hash = self.table(id, row.as_ref()).await?;
+                hash = self.check_table(id, row.as_ref()).await?;
             }
         }
         // Hash the tree only if there are checkpoints to compare, because its root needs the leaves of all tables.
         let tree = (!self.scope.checkpoints.is_empty()).then_some(Job::Tree);
-        self.run_all(tree.into_iter().chain([Job::Queue]).collect()).await?;
-        self.unclaimed_leaves().await?;
+        self.run_jobs(tree.into_iter().chain([Job::Queue]).collect()).await?;
+        self.report_unmatched_leaves().await?;
         Ok(hash)
     }
 
     /// Checks the whole database.
-    pub(super) async fn everything(&mut self) -> Result<(), StoreError> {
-        self.untold.streams = count(self.store).await.saturating_sub(self.start().map_or(0, Marks::hands));
-        self.tell();
+    pub(super) async fn audit_database(&mut self) -> Result<(), StoreError> {
+        self.unreported.streams =
+            count_streams(self.store).await.saturating_sub(self.start_marks().map_or(0, Marks::hands));
+        self.report_progress();
         // Check for missing monthly partitions first, because the other findings that they cause look like fraud.
-        let months = months::check(self.store, months::ALL_HANDS).await;
-        self.readable(&Place::default(), months)?;
-        self.all_tables().await?;
-        self.all_wallets().await?;
-        self.lost_rows();
-        let mut jobs = if self.reads_all_hands() { vec![Job::Envelopes, Job::Strays] } else { Vec::new() };
-        jobs.extend([Job::Ends, Job::Total, Job::Tree, Job::Queue, Job::Staff]);
+        let months = months::check_range(self.store, months::ALL_HANDS).await;
+        self.report_if_corrupt(&Place::default(), months)?;
+        self.check_all_tables().await?;
+        self.check_all_wallets().await?;
+        self.report_missing_rows();
+        let mut jobs = if self.reads_all_hands() { vec![Job::Envelopes, Job::Orphans] } else { Vec::new() };
+        jobs.extend([Job::UniqueEnds, Job::Total, Job::Tree, Job::Queue, Job::Staff]);
         jobs.extend(self.scope.keys.is_some().then_some(Job::Seeds));
-        self.run_all(jobs).await?;
-        self.unclaimed_leaves().await?;
+        self.run_jobs(jobs).await?;
+        self.report_unmatched_leaves().await?;
         if self.reads_all_hands() {
-            self.reports().await?;
+            self.check_reports().await?;
         }
         Ok(())
     }
 
-    async fn all_tables(&mut self) -> Result<(), StoreError> {
+    async fn check_all_tables(&mut self) -> Result<(), StoreError> {
         let mut after = None;
         loop {
             let page = self.store.tables(after, PAGE).await;
-            let page = self.readable(&Place::default(), page)?.unwrap_or_default();
+            let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.key);
-            self.run_all(page.into_iter().map(|row| Job::Table(Box::new(row))).collect()).await?;
+            self.run_jobs(page.into_iter().map(|row| Job::Table(Box::new(row))).collect()).await?;
         }
     }
 
-    async fn all_wallets(&mut self) -> Result<(), StoreError> {
+    async fn check_all_wallets(&mut self) -> Result<(), StoreError> {
         let mut after = None;
         loop {
             let page = self.store.wallets(after.as_deref(), PAGE).await;
-            let page = self.readable(&Place::default(), page)?.unwrap_or_default();
+            let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.key.clone());
-            self.run_all(page.into_iter().map(Job::Wallet).collect()).await?;
+            self.run_jobs(page.into_iter().map(Job::Wallet).collect()).await?;
         }
     }
 
     /// Runs the jobs and merges their results. After an error, no new job starts, but the findings so far are kept.
-    async fn run_all(&mut self, jobs: Vec<Job>) -> Result<(), StoreError> {
-        let lanes = match (self.store.is_shared(), self.scope.shares_store) {
+    async fn run_jobs(&mut self, jobs: Vec<Job>) -> Result<(), StoreError> {
+        let workers = match (self.store.is_shared(), self.scope.shares_store) {
             (false, _) => 1,
             (true, true) => 2,
             (true, false) => 4,
@@ -115,63 +116,63 @@ impl Audit<'_> {
         let (waiting, done) = (Mutex::new(jobs.into_iter().enumerate()), Mutex::new(Vec::new()));
         let next = || waiting.lock().next();
         let (audit, waiting_jobs, done_jobs) = (&*self, &waiting, &done);
-        let lane = |number: u8| async move {
-            while number <= lanes
+        let worker = |number: u8| async move {
+            while number <= workers
                 && let Some((position, job)) = next()
             {
-                let mut part = audit.part();
-                let ended = Box::pin(part.run(job)).await;
-                part.tell();
-                if ended.is_err() {
+                let mut part = audit.new_job();
+                let result = Box::pin(part.run_job(job)).await;
+                part.report_progress();
+                if result.is_err() {
                     waiting_jobs.lock().by_ref().for_each(drop);
                 }
-                done_jobs.lock().push((position, part, ended));
+                done_jobs.lock().push((position, part, result));
             }
         };
-        tokio::join!(lane(1), lane(2), lane(3), lane(4));
+        tokio::join!(worker(1), worker(2), worker(3), worker(4));
         let (mut done, mut first_error) = (done.into_inner(), Ok(()));
         done.sort_unstable_by_key(|(position, ..)| *position);
-        for (_, part, ended) in done {
+        for (_, part, result) in done {
             self.merge(part);
-            first_error = first_error.and(ended);
+            first_error = first_error.and(result);
         }
         first_error
     }
 
-    async fn run(&mut self, job: Job) -> Result<(), StoreError> {
+    async fn run_job(&mut self, job: Job) -> Result<(), StoreError> {
         match job {
             Job::Table(table) => {
-                let row = self.readable(&Place::table(table.key), table.row)?;
-                self.table(table.key, row.as_ref()).await.map(|_| ())
+                let row = self.report_if_corrupt(&Place::table(table.key), table.row)?;
+                self.check_table(table.key, row.as_ref()).await.map(|_| ())
             }
             Job::Wallet(Row { key, row }) => {
                 let player = PlayerId::from_wallet_key(&key);
-                let row = self.readable(&player.clone().map_or_else(Place::default, Place::wallet), row)?;
+                let row = self.report_if_corrupt(&player.clone().map_or_else(Place::default, Place::wallet), row)?;
                 let Some(player) = player else { return Ok(()) };
-                self.wallet(player, row.as_ref()).await
+                self.check_wallet(player, row.as_ref()).await
             }
-            Job::Envelopes => self.envelopes().await,
-            Job::Strays => self.strays().await,
-            Job::Ends => self.shared_ends().await,
-            Job::Total => self.totals().await,
-            Job::Tree => self.tree().await,
-            Job::Queue => self.queue().await,
-            Job::Staff => self.staff_records().await,
-            Job::Seeds => self.all_seeds().await,
+            Job::Envelopes => self.check_all_envelopes().await,
+            Job::Orphans => self.report_orphans().await,
+            Job::UniqueEnds => self.check_unique_ends().await,
+            Job::Total => self.check_totals().await,
+            Job::Tree => self.check_tree().await,
+            Job::Queue => self.check_queue().await,
+            Job::Staff => self.check_staff_records().await,
+            Job::Seeds => self.check_all_seeds().await,
         }
     }
 
-    async fn strays(&mut self) -> Result<(), StoreError> {
-        let strays = self.store.strays(STRAYS).await;
-        for stray in self.readable(&Place::default(), strays)?.unwrap_or_default() {
-            self.find(Finding::Stray(stray));
+    async fn report_orphans(&mut self) -> Result<(), StoreError> {
+        let strays = self.store.strays(MAX_ORPHANS).await;
+        for stray in self.report_if_corrupt(&Place::default(), strays)?.unwrap_or_default() {
+            self.add_finding(Finding::Stray(stray));
         }
         Ok(())
     }
 }
 
 /// Counts all tables, hands and wallets. Stops counting at a store error, which the audit itself will hit later.
-async fn count(store: &dyn Store) -> u64 {
+async fn count_streams(store: &dyn Store) -> u64 {
     let (mut streams, mut after) = (0_u64, None);
     while let Ok(page) = store.tables(after, PAGE).await
         && let Some(last) = page.last()

@@ -15,11 +15,11 @@ use crate::ledger::TableId;
 use crate::record::{Hash, Seq, Tip};
 
 /// The version of the audit's checks. Increment it whenever a check is added or the format of a mark changes.
-pub(crate) const VERSION_OF_CHECKS: u32 = 2;
+pub(crate) const CHECKS_VERSION: u32 = 2;
 
 /// The oldest version of the checks whose marks an incremental audit accepts. Raising it makes every nightly job fail
 /// until a full audit is run.
-pub(crate) const OLDEST_MARKS: u32 = 1;
+pub(crate) const MIN_CHECKS_VERSION: u32 = 1;
 
 /// The position at which the next incremental audit resumes. The default is the start of any database.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -93,7 +93,7 @@ pub(super) struct Logged {
 }
 
 impl Link {
-    pub const fn of(tip: Tip) -> Link {
+    pub const fn from_tip(tip: Tip) -> Link {
         Link { number: tip.seq.0, hash: tip.hash.0 }
     }
 
@@ -113,7 +113,7 @@ impl Marks {
         self.tables.values().map(|mark| mark.opened_decks).fold(self.hands(), u64::saturating_sub)
     }
 
-    pub(super) fn logged(&self, series: &Series) -> Logged {
+    pub(super) fn last_logged(&self, series: &Series) -> Logged {
         match series {
             Series::Hands(table) => self.tables.get(table).map(|mark| mark.logged_hand),
             Series::Table(table) => self.tables.get(table).map(|mark| mark.logged_record),

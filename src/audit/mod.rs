@@ -5,11 +5,13 @@
 //! records up to that snapshot, and those records never change.
 
 mod conduct;
+mod context;
 mod currency;
 mod deck;
 mod finding;
 mod hand;
 mod hand_columns;
+mod incremental;
 mod jobs;
 mod log;
 mod marks;
@@ -19,29 +21,27 @@ mod reports;
 mod resume;
 mod rows;
 mod seeds;
-mod since;
 mod staff;
 mod table;
 mod times;
-mod walk;
 mod wallet;
 
 use parking_lot::Mutex;
 
 pub use finding::{Finding, Place};
-pub(crate) use marks::{OLDEST_MARKS, StaffMark, TableMark, VERSION_OF_CHECKS, WalletMark};
+pub(crate) use marks::{CHECKS_VERSION, MIN_CHECKS_VERSION, StaffMark, TableMark, WalletMark};
 #[doc(hidden)]
 pub use report::{Coverage, LogFinding, Report, Scope, Witness};
 #[doc(hidden)]
-pub use {marks::Marks, since::Extent};
+pub use {incremental::Extent, marks::Marks};
 pub(crate) use {reports::REBUILD_REPORTS, seeds::SEED_DAYS};
 
 use crate::ledger::TableId;
 use crate::record::Hash;
 use crate::store::{Store, StoreError};
-use log::Log;
-use since::Since;
-use walk::Audit;
+use context::Audit;
+use incremental::IncrementalAudit;
+use log::LogSnapshot;
 
 /// Counts of what an audit has checked so far.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -59,12 +59,12 @@ pub struct Progress {
 }
 
 impl Progress {
-    const fn add(&mut self, more: Progress) {
-        self.records += more.records;
-        self.tables += more.tables;
-        self.hands += more.hands;
-        self.wallets += more.wallets;
-        self.streams = self.streams.saturating_add(more.streams);
+    const fn add(&mut self, delta: Progress) {
+        self.records += delta.records;
+        self.tables += delta.tables;
+        self.hands += delta.hands;
+        self.wallets += delta.wallets;
+        self.streams = self.streams.saturating_add(delta.streams);
     }
 
     /// Estimates the total number of records, assuming that unchecked streams have the same average length as checked
@@ -72,8 +72,8 @@ impl Progress {
     pub fn records_total(&self) -> u64 {
         let checked = self.tables + self.hands + self.wallets;
         let left = u128::from(self.streams.saturating_sub(checked));
-        let more = left * u128::from(self.records.max(1)) / u128::from(checked.max(1));
-        self.records.saturating_add(u64::try_from(more).unwrap_or(u64::MAX))
+        let delta = left * u128::from(self.records.max(1)) / u128::from(checked.max(1));
+        self.records.saturating_add(u64::try_from(delta).unwrap_or(u64::MAX))
     }
 }
 
@@ -99,7 +99,7 @@ pub struct Unfinished {
     pub source: StoreError,
 }
 
-/// Audits the whole database, or only one table and its hands. Calls `tell` periodically with the progress. A
+/// Audits the whole database, or only one table and its hands. Calls `on_progress` periodically with the progress. A
 /// difference between the records and the log is reported as a [`Finding::Record`].
 ///
 /// # Errors
@@ -107,10 +107,10 @@ pub struct Unfinished {
 pub async fn reconcile(
     store: &dyn Store,
     only: Option<TableId>,
-    tell: &mut (dyn FnMut(Progress) + Send),
+    on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> Result<Reconciled, Unfinished> {
-    let (report, ended) = check(store, &Scope { only, ..Scope::default() }, tell).await;
-    match ended {
+    let (report, result) = check(store, &Scope { only, ..Scope::default() }, on_progress).await;
+    match result {
         Ok(_) => Ok(report.into()),
         Err(source) => Err(Unfinished { so_far: report.into(), source }),
     }
@@ -122,9 +122,9 @@ pub async fn reconcile(
 pub async fn check(
     store: &dyn Store,
     scope: &Scope,
-    tell: &mut (dyn FnMut(Progress) + Send),
+    on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> (Report, Result<Hash, StoreError>) {
-    Box::pin(run(store, scope, None, tell)).await
+    Box::pin(run_audit(store, scope, None, on_progress)).await
 }
 
 /// Like [`check`] for all tables, but continues from the marks that an earlier audit saved. Returns the new marks,
@@ -136,50 +136,50 @@ pub async fn check_since(
     scope: &Scope,
     earlier: &Marks,
     extent: Extent,
-    tell: &mut (dyn FnMut(Progress) + Send),
+    on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> (Report, Result<Option<Marks>, StoreError>) {
-    let since = Since { earlier, extent, reached: Mutex::default() };
-    let (report, ended) = Box::pin(run(store, scope, Some(&since), tell)).await;
-    (report, ended.map(|_| since.reached.into_inner().into_marks()))
+    let since = IncrementalAudit { earlier, extent, next_marks: Mutex::default() };
+    let (report, result) = Box::pin(run_audit(store, scope, Some(&since), on_progress)).await;
+    (report, result.map(|_| since.next_marks.into_inner().into_marks()))
 }
 
-async fn run(
+async fn run_audit(
     store: &dyn Store,
     scope: &Scope,
-    since: Option<&Since<'_>>,
-    tell: &mut (dyn FnMut(Progress) + Send),
+    since: Option<&IncrementalAudit<'_>>,
+    on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> (Report, Result<Hash, StoreError>) {
-    let listener = Mutex::new((Progress::default(), tell));
-    let add_progress = |more: Progress| {
-        let (progress, tell) = &mut *listener.lock();
+    let listener = Mutex::new((Progress::default(), on_progress));
+    let add_progress = |delta: Progress| {
+        let (progress, on_progress) = &mut *listener.lock();
         let pages_before = progress.records / u64::from(rows::PAGE);
-        progress.add(more);
-        if more.streams > 0 || progress.records / u64::from(rows::PAGE) > pages_before {
-            tell(*progress);
+        progress.add(delta);
+        if delta.streams > 0 || progress.records / u64::from(rows::PAGE) > pages_before {
+            on_progress(*progress);
         }
     };
     let mut audit = Audit::new(store, scope, &add_progress);
-    audit.since = since;
-    let comparison = Mutex::new(audit.begin_reports().await);
+    audit.incremental = since;
+    let comparison = Mutex::new(audit.begin_report_comparison().await);
     audit.comparison = Some(&comparison);
-    let state = match audit.log_state().await {
+    let state = match audit.read_log_state().await {
         Ok(state) => state,
         Err(error) => return (audit.finish(), Err(error)),
     };
     if let (Some(store), Some(reads), Some(state)) = (store.log(), audit.reads, &state) {
-        (audit.log, audit.report.coverage.leaves) = (Some(Log { store, reads, state }), state.leaves);
+        (audit.log, audit.report.coverage.leaves) = (Some(LogSnapshot { store, reads, state }), state.leaves);
     }
-    let ended = match scope.only {
-        Some(table) => audit.one_table(table).await,
-        None => audit.everything().await.map(|()| Hash::default()),
+    let result = match scope.only {
+        Some(table) => audit.audit_one_table(table).await,
+        None => audit.audit_database().await.map(|()| Hash::default()),
     };
     let mut report = audit.finish();
-    let (progress, tell) = listener.into_inner();
-    tell(progress);
+    let (progress, on_progress) = listener.into_inner();
+    on_progress(progress);
     report.records.progress = progress;
     report.coverage.seed_window = if scope.keys.is_some() { seeds::SEED_WINDOW as u64 } else { 0 };
     report.join_warnings();
-    (report, ended)
+    (report, result)
 }
 
 /// The summary of a table whose records are intact.
@@ -210,8 +210,8 @@ pub enum NotWhole {
 /// # Errors
 /// Returns the first finding, or the store's error.
 pub async fn verify_table(store: &dyn Store, table: TableId) -> Result<Whole, NotWhole> {
-    let (report, ended) = check(store, &Scope { only: Some(table), ..Scope::default() }, &mut |_| {}).await;
-    let (hash, Reconciled { progress, findings, .. }) = (ended?, report.into());
+    let (report, result) = check(store, &Scope { only: Some(table), ..Scope::default() }, &mut |_| {}).await;
+    let (hash, Reconciled { progress, findings, .. }) = (result?, report.into());
     match findings.into_iter().find(|finding| !matches!(finding, Finding::Time { .. })) {
         Some(finding) => Err(finding.into()),
         None => Ok(Whole { records: progress.records, hands: progress.hands, hash }),

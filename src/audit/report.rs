@@ -95,18 +95,18 @@ pub enum Witness {
 }
 
 impl Report {
-    pub(super) fn list_warnings(&mut self, more: impl IntoIterator<Item = String>) {
+    pub(super) fn add_warnings(&mut self, more: impl IntoIterator<Item = String>) {
         self.warnings.extend(more.into_iter().take(MAX_WARNINGS - self.warnings.len()));
     }
 
-    pub(super) fn list_late_records(&mut self, more: impl IntoIterator<Item = String>) {
+    pub(super) fn add_late_records(&mut self, more: impl IntoIterator<Item = String>) {
         self.late_records.extend(more.into_iter().take(MAX_WARNINGS - self.late_records.len()));
     }
 
     /// Moves the late records and transfers into `warnings`. Call this once, at the end of the audit.
     pub(super) fn join_warnings(&mut self) {
         let late_records = std::mem::take(&mut self.late_records);
-        self.list_warnings(late_records);
+        self.add_warnings(late_records);
         self.warnings.append(&mut self.late_transfers);
     }
 
@@ -127,8 +127,8 @@ impl Report {
         }
         self.records.findings.extend(records.findings);
         self.log.extend(log);
-        self.list_warnings(warnings);
-        self.list_late_records(late_records);
+        self.add_warnings(warnings);
+        self.add_late_records(late_records);
         self.late_transfers.extend(late_transfers);
         let sum = &mut self.coverage;
         sum.is_hashed |= coverage.is_hashed;

@@ -12,21 +12,21 @@ use crate::store::StoreError;
 pub(super) const PAGE: u32 = 500;
 
 /// A pending read of one page.
-type Reading<'a, T> = Pin<Box<dyn Future<Output = Result<Vec<T>, StoreError>> + Send + 'a>>;
+type PageFuture<'a, T> = Pin<Box<dyn Future<Output = Result<Vec<T>, StoreError>> + Send + 'a>>;
 
 /// A paginated reader that returns rows in the order of their numbers.
 pub(super) struct Rows<'a, T> {
-    source: Source<'a, T>,
+    source: PageSource<'a, T>,
     page: VecDeque<T>,
     /// The number of the last row fetched, even if the caller has not consumed it yet.
     last: u64,
 }
 
-enum Source<'a, T> {
+enum PageSource<'a, T> {
     /// Each page is read when it is needed.
     OnDemand(Pager<'a, T>),
     /// The next page is prefetched while the current one is checked.
-    Ahead(mpsc::Receiver<Page<T>>),
+    Prefetched(mpsc::Receiver<Page<T>>),
 }
 
 struct Page<T> {
@@ -37,11 +37,11 @@ struct Page<T> {
 
 struct Pager<'a, T> {
     /// Reads the rows after the given number, up to the given limit.
-    read: Box<dyn Fn(u64, u32) -> Reading<'a, T> + Send + Sync + 'a>,
+    read: Box<dyn Fn(u64, u32) -> PageFuture<'a, T> + Send + Sync + 'a>,
     number: fn(&T) -> u64,
     limit: u32,
     last: u64,
-    is_over: bool,
+    is_exhausted: bool,
     /// The number of consecutive rows that could not be read.
     unreadable: u32,
 }
@@ -52,21 +52,21 @@ impl<'a, T> Rows<'a, T> {
         last: u64,
         limit: u32,
         number: fn(&T) -> u64,
-        read: impl Fn(u64, u32) -> Reading<'a, T> + Send + Sync + 'a,
+        read: impl Fn(u64, u32) -> PageFuture<'a, T> + Send + Sync + 'a,
     ) -> Rows<'a, T> {
-        let pager = Pager { read: Box::new(read), number, limit, last, is_over: false, unreadable: 0 };
-        Rows { source: Source::OnDemand(pager), page: VecDeque::new(), last }
+        let pager = Pager { read: Box::new(read), number, limit, last, is_exhausted: false, unreadable: 0 };
+        Rows { source: PageSource::OnDemand(pager), page: VecDeque::new(), last }
     }
 
     /// Starts prefetching one page ahead. The returned future does the reading, so it must be polled while the rows are
     /// in use.
     pub fn read_ahead(&mut self) -> impl Future<Output = Infallible> + use<'a, T> {
         let (sender, pages) = mpsc::channel(1);
-        let source = std::mem::replace(&mut self.source, Source::Ahead(pages));
+        let source = std::mem::replace(&mut self.source, PageSource::Prefetched(pages));
         async move {
-            if let Source::OnDemand(mut pager) = source {
+            if let PageSource::OnDemand(mut pager) = source {
                 while let Ok(permit) = sender.reserve().await
-                    && let Some(page) = pager.next().await
+                    && let Some(page) = pager.next_page().await
                 {
                     permit.send(page);
                 }
@@ -78,25 +78,25 @@ impl<'a, T> Rows<'a, T> {
 
     /// Returns the next row if it satisfies `condition`. After a `Corrupt` error, the next call skips the corrupt row.
     pub async fn next_if(&mut self, condition: impl Fn(&T) -> bool) -> Result<Option<T>, StoreError> {
-        self.fill().await?;
-        let fulfils = self.page.front().is_some_and(condition);
-        Ok(if fulfils { self.page.pop_front() } else { None })
+        self.fill_page().await?;
+        let is_match = self.page.front().is_some_and(condition);
+        Ok(if is_match { self.page.pop_front() } else { None })
     }
 
     /// Returns the highest row number fetched so far, after fetching the next page if the current one is used up.
-    pub async fn highest(&mut self) -> Result<u64, StoreError> {
-        self.fill().await?;
+    pub async fn highest_number(&mut self) -> Result<u64, StoreError> {
+        self.fill_page().await?;
         Ok(self.last)
     }
 
     /// Fetches the next page if the current one is used up.
-    async fn fill(&mut self) -> Result<(), StoreError> {
+    async fn fill_page(&mut self) -> Result<(), StoreError> {
         if !self.page.is_empty() {
             return Ok(());
         }
         let page = match &mut self.source {
-            Source::OnDemand(pager) => pager.next().await,
-            Source::Ahead(pages) => pages.recv().await,
+            PageSource::OnDemand(pager) => pager.next_page().await,
+            PageSource::Prefetched(pages) => pages.recv().await,
         };
         if let Some(Page { rows, last }) = page {
             self.last = last;
@@ -108,8 +108,8 @@ impl<'a, T> Rows<'a, T> {
 
 impl<T> Pager<'_, T> {
     /// Reads the next page. If the page contains corrupt data, retries with only its first row.
-    async fn next(&mut self) -> Option<Page<T>> {
-        if self.is_over {
+    async fn next_page(&mut self) -> Option<Page<T>> {
+        if self.is_exhausted {
             return None;
         }
         let mut limit = self.limit;
@@ -120,7 +120,7 @@ impl<T> Pager<'_, T> {
         }
         match &rows {
             Ok(rows) => {
-                self.is_over = rows.len() < limit as usize;
+                self.is_exhausted = rows.len() < limit as usize;
                 self.last = rows.last().map_or(self.last, self.number);
                 self.unreadable = 0;
             }
@@ -129,9 +129,9 @@ impl<T> Pager<'_, T> {
                 // again.
                 self.last += 1;
                 self.unreadable += 1;
-                self.is_over = self.unreadable == PAGE;
+                self.is_exhausted = self.unreadable == PAGE;
             }
-            Err(_) => self.is_over = true,
+            Err(_) => self.is_exhausted = true,
         }
         Some(Page { rows, last: self.last })
     }

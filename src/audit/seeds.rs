@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest, Sha256};
 
-use super::walk::Audit;
+use super::context::Audit;
 use super::{Finding, Place};
 use crate::fairness::{DeckSecret, Seed};
 use crate::ledger::HandId;
@@ -41,17 +41,17 @@ impl RecentSeeds {
 impl Audit<'_> {
     /// Checks the hands of all tables for reused seeds, in the order in which they were dealt. Call this after checking
     /// the tables.
-    pub(super) async fn all_seeds(&mut self) -> Result<(), StoreError> {
+    pub(super) async fn check_all_seeds(&mut self) -> Result<(), StoreError> {
         let mut after = None;
-        if self.start().is_some() {
-            let Some(first) = self.reached(|reached| reached.first_hand).flatten() else { return Ok(()) };
+        if self.start_marks().is_some() {
+            let Some(first) = self.with_next_marks(|reached| reached.first_hand).flatten() else { return Ok(()) };
             after = Some(HandId::first_at(Micros(first.began_at().0.saturating_sub(SEED_DAYS * 86_400_000_000))));
         }
-        while let Some(page) = self.next_decks(&mut after).await? {
+        while let Some(page) = self.read_next_decks(&mut after).await? {
             // Skip open hands, because a finding would reveal their hidden cards.
             for stored in page.iter().filter(|stored| !stored.in_use) {
-                self.compare_seed(&Place::hand(stored.table, stored.number, stored.hand), &stored.deck);
-                self.share_thread().await;
+                self.check_seed_reuse(&Place::hand(stored.table, stored.number, stored.hand), &stored.deck);
+                self.yield_periodically().await;
             }
         }
         Ok(())
@@ -59,12 +59,12 @@ impl Audit<'_> {
 
     /// Reports a finding if a finished hand reuses an earlier seed. Ignores a deck that cannot be decrypted, which
     /// other checks report.
-    pub(super) fn compare_seed(&mut self, at: &Place, deck: &SealedDeck) {
+    pub(super) fn check_seed_reuse(&mut self, at: &Place, deck: &SealedDeck) {
         if let (Some(keys), Some((hand, number))) = (&self.scope.keys, at.hand)
             && let Ok(DeckSecret::Seed(seed)) = keys.open(hand.0, number, &deck.sealed)
             && let Some(earlier) = self.seeds.insert(&seed, hand, SEED_WINDOW)
         {
-            self.find(Finding::Replay {
+            self.add_finding(Finding::Replay {
                 at: at.clone(),
                 what: format!("its deck has the same seed as hand {earlier}"),
             });
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_repeat_within_the_window_is_found_in_bounded_memory() {
+    fn reused_seed_within_window_is_detected_in_bounded_memory() {
         for (count, distance) in (4..20).flat_map(|count| (1..=4).map(move |distance| (count, distance))) {
             let mut seeds = RecentSeeds::default();
             for number in 0..count {

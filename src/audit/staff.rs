@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::context::Audit;
 use super::marks::StaffMark;
 use super::rows::{PAGE, Rows};
-use super::walk::Audit;
 use super::{Finding, Place};
 use crate::history::rfc3339;
 use crate::store::StoreError;
@@ -13,13 +13,13 @@ use crate::store::staff::{StaffQuery, StaffRecord, StaffRequest};
 
 impl Audit<'_> {
     /// Checks for missing or changed staff records. There are few of them, so even an incremental audit reads them all.
-    pub(super) async fn staff_records(&mut self) -> Result<(), StoreError> {
-        let mut seen = self.since.map(|since| since.earlier.staff.clone()).unwrap_or_default();
+    pub(super) async fn check_staff_records(&mut self) -> Result<(), StoreError> {
+        let mut seen = self.incremental.map(|since| since.earlier.staff.clone()).unwrap_or_default();
         let mut stored = match self.read_staff_records().await {
             // The schema is too old, or the database role may not read staff records. Tolerate this only if no earlier
             // audit saw any, so that it cannot hide their loss.
             Err(StoreError::Unusable(why)) if seen.is_empty() => {
-                if self.since.is_some() {
+                if self.incremental.is_some() {
                     self.warn(&Place::default(), &format!("the staff records cannot be read: {why}"));
                 }
                 return Ok(());
@@ -33,16 +33,17 @@ impl Audit<'_> {
                 2 => Some(format!("staff record {} is missing", number - 1)),
                 _ => Some(format!("staff records {} to {} are missing", previous + 1, number - 1)),
             };
-            let lost = lost_versions(seen.entry(number).or_default(), stored.remove(&number)).into_iter().map(|mark| {
-                let (summary, hash) = (mark.summary, hex::encode(&mark.hash[..16]));
-                format!("staff record {number} is missing or changed: an earlier check saw {summary} (hash {hash})")
-            });
+            let lost =
+                update_seen_versions(seen.entry(number).or_default(), stored.remove(&number)).into_iter().map(|mark| {
+                    let (summary, hash) = (mark.summary, hex::encode(&mark.hash[..16]));
+                    format!("staff record {number} is missing or changed: an earlier check saw {summary} (hash {hash})")
+                });
             for what in gap.into_iter().chain(lost) {
-                self.find(Finding::Record { at: Place::default(), what });
+                self.add_finding(Finding::Record { at: Place::default(), what });
             }
             previous = number;
         }
-        self.reached(|reached| reached.staff = seen);
+        self.with_next_marks(|reached| reached.staff = seen);
         Ok(())
     }
 
@@ -52,7 +53,7 @@ impl Audit<'_> {
         let number = |record: &StaffRecord| record.number.unsigned_abs();
         let after = |number: u64| StaffQuery::From(i64::try_from(number + 1).unwrap_or(i64::MAX));
         let mut rows = Rows::new(0, PAGE, number, |last, limit| store.staff_records(after(last), limit));
-        while let Some(record) = self.next(&Place::default(), &mut rows, |_| true).await? {
+        while let Some(record) = self.next_row(&Place::default(), &mut rows, |_| true).await? {
             let StaffRequest { kind, subject, caller, .. } = &record.request;
             let summary = format!("`{}` of {subject:?} by {caller:?} at {}", kind.name(), rfc3339(record.at));
             marks.insert(number(&record), StaffMark { summary, hash: record.digest() });
@@ -63,7 +64,7 @@ impl Audit<'_> {
 
 /// Adds the stored version of a staff record to `seen`, and returns the versions that differ from it. Each further
 /// change is therefore a new finding, until the original version is restored.
-fn lost_versions(seen: &mut Vec<StaffMark>, stored: Option<StaffMark>) -> Vec<StaffMark> {
+fn update_seen_versions(seen: &mut Vec<StaffMark>, stored: Option<StaffMark>) -> Vec<StaffMark> {
     let hash = stored.as_ref().map(|mark| mark.hash);
     match seen.iter().position(|mark| Some(mark.hash) == hash) {
         Some(0) => seen.truncate(1),

@@ -4,7 +4,7 @@
 //! indefinitely. A record that was stored late is therefore only a warning. No delay explains a record that was stored
 //! before its timestamp, so that is a finding.
 
-use super::walk::Audit;
+use super::context::Audit;
 use super::{Finding, Place};
 use crate::history::rfc3339;
 use crate::record::Micros;
@@ -19,7 +19,7 @@ impl Audit<'_> {
     pub(super) fn compare_time(&mut self, at: &Place, time: Micros, stored_at: Micros) {
         let Some(seconds) = seconds_between(time, stored_at) else { return };
         if !is_delay(time, stored_at) {
-            return self.find(Finding::Time { at: at.clone(), seconds });
+            return self.add_finding(Finding::Time { at: at.clone(), seconds });
         }
         let [time, stored_at] = [time, stored_at].map(rfc3339);
         let warning =
@@ -29,7 +29,7 @@ impl Audit<'_> {
         if is_transfer {
             self.report.late_transfers.push(format!("{warning}. Lists of transfers and the feed use the later time"));
         } else {
-            self.report.list_late_records([warning]);
+            self.report.add_late_records([warning]);
         }
     }
 
@@ -43,7 +43,7 @@ impl Audit<'_> {
         // Consider only a late record here, because an early one has already been reported.
         let late = seconds_between(in_record, first.stored_at).filter(|_| is_delay(in_record, first.stored_at));
         if let Some(seconds) = seconds_between(in_id, first.stored_at).or(late) {
-            self.find(Finding::Time { at: at.clone(), seconds });
+            self.add_finding(Finding::Time { at: at.clone(), seconds });
         }
     }
 }

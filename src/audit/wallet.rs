@@ -1,10 +1,10 @@
 //! Checks a wallet: replays its transfers, and compares the result with the wallet's row.
 
 use super::conduct::check_same_request;
+use super::context::Audit;
 use super::log::Series;
 use super::marks::WalletMark;
 use super::rows::{PAGE, Rows};
-use super::walk::Audit;
 use super::{Finding, Place};
 use crate::engine::{Chips, PlayerId};
 use crate::evidence::{Leaf, Subject};
@@ -16,23 +16,27 @@ use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, Tran
 impl Audit<'_> {
     /// Checks a wallet up to the point at which its row was read. If the row is unreadable, all transfers are still
     /// replayed, but the result is not compared.
-    pub(super) async fn wallet(&mut self, player: PlayerId, row: Option<&StoredWallet>) -> Result<(), StoreError> {
+    pub(super) async fn check_wallet(
+        &mut self,
+        player: PlayerId,
+        row: Option<&StoredWallet>,
+    ) -> Result<(), StoreError> {
         let at = Place::wallet(player.clone());
-        let mut mark = self.start().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
+        let mut mark = self.start_marks().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
         let (tip, balance) = (mark.logged.link.tip(), Chips::new(mark.balance).unwrap_or_default());
         let wallet = PlayedWallet { player: player.clone(), balance, tip };
         match row {
             Some(row) if row.tip == tip && tip.seq > Seq(0) => self.compare_wallet(&at, row, &wallet),
             _ => self.replay_wallet(at, wallet, &mut mark, row).await?,
         }
-        self.untold.wallets += 1;
-        self.reached(|reached| reached.wallets.insert(player, mark));
+        self.unreported.wallets += 1;
+        self.with_next_marks(|reached| reached.wallets.insert(player, mark));
         Ok(())
     }
 
     fn compare_wallet(&mut self, at: &Place, row: &StoredWallet, wallet: &PlayedWallet) {
         if row.tip.seq == Seq(0) {
-            self.find(Finding::Record { at: at.clone(), what: "it has no records".to_owned() });
+            self.add_finding(Finding::Record { at: at.clone(), what: "it has no records".to_owned() });
         }
         self.compare_tip(at, row.tip, wallet.tip);
         self.compare_balance(at, "the balance", row.balance, wallet.balance.units());
@@ -52,27 +56,31 @@ impl Audit<'_> {
         let mut transfers = Rows::new(done, PAGE, seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit));
         let last = row.map_or(u64::MAX, |row| row.tip.seq.0);
         let mut timeline = Timeline(mark.time.map(Micros));
-        let mut trail = self.trail(Series::Wallet(player.clone()), done);
-        while let Some(next) = self.next(&at, &mut transfers, |next| seq(next) <= last).await? {
-            self.take_transfer(&at, &mut wallet, &mut timeline, &next);
+        let mut leaves = self.leaf_sequence(Series::Wallet(player.clone()), done);
+        while let Some(next) = self.next_row(&at, &mut transfers, |next| seq(next) <= last).await? {
+            self.replay_transfer(&at, &mut wallet, &mut timeline, &next);
             let Sealed { seq, hash, .. } = next.stored.record;
             self.compare_with_table(at.record(seq), &next).await?;
-            self.follow(&mut trail, &Leaf { subject: Subject::Wallet { player: player.clone(), seq }, hash }).await?;
-            if trail.is_logged(seq.0) {
+            self.compare_with_leaf(
+                &mut leaves,
+                &Leaf { subject: Subject::Wallet { player: player.clone(), seq }, hash },
+            )
+            .await?;
+            if leaves.is_logged(seq.0) {
                 let time = timeline.0.map(|time| time.0);
-                *mark = WalletMark { logged: trail.logged, balance: wallet.balance.units(), time };
+                *mark = WalletMark { logged: leaves.logged, balance: wallet.balance.units(), time };
             }
         }
-        self.end_trail(trail, None).await?;
+        self.finish_sequence(leaves, None).await?;
         let Some(row) = row else { return Ok(()) };
         self.compare_wallet(&at, row, &wallet);
         // Records beyond the row are valid only if they were stored after it was read, so read the row again.
-        let highest = self.highest(&at, &mut transfers).await?;
+        let highest = self.highest_row_number(&at, &mut transfers).await?;
         if highest > last {
             let now = store.wallet(&player).await;
-            if let Some((_, now)) = self.readable(&at, now)?.filter(|(_, now)| now.tip.seq.0 < highest) {
+            if let Some((_, now)) = self.report_if_corrupt(&at, now)?.filter(|(_, now)| now.tip.seq.0 < highest) {
                 let what = format!("there is a record {highest}, but the last one should be {}", now.tip.seq.0);
-                self.find(Finding::Record { at, what });
+                self.add_finding(Finding::Record { at, what });
             }
         }
         Ok(())
@@ -82,36 +90,42 @@ impl Audit<'_> {
     /// buy-in and a forged cash-out could move chips between wallets while all totals still balance.
     async fn compare_with_table(&mut self, at: Place, moved: &StoredTransfer) -> Result<(), StoreError> {
         let Some((table, seq)) = moved.transfer.kind.table() else { return Ok(()) };
-        let marked = self.start().and_then(|start| start.tables.get(&table)).map_or(0, |mark| mark.record.number);
+        let marked = self.start_marks().and_then(|start| start.tables.get(&table)).map_or(0, |mark| mark.record.number);
         // Skip transfers that the table's replay covers. If the table is missing, a full audit reports them as orphans.
-        if seq.0 > marked && (self.start().is_none() || self.was_replayed(&Series::Table(table))) {
+        if seq.0 > marked && (self.start_marks().is_none() || self.was_replayed(&Series::Table(table))) {
             return Ok(());
         }
         let (before, all) = (Seq(seq.0.saturating_sub(1)), TransferQuery::all(TransfersOf::Table(table)));
         let record = self.store.table_records(table, before, 1).await;
-        let record = self.readable(&at, record)?.unwrap_or_default().pop().filter(|it| it.record.seq == seq);
-        let is_expected = record.and_then(|it| TableRecord::decode(&it.record.bytes).ok()).is_some_and(|record| {
+        let record = self.report_if_corrupt(&at, record)?.unwrap_or_default().pop().filter(|row| row.record.seq == seq);
+        let is_expected = record.and_then(|row| TableRecord::decode(&row.record.bytes).ok()).is_some_and(|record| {
             transfer_in(&record.state.settings.currency, table, seq, &record.event).as_ref() == Some(&moved.transfer)
                 && check_same_request(&record, Some(moved)).is_ok()
         });
         let claims = self.store.transfers(&all, Some(before), 2).await;
-        let claims = self.readable(&at, claims)?.unwrap_or_default();
-        if !is_expected || claims.iter().filter(|it| it.transfer.kind.table() == Some((table, seq))).count() != 1 {
+        let claims = self.report_if_corrupt(&at, claims)?.unwrap_or_default();
+        if !is_expected || claims.iter().filter(|row| row.transfer.kind.table() == Some((table, seq))).count() != 1 {
             let what = format!("it is not the transfer of record {} of table {table}", seq.0);
-            self.find(Finding::Record { at, what });
+            self.add_finding(Finding::Record { at, what });
         }
         Ok(())
     }
 
     /// Replays the wallet's next transfer, and compares it with the copy in its row's columns.
-    fn take_transfer(&mut self, at: &Place, wallet: &mut PlayedWallet, timeline: &mut Timeline, next: &StoredTransfer) {
+    fn replay_transfer(
+        &mut self,
+        at: &Place,
+        wallet: &mut PlayedWallet,
+        timeline: &mut Timeline,
+        next: &StoredTransfer,
+    ) {
         self.count_record();
         let sealed = &next.stored.record;
         match wallet.take(sealed) {
             Ok(record) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, &next.stored);
-                self.warn_of_order(&at, timeline.step(record.origin.at));
+                self.warn_if_out_of_order(&at, timeline.advance(record.origin.at));
                 // Take the reference from the record, because the row has no column for it.
                 let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };
                 self.compare(&at, "the transfer in its row", &copy, &record.transfer);
@@ -120,11 +134,11 @@ impl Audit<'_> {
                 if record.transfer.kind.table().is_none()
                     && let Err(what) = check_payment_actor(&record.origin)
                 {
-                    self.find(Finding::Replay { at, what });
+                    self.add_finding(Finding::Replay { at, what });
                 }
             }
             Err(wrong) => {
-                self.wrong(at, &Stream::Wallet(wallet.player.clone()), wallet.tip, sealed, wrong);
+                self.report_invalid_record(at, &Stream::Wallet(wallet.player.clone()), wallet.tip, sealed, wrong);
                 // Continue the replay with the transfer in the row's columns, because that copy is what moved the
                 // chips.
                 let balance = Chips::new(wallet.balance.units().saturating_add(next.transfer.gain()));

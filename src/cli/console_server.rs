@@ -14,7 +14,7 @@ use crate::grpc::Site;
 /// The default maximum number of browser connections.
 pub(super) const MAX_CONNECTIONS: u32 = 1_000;
 /// How long shutdown waits for in-flight requests. An interrupted form has a request ID, so it is safe to resubmit.
-const GRACE: Duration = Duration::from_secs(2);
+const SHUTDOWN_GRACE: Duration = Duration::from_secs(2);
 
 /// Serves the console over plain HTTP until the future is dropped.
 pub(super) async fn serve(listener: TcpListener, console: Arc<Console>) {
@@ -25,13 +25,13 @@ pub(super) async fn serve(listener: TcpListener, console: Arc<Console>) {
 pub(super) async fn serve_until(site: Site, console: Arc<Console>, stop: impl Future<Output = ()>) {
     let (stopping, stopped) = oneshot::channel::<()>();
     let serving = site.serve(
-        Arc::new(move |request| Box::pin(Arc::clone(&console).answer(request))),
+        Arc::new(move |request| Box::pin(Arc::clone(&console).handle_request(request))),
         Box::pin(async move { _ = stopped.await }),
     );
     let deadline = async move {
         stop.await;
         drop(stopping);
-        tokio::time::sleep(GRACE).await;
+        tokio::time::sleep(SHUTDOWN_GRACE).await;
     };
     tokio::select! {
         // The span distinguishes the console's connections from the dealer's in log lines.

@@ -18,13 +18,13 @@ pub const UNAVAILABLE: u8 = 3;
 /// An error with a replacement message and the original error's exit code. The message is already terminal-safe.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
-pub(super) struct Reworded {
+pub(super) struct RewordedError {
     pub message: String,
     pub code: u8,
 }
 
 /// Returns whether the database or its setup must be fixed first, so that a retry would not help.
-const fn needs_correction(error: &StoreError) -> bool {
+const fn is_permanent(error: &StoreError) -> bool {
     use StoreError::{Corrupt, KeyRetired, NewerFormat, NotCashier, NotMigrated, Unusable};
     matches!(error, Corrupt(_) | KeyRetired | NewerFormat { .. } | NotCashier | NotMigrated { .. } | Unusable(_))
 }
@@ -38,14 +38,14 @@ fn is_temporary(error: &std::io::Error) -> bool {
 
 /// Returns the exit code for an error: 3 if something is unavailable, or 2 if the input cannot be used.
 pub fn exit_code(error: &anyhow::Error) -> u8 {
-    if let Some(Reworded { code, .. }) = error.downcast_ref() {
+    if let Some(RewordedError { code, .. }) = error.downcast_ref() {
         return *code;
     }
     let unavailable = error.chain().any(|cause| {
         let dealer = cause.downcast_ref::<DealerError>();
         // Unwrap `DealerError::Store` here, because the store error inside it does not appear in the chain.
         let store = if let Some(DealerError::Store(error)) = dealer { Some(error) } else { cause.downcast_ref() };
-        store.is_some_and(|error| !needs_correction(error))
+        store.is_some_and(|error| !is_permanent(error))
             || matches!(dealer, Some(DealerError::Busy | DealerError::Crowded { .. } | DealerError::NoEntropy))
             || cause.downcast_ref().is_some_and(is_temporary)
             || cause.is::<NoEntropy>()

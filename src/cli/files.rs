@@ -9,42 +9,42 @@ use rustix::io::Errno;
 use tempfile::TempPath;
 
 /// The permissions of a file that only its owner may read.
-pub(super) const PRIVATE: u32 = 0o600;
+pub(super) const PRIVATE_MODE: u32 = 0o600;
 /// The permissions of a file that is not secret, before the umask is applied.
-pub(super) const SHARED: u32 = 0o666;
+pub(super) const DEFAULT_MODE: u32 = 0o666;
 
 /// A file that is written under a temporary name in its destination folder. It is deleted on drop unless published.
-pub(super) struct Draft {
+pub(super) struct AtomicFile {
     path: PathBuf,
     temporary: TempPath,
 }
 
-impl Draft {
+impl AtomicFile {
     /// Starts writing a new file. Fails if `path` already exists, even as a dangling symlink.
-    pub fn create(path: &Path, mode: u32) -> io::Result<(Draft, File)> {
-        must_be_new(path)?;
-        Draft::beside(path, mode)
+    pub fn create(path: &Path, mode: u32) -> io::Result<(AtomicFile, File)> {
+        ensure_absent(path)?;
+        AtomicFile::create_replacement(path, mode)
     }
 
     /// Starts a new file, writes `bytes` to it and syncs it to disk.
-    pub fn with(path: &Path, mode: u32, bytes: &[u8]) -> io::Result<Draft> {
-        let (draft, mut file) = Draft::create(path, mode)?;
+    pub fn with_contents(path: &Path, mode: u32, bytes: &[u8]) -> io::Result<AtomicFile> {
+        let (pending, mut file) = AtomicFile::create(path, mode)?;
         file.write_all(bytes)?;
         file.sync_all()?;
-        Ok(draft)
+        Ok(pending)
     }
 
     /// Starts writing a file that may replace an existing one.
-    pub fn beside(path: &Path, mode: u32) -> io::Result<(Draft, File)> {
+    pub fn create_replacement(path: &Path, mode: u32) -> io::Result<(AtomicFile, File)> {
         if path.file_name().is_none() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
             return Err(io::Error::new(ErrorKind::InvalidInput, "expected the name of a file"));
         }
         // Open the file ourselves, so that errors do not mention the temporary name.
         let open = |name: &Path| OpenOptions::new().write(true).create_new(true).mode(mode).open(name);
         let created =
-            tempfile::Builder::new().prefix(".razz-dealer-").suffix(".part").make_in(folder_of(path), open)?;
+            tempfile::Builder::new().prefix(".razz-dealer-").suffix(".part").make_in(parent_folder(path), open)?;
         let (file, temporary) = created.into_parts();
-        Ok((Draft { path: path.to_owned(), temporary }, file))
+        Ok((AtomicFile { path: path.to_owned(), temporary }, file))
     }
 
     /// Returns the file's final path.
@@ -53,7 +53,7 @@ impl Draft {
     }
 
     /// Returns the temporary path, which is valid until the file is published.
-    pub fn temporary(&self) -> &Path {
+    pub fn temporary_path(&self) -> &Path {
         &self.temporary
     }
 
@@ -61,21 +61,21 @@ impl Draft {
     pub fn publish(self) -> io::Result<()> {
         let Err(refused) = self.temporary.persist_noclobber(&self.path) else { return Ok(()) };
         // Fall back to a plain rename: some network file systems support neither hard links nor exclusive renames.
-        must_be_new(&self.path)?;
+        ensure_absent(&self.path)?;
         Ok(refused.path.persist(&self.path)?)
     }
 }
 
-fn folder_of(path: &Path) -> &Path {
+fn parent_folder(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 /// Syncs the parent folder, so that creating, replacing or removing `path` is durable.
-pub(super) fn sync_name(path: &Path) -> io::Result<()> {
-    File::open(folder_of(path))?.sync_all()
+pub(super) fn sync_parent_folder(path: &Path) -> io::Result<()> {
+    File::open(parent_folder(path))?.sync_all()
 }
 
-fn must_be_new(path: &Path) -> io::Result<()> {
+fn ensure_absent(path: &Path) -> io::Result<()> {
     match path.symlink_metadata() {
         Ok(_) => Err(Errno::EXIST.into()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
@@ -89,7 +89,7 @@ pub(super) fn check_writable(path: &Path) -> io::Result<()> {
         // Do not open a pipe to test it, because closing it would signal end-of-file to its reader.
         Ok(old) if !old.is_file() && !old.is_dir() => Ok(()),
         Ok(_) => OpenOptions::new().write(true).open(path).map(drop),
-        Err(_) => Draft::beside(path, SHARED).map(drop),
+        Err(_) => AtomicFile::create_replacement(path, DEFAULT_MODE).map(drop),
     }
 }
 
@@ -101,15 +101,15 @@ pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     if old.as_ref().is_some_and(|old| !old.is_file()) {
         return fs::write(path, bytes);
     }
-    let (draft, mut file) = match Draft::beside(path, SHARED) {
+    let (pending, mut file) = match AtomicFile::create_replacement(path, DEFAULT_MODE) {
         // Write in place, since the file may be writable even though its folder is not.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => return fs::write(path, bytes),
-        made => made?,
+        created => created?,
     };
     if let Some(old) = old {
         file.set_permissions(Permissions::from_mode(old.permissions().mode()))?;
     }
     file.write_all(bytes)?;
     file.sync_all()?;
-    Ok(draft.temporary.persist(path)?)
+    Ok(pending.temporary.persist(path)?)
 }

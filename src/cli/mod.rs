@@ -62,7 +62,7 @@ pub struct Cli {
     command: Command,
 
     #[arg(skip)]
-    inputs: args::file_kinds::Inputs,
+    inputs: args::file_kinds::InputFiles,
 }
 
 /// The commands, in the order in which `--help` lists them. [`help::HEADINGS`] divides them into groups.
@@ -111,7 +111,7 @@ enum Command {
     #[command(subcommand)]
     Report(Box<office::report::Report>),
     #[command(flatten)]
-    Staff(Box<office::staff::Change>),
+    Staff(Box<office::staff::StaffCommand>),
     /// List suspensions, revocations and pauses, newest first, with who requested each, when and why.
     StaffRecords(Box<office::staff_records::StaffRecordsArgs>),
 
@@ -195,7 +195,7 @@ enum TokenCommand {
     /// Write a private HTML file with a console sign-in link and QR code for each person.
     Invite(Box<admin::invite::InviteArgs>),
     #[command(flatten)]
-    AtService(Box<office::staff::TokenChange>),
+    AtService(Box<office::staff::RevocationCommand>),
 }
 
 /// Runs the command and returns its exit code.
@@ -203,18 +203,18 @@ enum TokenCommand {
 /// # Errors
 /// Any error that stops the command. [`exit_code`] maps it to an exit code.
 pub async fn run(cli: Cli) -> anyhow::Result<u8> {
-    boxed(cli).await
+    run_boxed(cli).await
 }
 
 /// Boxes the command's future so that it is compiled only here. Without `dyn`, an async body is compiled again in each
 /// crate that polls it.
-fn boxed(cli: Cli) -> Pin<Box<dyn Future<Output = anyhow::Result<u8>>>> {
+fn run_boxed(cli: Cli) -> Pin<Box<dyn Future<Output = anyhow::Result<u8>>>> {
     let Cli { command, inputs, .. } = cli;
-    Box::pin(async move { inputs.explain(args::remedy::with_remedies(Box::pin(dispatch(command))).await) })
+    Box::pin(async move { inputs.add_hints(args::error_hints::with_error_hints(Box::pin(dispatch(command))).await) })
 }
 
 async fn dispatch(command: Command) -> anyhow::Result<u8> {
-    serve::process::forbid_core_dumps()?;
+    serve::process::disable_core_dumps()?;
     let code = match command {
         Command::Serve(config) => serve::run(&config).await?,
         Command::Init(args) => Box::pin(serve::init::run(&args)).await?,
@@ -238,18 +238,18 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Cards(cards) => cards::run(&cards)?,
         Command::Tokens(TokenCommand::Offline(tokens)) => tokens::run(&tokens)?,
         Command::Tokens(TokenCommand::Invite(args)) => admin::invite::run(&args)?,
-        Command::Tokens(TokenCommand::AtService(change)) => Box::pin(office::staff::change_tokens(*change)).await?,
-        Command::Staff(change) => Box::pin(office::staff::change(*change)).await?,
-        Command::StaffRecords(args) => Box::pin(office::staff_records::run(&args)).await?,
+        Command::Tokens(TokenCommand::AtService(change)) => Box::pin(office::staff::run_revocation(*change)).await?,
+        Command::Staff(change) => Box::pin(office::staff::run(*change)).await?,
+        Command::StaffRecords(args) => Box::pin(office::staff_records::list_staff_records(&args)).await?,
         Command::Load(args) => signals::run_until_signal(Box::pin(load::run(args))).await?,
         Command::Export(args) => signals::run_until_signal(Box::pin(export::run(args.resolve()?))).await?,
         Command::Reconcile(args) => reconcile::run_with(*args).await?,
         Command::Show(args) => show::run(&args).await?,
-        Command::Tables(args) => Box::pin(office::lists::tables(&args)).await?,
-        Command::Hands(args) => Box::pin(office::lists::hands(&args)).await?,
-        Command::Wallets(args) => Box::pin(office::lists::wallets(&args)).await?,
-        Command::Transfers(args) => Box::pin(office::lists::transfers(&args)).await?,
-        Command::TableHistory(args) => Box::pin(office::lists::table_history(&args)).await?,
+        Command::Tables(args) => Box::pin(office::lists::list_tables(&args)).await?,
+        Command::Hands(args) => Box::pin(office::lists::list_hands(&args)).await?,
+        Command::Wallets(args) => Box::pin(office::lists::list_wallets(&args)).await?,
+        Command::Transfers(args) => Box::pin(office::lists::list_transfers(&args)).await?,
+        Command::TableHistory(args) => Box::pin(office::lists::list_table_history(&args)).await?,
         Command::Report(report) => Box::pin(office::report::run(&report)).await?,
         Command::Evidence(args) => signals::run_until_signal(Box::pin(audit::evidence::run(&args))).await?,
         Command::Openings(args) => Box::pin(audit::openings::run(&args)).await?,
@@ -257,8 +257,8 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Proof(args) => proof::run(&args).await?,
         Command::Verify(args) => verify::run_with(args)?,
         Command::RngReport(args) => rng_report::run(&args)?,
-        Command::Completions(args) => shell::completions(args),
-        Command::Man(args) => shell::man(&args)?,
+        Command::Completions(args) => shell::print_completions(args),
+        Command::Man(args) => shell::write_man_pages(&args)?,
     };
     Ok(if output::OUTPUT_FAILED.load(Ordering::Relaxed) { UNAVAILABLE } else { code })
 }

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tracing::instrument::WithSubscriber;
 use tracing_subscriber::fmt::format::debug_fn;
 
-use super::exit::{Reworded, exit_code};
+use super::exit::{RewordedError, exit_code};
 use crate::client::answer_in;
 use crate::text::for_message;
 
@@ -39,7 +39,7 @@ pub(super) fn warn(line: &str) {
 pub fn in_words(error: &anyhow::Error) -> String {
     let words = error.chain().map(|cause| match answer_in(cause) {
         Some(answer) => for_message(&answer).into_owned(),
-        None if cause.is::<Reworded>() => cause.to_string(),
+        None if cause.is::<RewordedError>() => cause.to_string(),
         // Our own errors can span several lines. Indent the later ones so that none looks like a separate message.
         None => cause.to_string().split('\n').map(for_message).collect::<Vec<_>>().join("\n  "),
     });
@@ -48,7 +48,7 @@ pub fn in_words(error: &anyhow::Error) -> String {
 
 /// Replaces an error's message, but keeps its exit code. The caller must escape any untrusted text.
 pub(super) fn reword(error: &anyhow::Error, message: String) -> anyhow::Error {
-    Reworded { message, code: exit_code(error) }.into()
+    RewordedError { message, code: exit_code(error) }.into()
 }
 
 /// Prints any warnings that `work` logs, such as why it is waiting. Without this, only `serve` prints log lines.

@@ -9,7 +9,7 @@ use clap::builder::ValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
 
-use super::args::file_kinds::Inputs;
+use super::args::file_kinds::InputFiles;
 use super::exit::UNUSABLE;
 use super::output::in_words;
 use super::serve::checks;
@@ -25,10 +25,12 @@ pub fn parse() -> Cli {
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
     // `sandbox` and `init` ignore the file. In a start script, `RAZZ_CONFIG` may point to the one `init` will write.
     let ignores_file = matches!(preview.as_ref().and_then(ArgMatches::subcommand_name), Some("sandbox" | "init"));
-    let inputs = preview.as_ref().map(Inputs::of).unwrap_or_default();
-    let (command, mut errors) = match preview.as_ref().and_then(config_file) {
+    let inputs = preview.as_ref().map(InputFiles::from_matches).unwrap_or_default();
+    let (command, mut errors) = match preview.as_ref().and_then(config_file_path) {
         _ if ignores_file => (command.mut_arg("config", |arg| arg.env(None)), Vec::new()),
-        Some(path) => with_file(command, &path).unwrap_or_else(|error| exit(vec![error], &[], &inputs)),
+        Some(path) => {
+            apply_config_file(command, &path).unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs))
+        }
         None => (command, Vec::new()),
     };
     // `clap` stops at the first error. To find the rest, parse again with the offending option accepting any value.
@@ -36,30 +38,31 @@ pub fn parse() -> Cli {
     loop {
         let error = match lenient.clone().try_get_matches_from(&arguments) {
             Ok(matches) if errors.is_empty() => {
-                let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| exit(vec![error], &[], &inputs));
-                return Cli { inputs: Inputs::of(&matches), ..cli };
+                let cli =
+                    Cli::from_arg_matches(&matches).unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs));
+                return Cli { inputs: InputFiles::from_matches(&matches), ..cli };
             }
             Ok(_) => break,
             Err(error) => error,
         };
         let has_bad_value = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
-        let option = wrong_option(&error);
+        let option = invalid_option_name(&error);
         if has_bad_value && option.as_ref().is_some_and(|name| wrong.contains(name)) {
             break;
         }
         errors.push(error);
         wrong.extend(option.clone());
         let Some(name) = option.filter(|_| has_bad_value) else { break };
-        lenient = each_option(lenient, &|arg| if arg.get_long() == Some(&name) { accept_any_value(arg) } else { arg });
+        lenient = map_options(lenient, &|arg| if arg.get_long() == Some(&name) { accept_any_value(arg) } else { arg });
     }
-    exit(errors, &check_others(command, &arguments, &wrong), &inputs)
+    exit_with_errors(errors, &check_remaining_options(command, &arguments, &wrong), &inputs)
 }
 
 /// Prints the errors from `clap` and from the start-up checks of `serve`, and exits the process.
-fn exit(mut errors: Vec<clap::Error>, others: &[String], inputs: &Inputs) -> ! {
+fn exit_with_errors(mut errors: Vec<clap::Error>, others: &[String], inputs: &InputFiles) -> ! {
     errors.iter_mut().for_each(hide_password);
     errors.iter_mut().for_each(suggest_tls);
-    inputs.warn();
+    inputs.print_hints();
     if let ([error], []) = (&errors[..], others) {
         error.exit();
     }
@@ -76,7 +79,8 @@ fn exit(mut errors: Vec<clap::Error>, others: &[String], inputs: &Inputs) -> ! {
 
 /// Adds a tip to an unknown `--tls` or `--ca` error, because `health` enables TLS differently from other commands.
 fn suggest_tls(error: &mut clap::Error) {
-    if error.kind() == ErrorKind::UnknownArgument && matches!(wrong_option(error).as_deref(), Some("tls" | "ca")) {
+    if error.kind() == ErrorKind::UnknownArgument && matches!(invalid_option_name(error).as_deref(), Some("tls" | "ca"))
+    {
         let tip = "to connect with TLS, `health` takes --tls; other commands take --ca FILE or --connect https://...";
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     }
@@ -87,30 +91,30 @@ fn hide_password(error: &mut clap::Error) {
         let Some(ContextValue::String(given)) = error.get(kind) else { continue };
         if has_secret_key(given) {
             error.insert(kind, ContextValue::String("(a secret key)".to_owned()));
-        } else if may_hold_a_password(given) {
+        } else if may_contain_password(given) {
             error.insert(kind, ContextValue::String("(a URL or a password)".to_owned()));
         }
     }
 }
 
-fn may_hold_a_password(given: &str) -> bool {
+fn may_contain_password(given: &str) -> bool {
     let given = given.to_lowercase();
     ["@", "://", "password", "passwd", "pwd"].iter().any(|sign| given.contains(sign))
 }
 
 /// Returns the long name of the option that `error` is about.
-fn wrong_option(error: &clap::Error) -> Option<String> {
+fn invalid_option_name(error: &clap::Error) -> Option<String> {
     // The text has the form `--cache-mib <MIB>`.
     let Some(ContextValue::String(text)) = error.get(ContextKind::InvalidArg) else { return None };
     text.split(' ').next()?.strip_prefix("--").map(str::to_owned)
 }
 
 /// Parses the arguments again without the `wrong` options, and returns the errors from the start-up checks of `serve`.
-fn check_others(command: clap::Command, arguments: &[OsString], wrong: &[String]) -> Vec<String> {
+fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong: &[String]) -> Vec<String> {
     let usual = Cli::command();
     let defaults: Vec<&Arg> =
         usual.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments).collect();
-    let mut command = each_option(command, &|arg| {
+    let mut command = map_options(command, &|arg| {
         // Reset the invalid options to their built-in defaults, ignoring the environment and the file.
         let is_wrong = wrong.iter().any(|name| arg.get_long() == Some(name));
         match defaults.iter().find(|usual| is_wrong && usual.get_id() == arg.get_id()) {
@@ -132,15 +136,16 @@ fn check_others(command: clap::Command, arguments: &[OsString], wrong: &[String]
     let read = command.try_get_matches_from_mut(others).and_then(|matches| Cli::from_arg_matches(&matches));
     match read {
         Ok(Cli { command: Command::Serve(config), .. }) => {
-            let mistakes = checks::find(&config).err().into_iter().flatten().map(|mistake| in_words(&mistake.error));
+            let mistakes =
+                checks::run_all_checks(&config).err().into_iter().flatten().map(|mistake| in_words(&mistake.error));
             // Drop errors that mention a removed option, because the checks would report it as missing.
-            mistakes.filter(|text| !wrong.iter().any(|name| names_option(text, name))).collect()
+            mistakes.filter(|text| !wrong.iter().any(|name| mentions_option(text, name))).collect()
         }
         _ => Vec::new(),
     }
 }
 
-fn names_option(text: &str, name: &str) -> bool {
+fn mentions_option(text: &str, name: &str) -> bool {
     text.split(|letter: char| !letter.is_alphanumeric() && letter != '-')
         .any(|word| word.strip_prefix("--") == Some(name))
 }
@@ -153,40 +158,43 @@ fn accept_any_value(arg: Arg) -> Arg {
 }
 
 /// Applies `change` to every option of the command and its subcommands.
-fn each_option(command: clap::Command, change: &dyn Fn(Arg) -> Arg) -> clap::Command {
-    command.mut_args(change).mut_subcommands(|subcommand| each_option(subcommand, change))
+fn map_options(command: clap::Command, change: &dyn Fn(Arg) -> Arg) -> clap::Command {
+    command.mut_args(change).mut_subcommands(|subcommand| map_options(subcommand, change))
 }
 
 /// Returns the path of the configuration file, which must be read before the other options are parsed.
-fn config_file(matches: &ArgMatches) -> Option<PathBuf> {
+fn config_file_path(matches: &ArgMatches) -> Option<PathBuf> {
     matches.get_one::<PathBuf>("config").filter(|path| !path.as_os_str().is_empty()).cloned()
 }
 
 /// Uses the values in the configuration file as defaults, and returns an error for each unknown or invalid entry. The
 /// defaults also apply to other commands that share an option with `serve`.
-fn with_file(mut command: clap::Command, path: &Path) -> Result<(clap::Command, Vec<clap::Error>), clap::Error> {
-    let wrong = |command: &mut clap::Command, message: String| {
+fn apply_config_file(
+    mut command: clap::Command,
+    path: &Path,
+) -> Result<(clap::Command, Vec<clap::Error>), clap::Error> {
+    let file_error = |command: &mut clap::Command, message: String| {
         command.error(ErrorKind::ValueValidation, format!("{}: {message}", path.display()))
     };
-    let text = load_file(path).map_err(|error| wrong(&mut command, error.to_string()))?;
-    let (options, mistakes) = read_file(&text).map_err(|mistake| wrong(&mut command, mistake.to_string()))?;
+    let text = load_file(path).map_err(|error| file_error(&mut command, error.to_string()))?;
+    let (options, mistakes) = read_file(&text).map_err(|mistake| file_error(&mut command, mistake.to_string()))?;
     let serve = command.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments);
     let known: Vec<Arg> = serve.cloned().collect();
     let mut found: Vec<(&Arg, FileOption)> = Vec::new();
-    let mut errors: Vec<_> = mistakes.iter().map(|mistake| wrong(&mut command, mistake.to_string())).collect();
+    let mut errors: Vec<_> = mistakes.iter().map(|mistake| file_error(&mut command, mistake.to_string())).collect();
     for option in options {
         if let Some(arg) = known.iter().find(|arg| arg.get_long() == Some(&option.name)) {
             if option.values.len() == 1 || matches!(arg.get_action(), ArgAction::Append) {
                 found.push((arg, option));
             } else {
-                errors.push(wrong(&mut command, format!("line {}: {} takes one value", option.line, option.name)));
+                errors.push(file_error(&mut command, format!("line {}: {} takes one value", option.line, option.name)));
             }
         } else {
             let message = format!("line {}: `serve` has no option {:?}", option.line, option.name);
-            errors.push(wrong(&mut command, message));
+            errors.push(file_error(&mut command, message));
         }
     }
-    let command = each_option(command, &|arg| {
+    let command = map_options(command, &|arg| {
         // Compare the variable too: `load` has an unrelated `--database` option, which reads no variable.
         let is_same = |known: &Arg| known.get_long() == arg.get_long() && known.get_env() == arg.get_env();
         match found.iter().find(|(known, _)| is_same(known)) {

@@ -34,7 +34,7 @@ pub struct ManArgs {
 }
 
 /// Prints the completion script for a shell.
-pub(super) fn completions(args: CompletionsArgs) -> u8 {
+pub(super) fn print_completions(args: CompletionsArgs) -> u8 {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut Cli::command(), "razz-dealer", &mut script);
     say!("{}", String::from_utf8_lossy(&script).trim_end());
@@ -45,7 +45,7 @@ pub(super) fn completions(args: CompletionsArgs) -> u8 {
 ///
 /// # Errors
 /// If a file cannot be written.
-pub(super) fn man(args: &ManArgs) -> anyhow::Result<u8> {
+pub(super) fn write_man_pages(args: &ManArgs) -> anyhow::Result<u8> {
     let place = || format!("folder {}", args.folder.display());
     std::fs::create_dir_all(&args.folder).with_context(place)?;
     clap_mangen::generate_to(help::organize(Cli::command()), &args.folder).with_context(place)?;

@@ -11,7 +11,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 
 /// How long a command may take to clean up after a signal.
-const CLEAN_UP: Duration = Duration::from_secs(1);
+const CLEAN_UP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Runs a command until it finishes or a signal arrives. A signal drops the command's future, which removes its
 /// temporary files. The process then exits with the conventional code: 129 for SIGHUP, 130 for SIGINT, 143 for SIGTERM.
@@ -19,7 +19,7 @@ const CLEAN_UP: Duration = Duration::from_secs(1);
 /// # Errors
 /// If the command fails, or the signal handlers cannot be installed.
 pub async fn run_until_signal(command: impl Future<Output = anyhow::Result<u8>>) -> anyhow::Result<u8> {
-    let mut signals = Signals::new([SIGINT, SIGTERM].into_iter().chain((!ignores_hangup()).then_some(SIGHUP)))?;
+    let mut signals = Signals::new([SIGINT, SIGTERM].into_iter().chain((!is_hangup_ignored()).then_some(SIGHUP)))?;
     // Handle SIGXFSZ so that a write past the file size limit fails as on a full disk, instead of killing the process.
     signal_hook::flag::register(SIGXFSZ, Arc::default())?;
     let (sender, signalled) = oneshot::channel();
@@ -28,7 +28,7 @@ pub async fn run_until_signal(command: impl Future<Output = anyhow::Result<u8>>)
         let Some(signal) = signals.forever().next() else { return };
         let code = 128 + signal;
         if sender.send(code).is_ok() {
-            thread::sleep(CLEAN_UP);
+            thread::sleep(CLEAN_UP_TIMEOUT);
             process::exit(code);
         }
     });
@@ -41,7 +41,7 @@ pub async fn run_until_signal(command: impl Future<Output = anyhow::Result<u8>>)
 
 /// Returns whether the process was started with SIGHUP ignored, as by `nohup`. Only Linux reports this. Elsewhere,
 /// guess from standard error, which `nohup` redirects away from the terminal.
-fn ignores_hangup() -> bool {
+fn is_hangup_ignored() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| u128::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
     mask.map_or_else(|| !std::io::stderr().is_terminal(), |mask| mask & (1 << (SIGHUP - 1)) != 0)
@@ -60,7 +60,7 @@ pub(super) fn stop_signal() -> std::io::Result<impl Future<Output = ()> + Send +
 
 /// Returns a future that completes on SIGHUP, or never if the process was started with SIGHUP ignored.
 pub(super) fn hangup_signal() -> std::io::Result<impl Future<Output = ()>> {
-    let hangup = (!ignores_hangup()).then(|| signal(SignalKind::hangup())).transpose()?;
+    let hangup = (!is_hangup_ignored()).then(|| signal(SignalKind::hangup())).transpose()?;
     Ok(async move {
         match hangup {
             Some(mut hangup) => _ = hangup.recv().await,

@@ -10,11 +10,11 @@ use std::time::Duration;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Error, Identity};
 
 use super::bearer::Bearer;
-use super::health::AnyCertificate;
+use super::health::AcceptAnyCertificate;
 use crate::trust::Verifier;
 
 /// The interval between keep-alive pings while a call is open, and the timeout for each ping.
-const PING: Duration = Duration::from_secs(10);
+const PING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The address of a dealer, such as `localhost:50051`. A host name is resolved when the client connects.
 #[derive(Clone, Debug)]
@@ -36,7 +36,7 @@ pub struct Tls {
 
 impl Tls {
     /// Returns a TLS configuration with only the client certificate, if there is one.
-    fn own(&self) -> ClientTlsConfig {
+    fn client_config(&self) -> ClientTlsConfig {
         let config = ClientTlsConfig::new();
         match &self.identity {
             Some((certificate, key)) => config.identity(Identity::from_pem(certificate, key)),
@@ -66,7 +66,8 @@ impl Address {
         let endpoint = Channel::from_shared(format!("{scheme}://{host}"));
         let endpoint = endpoint.unwrap_or_else(|_| Channel::from_static("http://invalid."));
         // A stream can be idle for a long time, so send pings to detect a dead connection.
-        let endpoint = endpoint.tcp_nodelay(true).http2_keep_alive_interval(PING).keep_alive_timeout(PING);
+        let endpoint =
+            endpoint.tcp_nodelay(true).http2_keep_alive_interval(PING_INTERVAL).keep_alive_timeout(PING_INTERVAL);
         Address { host, has_tls, endpoint, token_file: None }
     }
 
@@ -80,33 +81,34 @@ impl Address {
     /// # Errors
     /// Fails if a certificate or key is invalid, or if the system has no trusted certificate authorities.
     pub fn over(&self, tls: &Tls) -> Result<Address, Error> {
-        let (endpoint, own) = (self.to_https(), tls.own());
+        let (endpoint, config) = (self.https_endpoint(), tls.client_config());
         let endpoint = match &tls.ca {
-            Some(ca) => endpoint.tls_config(own.ca_certificate(Certificate::from_pem(ca))),
-            None => match Verifier::as_curl() {
-                Ok(verifier) => endpoint.tls_config_with_verifier(own, Arc::new(verifier)),
+            Some(ca) => endpoint.tls_config(config.ca_certificate(Certificate::from_pem(ca))),
+            None => match Verifier::like_curl() {
+                Ok(verifier) => endpoint.tls_config_with_verifier(config, Arc::new(verifier)),
                 // Only tonic can construct its error type, so let it fail to find the system's authorities too.
-                Err(_) => endpoint.tls_config(own.with_native_roots()),
+                Err(_) => endpoint.tls_config(config.with_native_roots()),
             },
         };
         Ok(Address { endpoint: endpoint?, has_tls: true, ..self.clone() })
     }
 
     /// Returns a copy of this address that uses TLS and accepts any server certificate. It therefore sends no token.
-    pub(crate) fn over_unverified(&self, tls: &Tls) -> Result<Address, Error> {
-        let endpoint = self.to_https().tls_config_with_verifier(tls.own(), Arc::new(AnyCertificate))?;
+    pub(crate) fn with_unverified_tls(&self, tls: &Tls) -> Result<Address, Error> {
+        let endpoint =
+            self.https_endpoint().tls_config_with_verifier(tls.client_config(), Arc::new(AcceptAnyCertificate))?;
         Ok(Address { endpoint, ..Address::new(self.host.clone(), true) })
     }
 
     /// Returns the address of a TLS listener in this process. The certificate is not verified, because it is issued for
     /// other names and no other process can answer on that socket.
-    pub(crate) fn of_own_tls_listener(listener: SocketAddr) -> Result<Address, Error> {
+    pub(crate) fn for_local_tls_listener(listener: SocketAddr) -> Result<Address, Error> {
         let (address, config) = (Address::from(listener), ClientTlsConfig::new().domain_name("localhost"));
-        let endpoint = address.to_https().tls_config_with_verifier(config, Arc::new(AnyCertificate))?;
+        let endpoint = address.https_endpoint().tls_config_with_verifier(config, Arc::new(AcceptAnyCertificate))?;
         Ok(Address { endpoint, has_tls: true, ..address })
     }
 
-    fn to_https(&self) -> Endpoint {
+    fn https_endpoint(&self) -> Endpoint {
         Address::new(self.host.clone(), true).endpoint
     }
 }

@@ -12,28 +12,28 @@ use tonic::{Request, Status};
 use crate::input;
 
 /// How often the token file is reread.
-const INTERVAL: Duration = Duration::from_secs(2);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 
 /// An interceptor that adds a bearer token to each call, if one is configured.
 #[derive(Clone, Debug)]
-pub struct Bearer(Option<Arc<RwLock<Header>>>);
+pub struct Bearer(Option<Arc<RwLock<AuthHeader>>>);
 
 /// The value of the `authorization` header, or an error message if the token could not be loaded.
-type Header = Result<MetadataValue<Ascii>, String>;
+type AuthHeader = Result<MetadataValue<Ascii>, String>;
 
 impl Bearer {
     /// Reads the token from `file`, and rereads it periodically to pick up changes. Must be called within a Tokio
     /// runtime.
     pub(super) fn new(file: Option<PathBuf>) -> Bearer {
         let header = file.map(|file| {
-            let header = Arc::new(RwLock::new(read(&file)));
+            let header = Arc::new(RwLock::new(read_token_file(&file)));
             let weak = Arc::downgrade(&header);
             tokio::spawn(async move {
                 loop {
-                    tokio::time::sleep(INTERVAL).await;
+                    tokio::time::sleep(RELOAD_INTERVAL).await;
                     // Stop once every client that uses this token has been dropped.
                     let Some(header) = weak.upgrade() else { return };
-                    *header.write() = read(&file);
+                    *header.write() = read_token_file(&file);
                 }
             });
             header
@@ -43,7 +43,7 @@ impl Bearer {
 
     /// Creates an interceptor with a fixed token.
     pub(super) fn fixed(token: Option<&str>) -> Result<Bearer, Status> {
-        let header = token.map(to_header).transpose().map_err(Status::unauthenticated)?;
+        let header = token.map(bearer_header).transpose().map_err(Status::unauthenticated)?;
         Ok(Bearer(header.map(|header| Arc::new(RwLock::new(Ok(header))))))
     }
 }
@@ -58,7 +58,7 @@ impl Interceptor for Bearer {
     }
 }
 
-fn read(file: &Path) -> Header {
+fn read_token_file(file: &Path) -> AuthHeader {
     let text = input::read_text(file).map_err(|error| format!("token file {}: {error}", file.display()))?;
     // Never send a secret key whose file was passed as the token file by mistake.
     if ["razz-dealer-key ", "PRIVATE+KEY+", "whsec_"].iter().any(|prefix| text.trim_start().starts_with(prefix)) {
@@ -67,11 +67,11 @@ fn read(file: &Path) -> Header {
             file.display()
         ));
     }
-    let header = Some(text.trim()).filter(|token| token.is_ascii()).and_then(|token| to_header(token).ok());
+    let header = Some(text.trim()).filter(|token| token.is_ascii()).and_then(|token| bearer_header(token).ok());
     header.ok_or_else(|| format!("token file {}: expected only the token, as one line of ASCII", file.display()))
 }
 
-fn to_header(token: &str) -> Header {
+fn bearer_header(token: &str) -> AuthHeader {
     let header = format!("Bearer {token}").parse::<MetadataValue<Ascii>>();
     let mut header = header.map_err(|_| "the token contains invalid characters")?;
     header.set_sensitive(true);

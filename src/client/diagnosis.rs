@@ -19,14 +19,14 @@ use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::{AlertDescription, CertificateError, ClientConfig, Error as TlsError};
 use tonic::{Code, Status};
 
-use super::health::AnyCertificate;
+use super::health::AcceptAnyCertificate;
 use super::{Address, Client, Failed, Tls, reason};
 use crate::pb;
 
 /// The total time limit for all probes.
-const TIMEOUT: Duration = Duration::from_secs(5);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The Postgres `SSLRequest` message, to which a Postgres server responds with a single letter.
-const POSTGRES_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
+const POSTGRES_SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
 
 /// The reason that calls to a dealer fail.
 #[derive(Debug)]
@@ -54,7 +54,7 @@ impl Diagnosis {
 }
 
 /// Converts `error` to a `Failed` if it is a failed call or connection attempt.
-pub(crate) fn failure_in(error: &(dyn Error + 'static)) -> Option<Failed> {
+pub(crate) fn call_failure(error: &(dyn Error + 'static)) -> Option<Failed> {
     if error.is::<tonic::transport::Error>() {
         return Some(Failed::new("NO_ANSWER", true, &error.to_string()));
     }
@@ -65,10 +65,10 @@ pub(crate) fn failure_in(error: &(dyn Error + 'static)) -> Option<Failed> {
 /// the probes time out. `tls` must be the settings that `address` was created with.
 pub(crate) async fn diagnose(address: &Address, tls: &Tls) -> Option<(Diagnosis, anyhow::Error)> {
     let probes = async {
-        let error = call(address.clone()).await.err()?;
+        let error = try_call(address.clone()).await.err()?;
         Some((probe(address, tls, &error).await?, error))
     };
-    timeout(TIMEOUT, Box::pin(probes)).await.ok()?
+    timeout(PROBE_TIMEOUT, Box::pin(probes)).await.ok()?
 }
 
 async fn probe(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Diagnosis> {
@@ -82,22 +82,22 @@ async fn probe(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Di
         Ok(true) => return Some(Diagnosis::Postgres),
         Ok(false) => {}
     }
-    if let Some(TlsError::InvalidCertificate(why)) = error.chain().find_map(tls_error) {
+    if let Some(TlsError::InvalidCertificate(why)) = error.chain().find_map(find_tls_error) {
         return Some(Diagnosis::ServerCertificate(why.clone()));
     }
     let name = address.endpoint.uri().host()?.trim_matches(['[', ']']);
     let name = ServerName::try_from(name.to_owned()).ok()?;
-    let is_web = match connector(tls)?.connect(name, TcpStream::connect(host).await.ok()?).await {
+    let is_web = match insecure_connector(tls)?.connect(name, TcpStream::connect(host).await.ok()?).await {
         Ok(_) if !address.has_tls() => return Some(Diagnosis::NeedsTls),
         // With TLS 1.3, a client learns that its certificate was rejected only at its first read.
         Ok(stream) => is_web_server(stream, host).await,
-        Err(error) if alert(&error).is_some() => Err(error),
-        Err(_) if call(Address::new(host.to_owned(), false)).await.is_ok() => {
+        Err(error) if received_alert(&error).is_some() => Err(error),
+        Err(_) if try_call(Address::new(host.to_owned(), false)).await.is_ok() => {
             return address.has_tls().then_some(Diagnosis::HasNoTls);
         }
         Err(_) => is_web_server(TcpStream::connect(host).await.ok()?, host).await,
     };
-    Some(match is_web.map_err(|error| alert(&error)) {
+    Some(match is_web.map_err(|error| received_alert(&error)) {
         Ok(true) => Diagnosis::WebServer,
         Err(Some(_)) if !address.has_tls() => Diagnosis::NeedsTls,
         Err(Some(AlertDescription::CertificateRequired)) => Diagnosis::NeedsClientCertificate,
@@ -108,7 +108,7 @@ async fn probe(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Di
 }
 
 /// Calls `GetServerInfo`, and succeeds if a dealer or its proxy responds, even with an error.
-async fn call(address: Address) -> anyhow::Result<()> {
+async fn try_call(address: Address) -> anyhow::Result<()> {
     let mut client = Client::connect(address).await?;
     let Err(status) = client.server.get_server_info(pb::GetServerInfoRequest {}).await else { return Ok(()) };
     let is_from_proxy = status.source().is_none() && matches!(status.code(), Code::Unavailable | Code::Unauthenticated);
@@ -120,7 +120,7 @@ async fn call(address: Address) -> anyhow::Result<()> {
 async fn is_postgres(host: &str) -> io::Result<bool> {
     let (mut stream, mut reply) = (TcpStream::connect(host).await?, [0; 2]);
     // Shut down the write side, or a server other than Postgres might keep waiting for more input.
-    let is_sent = stream.write_all(&POSTGRES_REQUEST).await.is_ok() && stream.shutdown().await.is_ok();
+    let is_sent = stream.write_all(&POSTGRES_SSL_REQUEST).await.is_ok() && stream.shutdown().await.is_ok();
     Ok(is_sent && stream.read(&mut reply).await.is_ok() && matches!(reply, [b'S' | b'N', 0 | 0x15]))
 }
 
@@ -135,10 +135,10 @@ async fn is_web_server(mut stream: impl AsyncRead + AsyncWrite + Unpin, host: &s
 }
 
 /// Creates a TLS connector that accepts any server certificate. Never send a secret through it.
-fn connector(tls: &Tls) -> Option<TlsConnector> {
+fn insecure_connector(tls: &Tls) -> Option<TlsConnector> {
     let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
     let config = config.with_safe_default_protocol_versions().ok()?;
-    let config = config.dangerous().with_custom_certificate_verifier(Arc::new(AnyCertificate));
+    let config = config.dangerous().with_custom_certificate_verifier(Arc::new(AcceptAnyCertificate));
     let config = match &tls.identity {
         Some((chain, key)) => {
             let chain = CertificateDer::pem_slice_iter(chain).map_while(Result::ok).collect();
@@ -150,10 +150,10 @@ fn connector(tls: &Tls) -> Option<TlsConnector> {
 }
 
 /// Extracts a TLS error, also from inside an `io::Error`, whose `source` skips the wrapped error.
-fn tls_error<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a TlsError> {
-    error.downcast_ref().or_else(|| tls_error(error.downcast_ref::<io::Error>()?.get_ref()?))
+fn find_tls_error<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a TlsError> {
+    error.downcast_ref().or_else(|| find_tls_error(error.downcast_ref::<io::Error>()?.get_ref()?))
 }
 
-fn alert(error: &io::Error) -> Option<AlertDescription> {
-    if let TlsError::AlertReceived(alert) = tls_error(error)? { Some(*alert) } else { None }
+fn received_alert(error: &io::Error) -> Option<AlertDescription> {
+    if let TlsError::AlertReceived(alert) = find_tls_error(error)? { Some(*alert) } else { None }
 }

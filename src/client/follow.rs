@@ -11,18 +11,18 @@ use tonic_prost::ProstCodec;
 use super::{Client, Failed};
 use crate::pb;
 
-/// The delay before the first attempt to resume. It doubles after each failure, up to `LONGEST_PAUSE`.
-const FIRST_PAUSE: Duration = Duration::from_millis(100);
-const LONGEST_PAUSE: Duration = Duration::from_secs(2);
+/// The delay before the first attempt to resume. It doubles after each failure, up to `MAX_BACKOFF`.
+const INITIAL_BACKOFF: Duration = Duration::from_millis(100);
+const MAX_BACKOFF: Duration = Duration::from_secs(2);
 
-const WATCH_TABLE: &str = "/razz.dealer.v1.WatchService/WatchTable";
+const WATCH_TABLE_PATH: &str = "/razz.dealer.v1.WatchService/WatchTable";
 
 /// A `WatchTableResponse`, or a message with a subset of its fields.
-trait Update: Message + Default + 'static {
+trait TableUpdate: Message + Default + 'static {
     fn resume_token(&self) -> &str;
 }
 
-impl Update for pb::WatchTableResponse {
+impl TableUpdate for pb::WatchTableResponse {
     fn resume_token(&self) -> &str {
         &self.resume_token
     }
@@ -52,7 +52,7 @@ impl EventTimes {
     }
 }
 
-impl Update for EventTimes {
+impl TableUpdate for EventTimes {
     fn resume_token(&self) -> &str {
         &self.resume_token
     }
@@ -68,15 +68,19 @@ pub fn follow(
     table_id: &str,
     as_player: &str,
 ) -> mpsc::Receiver<Result<pb::WatchTableResponse, Failed>> {
-    spawn(client, table_id, as_player)
+    spawn_follower(client, table_id, as_player)
 }
 
 /// Like [`follow`], but decodes only the times of the events.
 pub fn follow_times(client: &Client, table_id: &str) -> mpsc::Receiver<Result<EventTimes, Failed>> {
-    spawn(client, table_id, "")
+    spawn_follower(client, table_id, "")
 }
 
-fn spawn<T: Update>(client: &Client, table_id: &str, as_player: &str) -> mpsc::Receiver<Result<T, Failed>> {
+fn spawn_follower<T: TableUpdate>(
+    client: &Client,
+    table_id: &str,
+    as_player: &str,
+) -> mpsc::Receiver<Result<T, Failed>> {
     let (sender, receiver) = mpsc::channel(1);
     let mut request = pb::WatchTableRequest {
         table_id: table_id.to_owned(),
@@ -85,47 +89,50 @@ fn spawn<T: Update>(client: &Client, table_id: &str, as_player: &str) -> mpsc::R
     };
     let mut client = client.clone();
     tokio::spawn(async move {
-        let (mut pause, mut is_broken) = (FIRST_PAUSE, false);
+        let (mut backoff, mut is_interrupted) = (INITIAL_BACKOFF, false);
         loop {
-            let before = request.resume_token.clone();
+            let previous_token = request.resume_token.clone();
             let failed = tokio::select! {
                 // Stop as soon as the receiver is dropped. Otherwise an idle table would keep the stream open.
                 () = sender.closed() => return,
-                failed = watch(&mut client, &mut request, &sender) => failed,
+                failed = forward_updates(&mut client, &mut request, &sender) => failed,
             };
-            if request.resume_token != before {
-                (pause, is_broken) = (FIRST_PAUSE, false);
+            if request.resume_token != previous_token {
+                (backoff, is_interrupted) = (INITIAL_BACKOFF, false);
             }
             let is_final = !failed.again;
             // Report an interruption only once, however many retries follow.
-            if is_final || !is_broken {
+            if is_final || !is_interrupted {
                 // If the receiver has been dropped, the next iteration returns.
                 let _ = sender.send(Err(failed)).await;
             }
             if is_final {
                 return;
             }
-            is_broken = true;
-            tokio::time::sleep(pause).await;
-            pause = LONGEST_PAUSE.min(pause * 2);
+            is_interrupted = true;
+            tokio::time::sleep(backoff).await;
+            backoff = MAX_BACKOFF.min(backoff * 2);
         }
     });
     receiver
 }
 
-async fn open<T: Update>(client: &mut Client, request: pb::WatchTableRequest) -> Result<Streaming<T>, Status> {
+async fn open_stream<T: TableUpdate>(
+    client: &mut Client,
+    request: pb::WatchTableRequest,
+) -> Result<Streaming<T>, Status> {
     client.raw.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
-    let path = PathAndQuery::from_static(WATCH_TABLE);
+    let path = PathAndQuery::from_static(WATCH_TABLE_PATH);
     Ok(client.raw.server_streaming(Request::new(request), path, ProstCodec::default()).await?.into_inner())
 }
 
 /// Forwards messages until the stream ends, and returns the reason. Keeps the resume token in `request` up to date.
-async fn watch<T: Update>(
+async fn forward_updates<T: TableUpdate>(
     client: &mut Client,
     request: &mut pb::WatchTableRequest,
     sender: &mpsc::Sender<Result<T, Failed>>,
 ) -> Failed {
-    let mut stream = match open::<T>(client, request.clone()).await {
+    let mut stream = match open_stream::<T>(client, request.clone()).await {
         Ok(stream) => stream,
         Err(status) => return status.into(),
     };

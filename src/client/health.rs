@@ -27,7 +27,7 @@ pub enum Health {
 /// Fails if the dealer does not respond, or reports any status other than `SERVING`.
 pub async fn check_health(address: &Address, tls: Option<&Tls>, health: Health) -> anyhow::Result<()> {
     let endpoint = match tls {
-        Some(tls) => address.over_unverified(tls)?.endpoint,
+        Some(tls) => address.with_unverified_tls(tls)?.endpoint,
         None => address.endpoint.clone(),
     };
     let service = match health {
@@ -35,8 +35,8 @@ pub async fn check_health(address: &Address, tls: Option<&Tls>, health: Health) 
         Health::Ready => SERVICE_NAME,
     };
     let mut client = HealthClient::new(endpoint.connect().await?);
-    let answer = client.check(HealthCheckRequest { service: service.to_owned() }).await?;
-    let status = answer.get_ref().status();
+    let response = client.check(HealthCheckRequest { service: service.to_owned() }).await?;
+    let status = response.get_ref().status();
     ensure!(status == ServingStatus::Serving, "the service says {}", status.as_str_name());
     Ok(())
 }
@@ -44,9 +44,9 @@ pub async fn check_health(address: &Address, tls: Option<&Tls>, health: Health) 
 /// A verifier that accepts every certificate, for calling a dealer at an address that its certificate does not list,
 /// such as 127.0.0.1.
 #[derive(Debug)]
-pub(super) struct AnyCertificate;
+pub(super) struct AcceptAnyCertificate;
 
-impl ServerCertVerifier for AnyCertificate {
+impl ServerCertVerifier for AcceptAnyCertificate {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,

@@ -23,12 +23,12 @@ use tonic_types::StatusExt;
 
 pub use address::{Address, Tls};
 pub use bearer::Bearer;
-pub(crate) use diagnosis::{Diagnosis, diagnose, failure_in};
+pub(crate) use diagnosis::{Diagnosis, call_failure, diagnose};
 pub use error::CallError;
 pub use follow::{EventTimes, follow, follow_times};
 pub use health::{Health, check_health};
 pub(crate) use pool::{Lease, Pool};
-pub(crate) use problem::{Problem, ProblemKind, WrongField};
+pub(crate) use problem::{InvalidField, Problem, ProblemKind};
 pub use request::{Done, Failed, Request};
 pub use view::view_of;
 
@@ -45,7 +45,7 @@ use crate::pb::wallet_service_client::WalletServiceClient;
 use crate::pb::watch_service_client::WatchServiceClient;
 
 /// The connect timeout of lazily connected clients.
-const CONNECT: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The size limit for a message with all events of a hand. With uncapped raises, it can exceed the default 4 MiB.
 const MAX_HISTORY_BYTES: usize = 1 << 30;
@@ -90,19 +90,19 @@ impl Client {
     pub async fn connect(addr: impl Into<Address>) -> Result<Client, tonic::transport::Error> {
         let addr = addr.into();
         let channel = addr.endpoint.clone().connect().await?;
-        Ok(over(InterceptedService::new(channel, addr.bearer())))
+        Ok(new_client(InterceptedService::new(channel, addr.bearer())))
     }
 
     /// Creates a client that connects at its first call, and reconnects after a lost connection. Must be called within
     /// a Tokio runtime.
     pub fn lazy(addr: impl Into<Address>) -> Client {
         let addr = addr.into();
-        let channel = addr.endpoint.clone().connect_timeout(CONNECT).connect_lazy();
-        over(InterceptedService::new(channel, addr.bearer()))
+        let channel = addr.endpoint.clone().connect_timeout(CONNECT_TIMEOUT).connect_lazy();
+        new_client(InterceptedService::new(channel, addr.bearer()))
     }
 }
 
-fn over(channel: Connection) -> Client {
+fn new_client(channel: Connection) -> Client {
     Client {
         dealer: DealerServiceClient::new(channel.clone()),
         staff: StaffServiceClient::new(channel.clone()),
@@ -145,7 +145,7 @@ pub fn is_unavailable(error: &(dyn Error + 'static)) -> bool {
 
 /// Replaces a transport error during a call with a readable message. A status sent by the dealer has no source error,
 /// and is returned unchanged.
-pub(crate) fn explain_loss(status: Status, address: &Address) -> Status {
+pub(crate) fn explain_connection_loss(status: Status, address: &Address) -> Status {
     if status.source().is_none() || !is_unavailable(&status) {
         return status;
     }

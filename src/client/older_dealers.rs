@@ -27,7 +27,7 @@ const FIELD_REASONS: &[(&str, &str)] = &[
     ("a value that this version knows", "UNKNOWN_VALUE"),
 ];
 
-pub(super) fn metadata(reason: &str, message: &str) -> BTreeMap<String, String> {
+pub(super) fn parse_metadata(reason: &str, message: &str) -> BTreeMap<String, String> {
     let between = |start: &str, end: &str| message.split_once(start)?.1.split(end).next().map(str::to_owned);
     let value = match reason {
         "BALANCE_TOO_LOW" => Some("balance").zip(between(" has ", " chips")),
@@ -37,12 +37,12 @@ pub(super) fn metadata(reason: &str, message: &str) -> BTreeMap<String, String> 
         "NOT_ALLOWED" => between("needs the role ", ",").map(|roles| ("neededRoles", roles.replace(" or ", ","))),
         _ => None,
     };
-    let cause = CAUSES.iter().find(|(of, part, _)| *of == reason && message.contains(part));
+    let cause = CAUSES.iter().find(|(for_reason, part, _)| *for_reason == reason && message.contains(part));
     let cause = cause.map(|&(_, _, cause)| ("cause", cause.to_owned()));
     let committed = message.starts_with("the command was carried out").then(|| ("committed", "true".to_owned()));
     [value, cause, committed].into_iter().flatten().map(|(key, value)| (key.to_owned(), value)).collect()
 }
 
-pub(super) fn field_reason(description: &str) -> &'static str {
+pub(super) fn parse_field_reason(description: &str) -> &'static str {
     FIELD_REASONS.iter().find(|(part, _)| description.contains(part)).map_or("", |(_, reason)| reason)
 }

@@ -14,22 +14,22 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Status};
 
-use super::{Address, Bearer, CONNECT, Client, over};
+use super::{Address, Bearer, CONNECT_TIMEOUT, Client, new_client};
 use crate::pb;
 
 /// The maximum number of shared connections. The dealer counts each connection against its first caller, so this stays
 /// below the limit of 48 per player.
-const MAX_SHARED: usize = 32;
+const MAX_SHARED_CONNECTIONS: usize = 32;
 /// The number of leases on every connection at which the pool opens another, because a connection runs only a few list
 /// calls concurrently.
-const BUSY: usize = 16;
+const BUSY_LEASES: usize = 16;
 /// The maximum number of leases per connection. It is below the limit of 100 streams, to leave room for dropped streams
 /// that the dealer still counts.
 const MAX_LEASES: usize = 90;
 /// The maximum number of unknown tokens that are checked concurrently. Further checks wait.
-const MAX_CHECKS: usize = 16;
+const MAX_TOKEN_CHECKS: usize = 16;
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
-const KNOWN_TOKENS: NonZeroUsize = NonZeroUsize::new(10_000).expect("it is not 0");
+const MAX_KNOWN_TOKENS: NonZeroUsize = NonZeroUsize::new(10_000).expect("it is not 0");
 
 /// A connection pool that connects on demand, and reconnects after a lost connection.
 pub(crate) struct Pool {
@@ -37,11 +37,11 @@ pub(crate) struct Pool {
     /// The shared connections. Each additional `Arc` reference to a connection counts as one lease.
     shared: Mutex<Vec<Arc<Channel>>>,
     /// A separate connection for unknown tokens, because the dealer throttles a connection that sends invalid tokens.
-    for_unknown: OnceLock<Arc<Channel>>,
+    unknown_token_channel: OnceLock<Arc<Channel>>,
     checks: Arc<Semaphore>,
     /// Digests of the tokens that the dealer accepted at their last check. They only select the connection, and grant
     /// no access.
-    known: Mutex<LruCache<[u8; 32], ()>>,
+    known_tokens: Mutex<LruCache<[u8; 32], ()>>,
 }
 
 /// A slot on a pooled connection for one call or stream at a time. Dropping the lease frees the slot.
@@ -52,29 +52,29 @@ pub(crate) struct Lease {
 
 impl Pool {
     /// The maximum number of connections that a pool opens.
-    pub const MAX_CONNECTIONS: usize = MAX_SHARED + 1;
+    pub const MAX_CONNECTIONS: usize = MAX_SHARED_CONNECTIONS + 1;
 
     /// Creates a pool. `address` must not have a client certificate, because every caller would get its permissions.
     /// The address's token file is ignored.
     pub fn new(address: Address) -> Pool {
         Pool {
-            endpoint: address.endpoint.connect_timeout(CONNECT),
+            endpoint: address.endpoint.connect_timeout(CONNECT_TIMEOUT),
             shared: Mutex::default(),
-            for_unknown: OnceLock::new(),
-            checks: Arc::new(Semaphore::new(MAX_CHECKS)),
-            known: Mutex::new(LruCache::new(KNOWN_TOKENS)),
+            unknown_token_channel: OnceLock::new(),
+            checks: Arc::new(Semaphore::new(MAX_TOKEN_CHECKS)),
+            known_tokens: Mutex::new(LruCache::new(MAX_KNOWN_TOKENS)),
         }
     }
 
     /// Leases a client for a token that has passed [`Pool::identify`]. Fails if the pool is full.
     pub fn lease(&self, token: Option<&str>) -> Result<Lease, Status> {
-        Lease::new(self.least_used()?, token)
+        Lease::new(self.least_used_channel()?, token)
     }
 
-    fn least_used(&self) -> Result<Arc<Channel>, Status> {
+    fn least_used_channel(&self) -> Result<Arc<Channel>, Status> {
         let leases = |channel: &Arc<Channel>| Arc::strong_count(channel) - 1;
         let mut shared = self.shared.lock();
-        if shared.len() < MAX_SHARED && shared.iter().all(|channel| leases(channel) >= BUSY) {
+        if shared.len() < MAX_SHARED_CONNECTIONS && shared.iter().all(|channel| leases(channel) >= BUSY_LEASES) {
             shared.push(Arc::new(self.endpoint.connect_lazy()));
         }
         let free = shared.iter().filter(|channel| leases(channel) < MAX_LEASES).min_by_key(|channel| leases(channel));
@@ -85,11 +85,11 @@ impl Pool {
     /// soon as the dealer rejects it.
     pub async fn identify(&self, token: Option<&str>) -> Result<pb::GetServerInfoResponse, Status> {
         let digest: [u8; 32] = Sha256::digest(token.unwrap_or_default()).into();
-        let is_known = self.known.lock().contains(&digest);
+        let is_known = self.known_tokens.lock().contains(&digest);
         let (channel, permit) = if is_known {
-            (self.least_used()?, None)
+            (self.least_used_channel()?, None)
         } else {
-            let channel = self.for_unknown.get_or_init(|| Arc::new(self.endpoint.connect_lazy()));
+            let channel = self.unknown_token_channel.get_or_init(|| Arc::new(self.endpoint.connect_lazy()));
             (Arc::clone(channel), Arc::clone(&self.checks).acquire_owned().await.ok())
         };
         let lease = Lease::new(channel, token)?;
@@ -99,32 +99,32 @@ impl Pool {
             let _permit = permit;
             timeout(CHECK_TIMEOUT, Box::pin(lease.server_info())).await
         });
-        let Ok(Ok(answer)) = call.await else { return Err(Status::unavailable("the dealer did not answer in time")) };
-        match &answer {
-            Ok(_) => _ = self.known.lock().put(digest, ()),
+        let Ok(Ok(response)) = call.await else { return Err(Status::unavailable("the dealer did not answer in time")) };
+        match &response {
+            Ok(_) => _ = self.known_tokens.lock().put(digest, ()),
             Err(status) if matches!(status.code(), Code::Unauthenticated | Code::PermissionDenied) => {
-                self.known.lock().pop(&digest);
+                self.known_tokens.lock().pop(&digest);
             }
             Err(_) => {}
         }
-        answer
+        response
     }
 }
 
 impl Lease {
     fn new(channel: Arc<Channel>, token: Option<&str>) -> Result<Lease, Status> {
         let connection = InterceptedService::new(Channel::clone(&channel), Bearer::fixed(token)?);
-        Ok(Lease { client: over(connection), _channel: channel })
+        Ok(Lease { client: new_client(connection), _channel: channel })
     }
 
     async fn server_info(mut self) -> Result<pb::GetServerInfoResponse, Status> {
         let request = pb::GetServerInfoRequest::default;
-        let answer = match self.client.server.get_server_info(request()).await {
+        let response = match self.client.server.get_server_info(request()).await {
             // Retry once on a new connection, since the old one may have just reached its maximum age.
             Err(lost) if lost.source().is_some() => self.client.server.get_server_info(request()).await,
-            answer => answer,
+            response => response,
         };
-        Ok(answer?.into_inner())
+        Ok(response?.into_inner())
     }
 }
 
@@ -133,22 +133,22 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_full_pool_refuses_until_a_lease_is_dropped() {
+    async fn full_pool_rejects_leases_until_one_is_dropped() {
         let pool = Pool::new("127.0.0.1:0".parse().expect("an address"));
-        let mut leases: Vec<_> = (0..BUSY).map(|_| pool.lease(None).expect("room")).collect();
+        let mut leases: Vec<_> = (0..BUSY_LEASES).map(|_| pool.lease(None).expect("room")).collect();
         assert_eq!(pool.shared.lock().len(), 1);
-        leases.extend((BUSY..MAX_SHARED * MAX_LEASES).map(|_| pool.lease(None).expect("room")));
+        leases.extend((BUSY_LEASES..MAX_SHARED_CONNECTIONS * MAX_LEASES).map(|_| pool.lease(None).expect("room")));
         assert_eq!(pool.lease(None).err().map(|status| status.code()), Some(Code::ResourceExhausted));
         leases.pop();
         assert!(pool.lease(None).is_ok());
     }
 
     #[tokio::test]
-    async fn an_unknown_token_stays_off_the_shared_connections() {
+    async fn unknown_token_does_not_use_shared_connections() {
         let dealer = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let pool = Pool::new(dealer.local_addr().expect("an address").into());
         tokio::select! {
-            answer = pool.identify(Some("unknown")) => panic!("nobody has answered: {answer:?}"),
+            response = pool.identify(Some("unknown")) => panic!("nobody has answered: {response:?}"),
             _ = dealer.accept() => assert!(pool.shared.lock().is_empty()),
         }
     }

@@ -33,13 +33,13 @@ pub(crate) struct Problem {
     pub message: String,
     /// The metadata of the `ErrorInfo`.
     pub metadata: BTreeMap<String, String>,
-    pub fields: Vec<WrongField>,
+    pub fields: Vec<InvalidField>,
     /// How long to wait before retrying.
     pub retry_after: Option<Duration>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct WrongField {
+pub(crate) struct InvalidField {
     pub path: String,
     /// A description of the expected value.
     pub description: String,
@@ -47,11 +47,11 @@ pub(crate) struct WrongField {
     pub reason: String,
 }
 
-impl From<FieldViolation> for WrongField {
-    fn from(wrong: FieldViolation) -> WrongField {
+impl From<FieldViolation> for InvalidField {
+    fn from(wrong: FieldViolation) -> InvalidField {
         let reason =
-            if wrong.reason.is_empty() { older_dealers::field_reason(&wrong.description) } else { &wrong.reason };
-        WrongField { reason: reason.to_owned(), path: wrong.field, description: wrong.description }
+            if wrong.reason.is_empty() { older_dealers::parse_field_reason(&wrong.description) } else { &wrong.reason };
+        InvalidField { reason: reason.to_owned(), path: wrong.field, description: wrong.description }
     }
 }
 
@@ -68,7 +68,7 @@ impl Problem {
     }
 
     /// Returns the metadata value for `key`.
-    pub fn fact(&self, key: &str) -> Option<&str> {
+    pub fn metadata_value(&self, key: &str) -> Option<&str> {
         self.metadata.get(key).map(String::as_str)
     }
 }
@@ -95,12 +95,12 @@ impl From<Status> for Problem {
         let (reason, sent) =
             status.get_details_error_info().map(|info| (info.reason, info.metadata)).unwrap_or_default();
         // Metadata that the dealer sent overrides values parsed from its message.
-        let mut metadata = older_dealers::metadata(&reason, status.message());
+        let mut metadata = older_dealers::parse_metadata(&reason, status.message());
         metadata.extend(sent);
         Problem {
             reason,
             metadata,
-            fields: wrong.into_iter().map(WrongField::from).collect(),
+            fields: wrong.into_iter().map(InvalidField::from).collect(),
             retry_after: status.get_details_retry_info().and_then(|info| info.retry_delay),
             ..Problem::new(kind, status.message())
         }

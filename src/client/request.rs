@@ -68,33 +68,39 @@ impl Request {
     /// Fails if the request is rejected, or no response arrives in time.
     pub async fn send(&self, client: &mut Client, within: Duration) -> Result<Done, Failed> {
         // The dealer gets the deadline too, but this local timeout also fires if the connection is dead.
-        match tokio::time::timeout(within, self.call(client, within)).await {
-            Ok(answer) => answer?.ok_or_else(|| Failed::new("INTERNAL", false, "the dealer's response is empty")),
-            Err(_) => Err(Failed::new(OVERDUE, true, &format!("no response within {within:?}"))),
+        match tokio::time::timeout(within, self.dispatch(client, within)).await {
+            Ok(response) => response?.ok_or_else(|| Failed::new("INTERNAL", false, "the dealer's response is empty")),
+            Err(_) => Err(Failed::new(DEADLINE_EXCEEDED, true, &format!("no response within {within:?}"))),
         }
     }
 
-    async fn call(&self, client: &mut Client, within: Duration) -> Result<Option<Done>, Status> {
+    async fn dispatch(&self, client: &mut Client, within: Duration) -> Result<Option<Done>, Status> {
         let (table, hand) = match self {
-            Request::CreateTable(asked) => {
-                (client.tables.create_table(timed(asked, within)).await?.into_inner().table, None)
+            Request::CreateTable(body) => {
+                (client.tables.create_table(with_timeout(body, within)).await?.into_inner().table, None)
             }
-            Request::TakeSeat(asked) => (client.tables.take_seat(timed(asked, within)).await?.into_inner().table, None),
-            Request::AddChips(asked) => (client.tables.add_chips(timed(asked, within)).await?.into_inner().table, None),
-            Request::LeaveSeat(asked) => {
-                (client.tables.leave_seat(timed(asked, within)).await?.into_inner().table, None)
+            Request::TakeSeat(body) => {
+                (client.tables.take_seat(with_timeout(body, within)).await?.into_inner().table, None)
             }
-            Request::SitIn(asked) => (client.tables.sit_in(timed(asked, within)).await?.into_inner().table, None),
-            Request::Deal(asked) => (None, client.dealer.deal(timed(asked, within)).await?.into_inner().hand),
-            Request::Act(asked) => (None, client.dealer.act(timed(asked, within)).await?.into_inner().hand),
-            Request::Settle(asked) => (None, client.dealer.settle(timed(asked, within)).await?.into_inner().hand),
-            Request::GetHand(asked) => (None, client.dealer.get_hand(timed(asked, within)).await?.into_inner().hand),
-            Request::GetTable(asked) => {
-                let table = client.tables.get_table(timed(asked, within)).await?.into_inner().table;
+            Request::AddChips(body) => {
+                (client.tables.add_chips(with_timeout(body, within)).await?.into_inner().table, None)
+            }
+            Request::LeaveSeat(body) => {
+                (client.tables.leave_seat(with_timeout(body, within)).await?.into_inner().table, None)
+            }
+            Request::SitIn(body) => (client.tables.sit_in(with_timeout(body, within)).await?.into_inner().table, None),
+            Request::Deal(body) => (None, client.dealer.deal(with_timeout(body, within)).await?.into_inner().hand),
+            Request::Act(body) => (None, client.dealer.act(with_timeout(body, within)).await?.into_inner().hand),
+            Request::Settle(body) => (None, client.dealer.settle(with_timeout(body, within)).await?.into_inner().hand),
+            Request::GetHand(body) => {
+                (None, client.dealer.get_hand(with_timeout(body, within)).await?.into_inner().hand)
+            }
+            Request::GetTable(body) => {
+                let table = client.tables.get_table(with_timeout(body, within)).await?.into_inner().table;
                 return Ok(table.map(|table| Done { seq: table.seq, hand: table.hand }));
             }
-            Request::Deposit(asked) => {
-                let wallet = client.wallets.deposit(timed(asked, within)).await?.into_inner().wallet;
+            Request::Deposit(body) => {
+                let wallet = client.wallets.deposit(with_timeout(body, within)).await?.into_inner().wallet;
                 return Ok(wallet.map(|wallet| Done { seq: wallet.seq, hand: None }));
             }
         };
@@ -105,15 +111,15 @@ impl Request {
     /// Returns the `request_id`, or an empty string for a read-only request.
     pub fn id(&self) -> &str {
         match self {
-            Request::CreateTable(asked) => &asked.request_id,
-            Request::Deposit(asked) => &asked.request_id,
-            Request::TakeSeat(asked) => &asked.request_id,
-            Request::AddChips(asked) => &asked.request_id,
-            Request::LeaveSeat(asked) => &asked.request_id,
-            Request::SitIn(asked) => &asked.request_id,
-            Request::Deal(asked) => &asked.request_id,
-            Request::Act(asked) => &asked.request_id,
-            Request::Settle(asked) => &asked.request_id,
+            Request::CreateTable(body) => &body.request_id,
+            Request::Deposit(body) => &body.request_id,
+            Request::TakeSeat(body) => &body.request_id,
+            Request::AddChips(body) => &body.request_id,
+            Request::LeaveSeat(body) => &body.request_id,
+            Request::SitIn(body) => &body.request_id,
+            Request::Deal(body) => &body.request_id,
+            Request::Act(body) => &body.request_id,
+            Request::Settle(body) => &body.request_id,
             Request::GetHand(_) | Request::GetTable(_) => "",
         }
     }
@@ -121,28 +127,28 @@ impl Request {
     /// Returns the ID of the hand, table or player that the request targets, which is the scope of its `request_id`.
     pub fn scope(&self) -> &str {
         match self {
-            Request::Deposit(asked) => &asked.player_id,
-            Request::CreateTable(asked) => &asked.table_id,
-            Request::TakeSeat(asked) => &asked.table_id,
-            Request::AddChips(asked) => &asked.table_id,
-            Request::LeaveSeat(asked) => &asked.table_id,
-            Request::SitIn(asked) => &asked.table_id,
-            Request::Deal(asked) => &asked.table_id,
-            Request::Act(asked) => &asked.hand_id,
-            Request::Settle(asked) => &asked.hand_id,
-            Request::GetHand(asked) => &asked.hand_id,
-            Request::GetTable(asked) => &asked.table_id,
+            Request::Deposit(body) => &body.player_id,
+            Request::CreateTable(body) => &body.table_id,
+            Request::TakeSeat(body) => &body.table_id,
+            Request::AddChips(body) => &body.table_id,
+            Request::LeaveSeat(body) => &body.table_id,
+            Request::SitIn(body) => &body.table_id,
+            Request::Deal(body) => &body.table_id,
+            Request::Act(body) => &body.hand_id,
+            Request::Settle(body) => &body.hand_id,
+            Request::GetHand(body) => &body.hand_id,
+            Request::GetTable(body) => &body.table_id,
         }
     }
 }
 
-fn timed<T: Clone>(asked: &T, within: Duration) -> tonic::Request<T> {
-    let mut request = tonic::Request::new(asked.clone());
+fn with_timeout<T: Clone>(body: &T, within: Duration) -> tonic::Request<T> {
+    let mut request = tonic::Request::new(body.clone());
     request.set_timeout(within);
     request
 }
 
-const OVERDUE: &str = "DEADLINE_EXCEEDED";
+const DEADLINE_EXCEEDED: &str = "DEADLINE_EXCEEDED";
 
 impl Failed {
     pub(super) fn new(reason: &str, again: bool, message: &str) -> Failed {
@@ -159,7 +165,7 @@ impl From<Status> for Failed {
     fn from(status: Status) -> Failed {
         let failed = |reason: &str, again| Failed::new(reason, again, status.message());
         match (reason(&status), status.code()) {
-            (_, Code::DeadlineExceeded) => failed(OVERDUE, true),
+            (_, Code::DeadlineExceeded) => failed(DEADLINE_EXCEEDED, true),
             // A status with a reason comes from the dealer itself.
             (reason, code) if !reason.is_empty() => {
                 let facts = status.get_details_error_info().map(|info| info.metadata.into_iter().collect());

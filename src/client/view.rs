@@ -11,7 +11,7 @@ use crate::pb::{self, Coded, read_stakes};
 ///
 /// The message does not record the order in which hands were shown, so the view lists them in seat order.
 pub fn view_of(hand: &pb::Hand) -> Option<View> {
-    let seats: Vec<SeatView> = hand.players.iter().map(seat_view).collect::<Option<_>>()?;
+    let seats: Vec<SeatView> = hand.players.iter().map(decode_seat_view).collect::<Option<_>>()?;
     let shown = seats.iter().filter(|seat| seat.showing == Showing::Shown).map(|seat| seat.seat);
     // A hand has no street until its deck is cut, so default to third street.
     let has_no_cards = !seats.is_empty() && seats.iter().all(|seat| seat.down_count == 0);
@@ -21,7 +21,7 @@ pub fn view_of(hand: &pb::Hand) -> Option<View> {
         stakes: read_stakes(hand.stakes.as_ref()?)?,
         currency: if hand.currency.is_empty() { Currency::default() } else { Currency::new(&hand.currency)? },
         level: u32::try_from(hand.tournament_level).ok().filter(|&level| level > 0),
-        status: status(hand)?,
+        status: decode_status(hand)?,
         street,
         shown_order: shown.collect(),
         seats,
@@ -29,20 +29,20 @@ pub fn view_of(hand: &pb::Hand) -> Option<View> {
             "" => None,
             card => Some(card.parse().ok()?),
         },
-        pots: hand.pots.iter().map(pot).collect::<Option<_>>()?,
+        pots: hand.pots.iter().map(decode_pot).collect::<Option<_>>()?,
         total_pot: Chips::new(hand.total_pot)?,
-        legal: hand.turn.as_ref().map_or(Some(Legal::default()), legal)?,
+        legal: hand.turn.as_ref().map_or(Some(Legal::default()), decode_legal_actions)?,
         deck_root: hand.deck_root.as_slice().try_into().ok()?,
         confidential: hand.confidential,
-        awards: awards(&hand.pots)?,
+        awards: decode_awards(&hand.pots)?,
     })
 }
 
-fn seat(number: i32) -> Option<Seat> {
+fn decode_seat(number: i32) -> Option<Seat> {
     Seat::new(u8::try_from(number).ok()?)
 }
 
-fn status(hand: &pb::Hand) -> Option<Status> {
+fn decode_status(hand: &pb::Hand) -> Option<Status> {
     match pb::HandStatus::try_from(hand.status).ok()? {
         pb::HandStatus::Unspecified => None,
         pb::HandStatus::Playing => Some(Status::Playing),
@@ -53,11 +53,11 @@ fn status(hand: &pb::Hand) -> Option<Status> {
 }
 
 /// Returns whether the card at this index is dealt face down, as the first two and the seventh are.
-fn is_down(place: usize) -> bool {
-    !(2..6).contains(&place)
+fn is_down_card(index: usize) -> bool {
+    !(2..6).contains(&index)
 }
 
-fn seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
+fn decode_seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
     let stack = Chips::new(player.stack)?;
     let (standing, showing) = match pb::HandPlayerStatus::try_from(player.status).ok()? {
         pb::HandPlayerStatus::Unspecified => return None,
@@ -68,15 +68,15 @@ fn seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
         pb::HandPlayerStatus::In => (Standing::In, Showing::Waiting),
     };
     let (mut board, mut down, mut down_count) = (Vec::new(), Vec::new(), 0);
-    for (place, card) in player.cards.iter().enumerate() {
-        let list = if is_down(place) { &mut down } else { &mut board };
-        down_count += usize::from(is_down(place));
+    for (index, card) in player.cards.iter().enumerate() {
+        let list = if is_down_card(index) { &mut down } else { &mut board };
+        down_count += usize::from(is_down_card(index));
         if card != "??" {
             list.push(card.parse::<Card>().ok()?);
         }
     }
     Some(SeatView {
-        seat: seat(player.seat)?,
+        seat: decode_seat(player.seat)?,
         player: PlayerId::new(&player.player_id)?,
         name: PlayerName::new(&player.display_name),
         brought: Chips::new(player.starting_stack)?,
@@ -92,26 +92,26 @@ fn seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
     })
 }
 
-fn pot(pot: &pb::Pot) -> Option<Pot> {
-    let seats = pot.seats.iter().map(|&number| seat(number)).collect::<Option<_>>()?;
+fn decode_pot(pot: &pb::Pot) -> Option<Pot> {
+    let seats = pot.seats.iter().map(|&number| decode_seat(number)).collect::<Option<_>>()?;
     Some(Pot { amount: Chips::new(pot.amount)?, seats })
 }
 
-fn legal(turn: &pb::Turn) -> Option<Legal> {
+fn decode_legal_actions(turn: &pb::Turn) -> Option<Legal> {
     let offer = |legal: &pb::LegalAction| {
         let (action, to) = (Action::of_code(legal.action)?, Chips::new(legal.total_bet)?);
         Some(Offer { action, to, all_in: legal.all_in })
     };
     let offers: Vec<Offer> = turn.legal_actions.iter().map(offer).collect::<Option<_>>()?;
-    Some(Legal::of(seat(turn.seat), offers.into_iter()))
+    Some(Legal::of(decode_seat(turn.seat), offers.into_iter()))
 }
 
 /// Returns the awards in the order that they were made, from the last side pot to the main pot.
-fn awards(pots: &[pb::Pot]) -> Option<Vec<Award>> {
-    let share = |winner: &pb::PotWinner| Some((seat(winner.seat)?, Chips::new(winner.amount)?));
-    let award = |(place, pot): (usize, &pb::Pot)| {
+fn decode_awards(pots: &[pb::Pot]) -> Option<Vec<Award>> {
+    let share = |winner: &pb::PotWinner| Some((decode_seat(winner.seat)?, Chips::new(winner.amount)?));
+    let award = |(index, pot): (usize, &pb::Pot)| {
         Some(Award {
-            pot: u8::try_from(place).ok()?,
+            pot: u8::try_from(index).ok()?,
             amount: Chips::new(pot.amount)?,
             rake: Chips::new(pot.rake)?,
             shares: pot.winners.iter().map(share).collect::<Option<_>>()?,

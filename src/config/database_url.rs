@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use url::Url;
 
-use crate::postgres_url::{Parts, has_server_words, is_secret};
+use crate::postgres_url::{UrlParts, has_connection_keywords, is_secret};
 
 /// A parsed database URL.
 #[derive(Clone, PartialEq, Eq)]
@@ -51,14 +51,14 @@ impl DatabaseUrl {
     /// If the URL has no path, is malformed, or specifies an unsupported kind of database.
     pub fn parse(text: &str) -> Result<DatabaseUrl, NoDatabase> {
         if text.starts_with("postgres://") || text.starts_with("postgresql://") {
-            return postgres(text).map(DatabaseUrl::Postgres).map_err(NoDatabase::Postgres);
+            return parse_postgres_url(text).map(DatabaseUrl::Postgres).map_err(NoDatabase::Postgres);
         }
         let in_url = text.strip_prefix("sqlite://").or_else(|| text.strip_prefix("sqlite:"));
         let path = in_url.unwrap_or(text);
-        if path.is_empty() || names_a_server(path) {
-            return Err(NoDatabase::Kind(shown(text).map_or_else(String::new, |url| format!(" {url:?}"))));
+        if path.is_empty() || looks_like_server_address(path) {
+            return Err(NoDatabase::Kind(redacted_url(text).map_or_else(String::new, |url| format!(" {url:?}"))));
         }
-        Ok(DatabaseUrl::Sqlite(PathBuf::from(in_url.map_or(Ok(path), sqlite::file)?)))
+        Ok(DatabaseUrl::Sqlite(PathBuf::from(in_url.map_or(Ok(path), sqlite::parse_sqlite_path)?)))
     }
 
     /// Returns a warning if this is an existing SQLite file whose name includes a URL query.
@@ -87,7 +87,8 @@ impl std::fmt::Display for DatabaseUrl {
         match self {
             DatabaseUrl::Sqlite(path) => path.display().fmt(f),
             DatabaseUrl::Postgres(url) => {
-                let shown = url.servers.iter().map(|url| shown(url).unwrap_or_else(|| "postgres://...".to_owned()));
+                let shown =
+                    url.servers.iter().map(|url| redacted_url(url).unwrap_or_else(|| "postgres://...".to_owned()));
                 f.write_str(&shown.collect::<Vec<_>>().join(" or "))
             }
         }
@@ -100,29 +101,29 @@ impl std::fmt::Debug for DatabaseUrl {
     }
 }
 
-fn postgres(text: &str) -> Result<PostgresUrl, &'static str> {
-    let parts = Parts::of(text)?;
+fn parse_postgres_url(text: &str) -> Result<PostgresUrl, &'static str> {
+    let parts = UrlParts::parse(text)?;
     parts.check()?;
-    let (asks_for_primary, servers) = (parts.asks_for_primary()?, parts.servers()?);
+    let (asks_for_primary, servers) = (parts.requires_primary()?, parts.server_urls()?);
     Ok(PostgresUrl { needs_primary: asks_for_primary || servers.len() > 1, servers })
 }
 
 /// Returns whether `path` looks like a server address rather than a file: a connection string, a URL with another
 /// scheme, or a mistyped URL.
-fn names_a_server(path: &str) -> bool {
+fn looks_like_server_address(path: &str) -> bool {
     let scheme_or_password = |(before, after): (&str, &str)| !before.contains('/') || after.contains('@');
-    path.split_once(':').is_some_and(scheme_or_password) || has_server_words(path)
+    path.split_once(':').is_some_and(scheme_or_password) || has_connection_keywords(path)
 }
 
 /// Returns whether the URL's host is unambiguous. If a password contains `/`, `?` or `#`, the rest of the password and
 /// the `@` end up after the parsed host.
-fn is_clear(url: &Url) -> bool {
+fn has_unambiguous_host(url: &Url) -> bool {
     url.fragment().is_none() && ![url.path(), url.query().unwrap_or_default()].iter().any(|part| part.contains('@'))
 }
 
 /// Returns an option's value unchanged if it cannot contain a password, and otherwise only the URL's safe parts.
 pub fn without_password(text: &str) -> String {
-    if let (Ok(url @ DatabaseUrl::Postgres(_)), Ok(parts)) = (DatabaseUrl::parse(text), Parts::of(text)) {
+    if let (Ok(url @ DatabaseUrl::Postgres(_)), Ok(parts)) = (DatabaseUrl::parse(text), UrlParts::parse(text)) {
         return if parts.has_secret() { url.to_string() } else { text.to_owned() };
     }
     let is_safe = match Url::parse(text) {
@@ -130,19 +131,21 @@ pub fn without_password(text: &str) -> String {
             // Treat any HTTP query as secret, because a collector's URL can carry an API key there.
             let is_web = url.scheme().starts_with("http");
             let is_secret = |name: &str| is_web || is_secret(name);
-            is_clear(&url) && url.password().is_none() && !url.query_pairs().any(|(name, _)| is_secret(&name))
+            has_unambiguous_host(&url)
+                && url.password().is_none()
+                && !url.query_pairs().any(|(name, _)| is_secret(&name))
         }
         Err(_) => !text.contains('@'),
     };
-    if is_safe && !has_server_words(text) {
+    if is_safe && !has_connection_keywords(text) {
         return text.to_owned();
     }
-    shown(text).unwrap_or_else(|| "***".to_owned())
+    redacted_url(text).unwrap_or_else(|| "***".to_owned())
 }
 
 /// Returns only the URL's scheme, role, host, port and database name, or `None` if any of them might hide a secret.
-fn shown(text: &str) -> Option<String> {
-    let url = Url::parse(text).ok().filter(|url| url.has_authority() && is_clear(url))?;
+fn redacted_url(text: &str) -> Option<String> {
+    let url = Url::parse(text).ok().filter(|url| url.has_authority() && has_unambiguous_host(url))?;
     let host = url.host_str().unwrap_or_default();
     let (role, path) = (url.username(), url.path());
     let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();

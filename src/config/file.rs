@@ -53,7 +53,7 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
     let (mut options, mut mistakes) = (Vec::new(), Vec::new());
     for (name, item) in document.iter() {
         let line = line(document.as_table().key(name).and_then(toml_edit::Key::span));
-        match values(item) {
+        match item_to_strings(item) {
             Some(values) => options.push(FileOption { name: name.to_owned(), values, line }),
             None => mistakes.push(FileMistake {
                 line,
@@ -64,14 +64,14 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
     Ok((options, mistakes))
 }
 
-fn values(item: &Item) -> Option<Vec<String>> {
+fn item_to_strings(item: &Item) -> Option<Vec<String>> {
     match item.as_value()? {
-        Value::Array(list) => list.iter().map(value).collect(),
-        single => value(single).map(|value| vec![value]),
+        Value::Array(list) => list.iter().map(scalar_to_string).collect(),
+        single => scalar_to_string(single).map(|value| vec![value]),
     }
 }
 
-fn value(value: &Value) -> Option<String> {
+fn scalar_to_string(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.value().clone()),
         Value::Integer(number) => Some(number.value().to_string()),

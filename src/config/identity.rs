@@ -38,12 +38,12 @@ pub struct IdentityConfig {
 pub struct TokenConfig {
     /// The file with your token, if the service requires one. The file is reloaded when it changes.
     #[arg(long, env = "RAZZ_TOKEN_FILE", value_name = "PATH", default_value = "", hide_default_value = true,
-          value_parser = file)]
+          value_parser = parse_token_file)]
     pub token_file: std::option::Option<PathBuf>,
 }
 
 /// Parses a token file path. An empty value gives `None`, because scripts often pass on unset variables.
-fn file(text: &str) -> Result<Option<PathBuf>, String> {
+fn parse_token_file(text: &str) -> Result<Option<PathBuf>, String> {
     if super::has_secret_key(text) {
         return Err("expected the path of a file with the token, not the token itself".to_owned());
     }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use url::{Host, Url};
 
 const DEFAULT_NAME: &str = "default";
-const MAX_NAME: usize = 40;
+const MAX_NAME_LEN: usize = 40;
 
 /// Webhook options. Dealers that share a database must have the same webhooks.
 #[derive(Clone, Debug, clap::Args)]
@@ -17,22 +17,22 @@ pub struct WebhooksConfig {
     /// the webhook's position in the feed under NAME, so the URL can change. If NAME is omitted, it is `default`. For
     /// several webhooks, repeat the option or separate them with spaces.
     #[arg(long, env = "RAZZ_WEBHOOK_URL", value_name = "[NAME=]URL", value_delimiter = ' ', hide_env_values = true,
-          value_parser = named_url)]
-    webhook_url: Vec<Option<Named<Url>>>,
+          value_parser = parse_named_url)]
+    webhook_url: Vec<Option<WebhookValue<Url>>>,
 
     /// The file with the signing secrets of the webhook NAME, one per line. Each delivery is signed with all of them,
     /// and the file is reloaded before each delivery. For several webhooks, repeat the option or separate the values
     /// with colons.
     #[arg(long, env = "RAZZ_WEBHOOK_SECRET_FILE", value_name = "[NAME=]FILE", value_delimiter = ':',
-          value_parser = named_file)]
-    webhook_secret_file: Vec<Option<Named<PathBuf>>>,
+          value_parser = parse_named_file)]
+    webhook_secret_file: Vec<Option<WebhookValue<PathBuf>>>,
 
     /// Start a webhook with a new name at the end of the feed. By default, it receives the feed from the beginning.
-    #[arg(long, env = "RAZZ_WEBHOOK_FROM_NOW", value_parser = super::switch)]
+    #[arg(long, env = "RAZZ_WEBHOOK_FROM_NOW", value_parser = super::parse_switch)]
     pub(crate) webhook_from_now: bool,
 
     /// Allow plain HTTP webhooks to other machines. Anyone on the network can then read the deliveries.
-    #[arg(long, env = "RAZZ_WEBHOOK_ALLOW_HTTP", value_parser = super::switch)]
+    #[arg(long, env = "RAZZ_WEBHOOK_ALLOW_HTTP", value_parser = super::parse_switch)]
     webhook_allow_http: bool,
 
     /// The time limit for a webhook delivery, in milliseconds. If the delivering dealer is killed, another dealer takes
@@ -44,12 +44,12 @@ pub struct WebhooksConfig {
 
 /// An option value together with the name of the webhook that it applies to.
 #[derive(Clone)]
-struct Named<T> {
+struct WebhookValue<T> {
     name: String,
     value: T,
 }
 
-impl<T> fmt::Debug for Named<T> {
+impl<T> fmt::Debug for WebhookValue<T> {
     /// Shows only the name, because any part of a URL can be a credential.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name)
@@ -60,7 +60,7 @@ impl WebhooksConfig {
     /// Validates the options, and returns each webhook's name, URL and secret file.
     pub(crate) fn webhooks(&self) -> Result<Vec<(&str, &Url, &PathBuf)>, String> {
         let mut webhooks = Vec::new();
-        for Named { name, value: url } in self.webhook_url.iter().flatten() {
+        for WebhookValue { name, value: url } in self.webhook_url.iter().flatten() {
             if webhooks.iter().any(|(other, _, _)| *other == name.as_str()) {
                 return Err(format!("two webhooks have the name {name}: name each one with --webhook-url NAME=URL"));
             }
@@ -75,16 +75,18 @@ impl WebhooksConfig {
             };
             webhooks.push((name.as_str(), url, &file.value));
         }
-        let is_unused = |file: &&Named<PathBuf>| webhooks.iter().all(|(name, _, _)| *name != file.name);
+        let is_unused = |file: &&WebhookValue<PathBuf>| webhooks.iter().all(|(name, _, _)| *name != file.name);
         match self.webhook_secret_file.iter().flatten().find(is_unused) {
-            Some(Named { name, .. }) => Err(format!("webhook {name} has secrets, but no --webhook-url {name}=URL")),
+            Some(WebhookValue { name, .. }) => {
+                Err(format!("webhook {name} has secrets, but no --webhook-url {name}=URL"))
+            }
             None => Ok(webhooks),
         }
     }
 
     /// Reduces a `--webhook-url` value to its name and origin, because many receivers have a token in their path.
     pub(crate) fn without_credentials(text: &str) -> Option<String> {
-        let Named { name, value } = named_url(text).ok()??;
+        let WebhookValue { name, value } = parse_named_url(text).ok()??;
         Some(format!("{name}={}/...", value.origin().ascii_serialization()))
     }
 }
@@ -98,20 +100,23 @@ fn is_local(url: &Url) -> bool {
 }
 
 /// Parses `[NAME=]VALUE`. An empty string gives `None`, because scripts often pass on unset variables.
-fn named<T>(text: &str, read: impl Fn(&str) -> Result<T, &'static str>) -> Result<Option<Named<T>>, String> {
+fn parse_named<T>(
+    text: &str,
+    read: impl Fn(&str) -> Result<T, &'static str>,
+) -> Result<Option<WebhookValue<T>>, String> {
     if text.is_empty() {
         return Ok(None);
     }
     let (name, value) = text.split_once('=').filter(|(name, _)| !name.contains('/')).unwrap_or((DEFAULT_NAME, text));
     let is_plain = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'));
-    if !is_plain || !(1..=MAX_NAME).contains(&name.len()) {
-        return Err(format!("expected a name of 1 to {MAX_NAME} characters from a-z, 0-9, - and _ before the ="));
+    if !is_plain || !(1..=MAX_NAME_LEN).contains(&name.len()) {
+        return Err(format!("expected a name of 1 to {MAX_NAME_LEN} characters from a-z, 0-9, - and _ before the ="));
     }
-    Ok(Some(Named { name: name.to_owned(), value: read(value)? }))
+    Ok(Some(WebhookValue { name: name.to_owned(), value: read(value)? }))
 }
 
-fn named_url(text: &str) -> Result<Option<Named<Url>>, String> {
-    named(text.trim(), |text| {
+fn parse_named_url(text: &str) -> Result<Option<WebhookValue<Url>>, String> {
+    parse_named(text.trim(), |text| {
         // Reject whitespace, because the URL parser would drop a line break and so join two URLs.
         if text.contains(char::is_whitespace) {
             return Err("expected spaces between the URLs, not line breaks or tabs");
@@ -121,11 +126,11 @@ fn named_url(text: &str) -> Result<Option<Named<Url>>, String> {
     })
 }
 
-fn named_file(text: &str) -> Result<Option<Named<PathBuf>>, String> {
+fn parse_named_file(text: &str) -> Result<Option<WebhookValue<PathBuf>>, String> {
     if super::has_secret_key(text) {
         return Err("expected the path of a file, not the secret".to_owned());
     }
-    named(text, |path| Ok(path.into()))
+    parse_named(text, |path| Ok(path.into()))
 }
 
 /// Returns whether `text` contains a webhook secret. A file name such as `whsec_books.txt` does not count.
@@ -136,11 +141,11 @@ pub(super) fn has_secret(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{WebhooksConfig, named_file, named_url};
+    use super::{WebhooksConfig, parse_named_file, parse_named_url};
 
     #[test]
-    fn plain_http_leaves_the_machine_only_if_it_is_allowed() {
-        for (url, webhook_allow_http, is_taken) in [
+    fn remote_http_webhook_requires_allow_http() {
+        for (url, webhook_allow_http, is_accepted) in [
             ("http://localhost/", false, true),
             ("http://[::1]/", false, true),
             ("https://poker.example/", false, true),
@@ -148,13 +153,13 @@ mod tests {
             ("http://poker.example/", true, true),
         ] {
             let config = WebhooksConfig {
-                webhook_url: vec![named_url(url).expect("a URL")],
-                webhook_secret_file: vec![named_file("secrets").expect("a path")],
+                webhook_url: vec![parse_named_url(url).expect("a URL")],
+                webhook_secret_file: vec![parse_named_file("secrets").expect("a path")],
                 webhook_from_now: false,
                 webhook_allow_http,
                 webhook_timeout_ms: 1_000,
             };
-            assert_eq!(config.webhooks().is_ok(), is_taken, "{url}");
+            assert_eq!(config.webhooks().is_ok(), is_accepted, "{url}");
         }
     }
 }

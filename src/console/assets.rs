@@ -6,7 +6,7 @@ use super::verify;
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 const STYLE: &str = "text/css; charset=utf-8";
 
-pub(super) fn at(path: &str) -> Option<Response> {
+pub(super) fn response_for(path: &str) -> Option<Response> {
     let (content_type, body) = match path {
         "/assets/page.css" => (STYLE, include_str!("assets/page.css")),
         "/assets/table.css" => (STYLE, include_str!("assets/table.css")),
@@ -29,8 +29,10 @@ pub(super) fn at(path: &str) -> Option<Response> {
         "/assets/taps.js" => (SCRIPT, include_str!("assets/taps.js")),
         "/assets/replay.js" => (SCRIPT, include_str!("assets/replay.js")),
         "/assets/sign-in.js" => (SCRIPT, include_str!("assets/sign-in.js")),
-        "/check-a-hand.html" => return verify::file(path).map(|(kind, body)| http::download(&path[1..], kind, body)),
-        _ => verify::file(path)?,
+        "/check-a-hand.html" => {
+            return verify::find_file(path).map(|(kind, body)| http::download(&path[1..], kind, body));
+        }
+        _ => verify::find_file(path)?,
     };
     Some(http::file(content_type, body))
 }

@@ -2,9 +2,9 @@
 
 use maud::{Markup, html};
 
-use super::html::words;
-use super::http::Answer;
-use super::visit::Visit;
+use super::context::PageContext;
+use super::html::format;
+use super::http::PageResult;
 use crate::pb::{self, StaffRecordKind as Kind};
 
 pub fn is_about_player(record: &pb::StaffRecord) -> bool {
@@ -12,14 +12,14 @@ pub fn is_about_player(record: &pb::StaffRecord) -> bool {
 }
 
 /// Returns the player's open cases, newest first.
-pub async fn open(visit: &Visit, player: &str) -> Answer<Vec<pb::OpenCase>> {
+pub async fn list_open(context: &PageContext, player: &str) -> PageResult<Vec<pb::OpenCase>> {
     // An empty subject would list the records of all players.
     if player.is_empty() {
         return Ok(Vec::new());
     }
     let mut request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
     loop {
-        let page = call!(visit, staff.list_staff_records(request.clone()))?;
+        let page = call!(context, staff.list_staff_records(request.clone()))?;
         match page.records.into_iter().find(is_about_player) {
             // A dealer of release 0.2.0 does not list cases, so treat its newest suspension as the shared case.
             Some(record)
@@ -34,15 +34,15 @@ pub async fn open(visit: &Visit, player: &str) -> Answer<Vec<pb::OpenCase>> {
     }
 }
 
-pub fn name(case_id: &str) -> Markup {
-    html! { @if case_id.is_empty() { i { "shared" } } @else { (words::text(case_id)) } }
+pub fn render_id(case_id: &str) -> Markup {
+    html! { @if case_id.is_empty() { i { "shared" } } @else { (format::text(case_id)) } }
 }
 
-pub fn summary(visit: &Visit, case: &pb::OpenCase) -> Markup {
+pub fn render_summary(page: &PageContext, case: &pb::OpenCase) -> Markup {
     html! {
         b { "Suspended" @if case.block_withdrawals { ", withdrawals blocked" } }
-        " since " (words::time(visit, case.time))
-        @if !case.caller_name.is_empty() { ", by " (words::text(&case.caller_name)) }
-        ": " (words::text(&case.reason)) " (case: " (name(&case.case_id)) ")"
+        " since " (format::time(page, case.time))
+        @if !case.caller_name.is_empty() { ", by " (format::text(&case.caller_name)) }
+        ": " (format::text(&case.reason)) " (case: " (render_id(&case.case_id)) ")"
     }
 }

@@ -10,11 +10,11 @@ use hyper::http::uri::Authority;
 
 use super::Access;
 
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
+const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
                       connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-const HEADERS: [(&str, &str); 6] = [
-    ("content-security-policy", POLICY),
+const SECURITY_HEADERS: [(&str, &str); 6] = [
+    ("content-security-policy", CONTENT_SECURITY_POLICY),
     // Pages contain cards and balances, so they must not be cached.
     ("cache-control", "no-store"),
     ("x-content-type-options", "nosniff"),
@@ -28,7 +28,7 @@ const HEADERS: [(&str, &str); 6] = [
 const MAX_TOKEN_BYTES: usize = 4_000;
 
 pub(super) fn add_headers(headers: &mut HeaderMap) {
-    for (name, value) in HEADERS {
+    for (name, value) in SECURITY_HEADERS {
         headers.insert(name, HeaderValue::from_static(value));
     }
 }
@@ -43,7 +43,7 @@ fn host(request: &Parts) -> Option<Authority> {
 }
 
 /// Checks the request's `Host` and `Origin`. Returns the reason as the error if the request is rejected.
-pub(super) fn check(request: &Parts, access: &Access) -> Result<(), &'static str> {
+pub(super) fn check_host_and_origin(request: &Parts, access: &Access) -> Result<(), &'static str> {
     let host = host(request).ok_or("the request names no host")?;
     // Without tokens, accept only loopback hosts, because any site can point its own DNS name at 127.0.0.1. A proxy
     // that adds neither header and sends a loopback host cannot be distinguished from a local browser.
@@ -51,9 +51,9 @@ pub(super) fn check(request: &Parts, access: &Access) -> Result<(), &'static str
     if *access != Access::Tokens && (is_forwarded || !is_loopback(host.host())) {
         return Err("the dealer has no access control, so the console answers only at localhost, and to no proxy");
     }
-    let is_own_origin = is_origin_of(header(request, "origin"), &host)
+    let is_same_origin = is_origin_of(header(request, "origin"), &host)
         && ["", "same-origin"].contains(&header(request, "sec-fetch-site"));
-    if [Method::GET, Method::HEAD].contains(&request.method) || is_own_origin {
+    if [Method::GET, Method::HEAD].contains(&request.method) || is_same_origin {
         return Ok(());
     }
     Err("this form did not come from the console, so nothing was done. A proxy must pass the header Host on")
@@ -86,7 +86,7 @@ fn cookie_name(request: &Parts) -> String {
     port.map_or_else(|| "razz_token".to_owned(), |port| format!("razz_token_{port}"))
 }
 
-pub(super) fn token(request: &Parts) -> Option<String> {
+pub(super) fn token_from_cookie(request: &Parts) -> Option<String> {
     let prefix = cookie_name(request) + "=";
     // Split the header as bytes, because another program's cookie may not be ASCII.
     let cookies = request.headers.get_all(COOKIE).iter().flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
@@ -96,7 +96,7 @@ pub(super) fn token(request: &Parts) -> Option<String> {
 
 /// Builds the `Set-Cookie` value for the response to a POST. `Origin` shows whether the browser uses TLS, even behind a
 /// proxy. Without `lifetime_seconds`, the cookie expires when the browser closes.
-pub(super) fn cookie(request: &Parts, token: &str, lifetime_seconds: Option<i64>) -> String {
+pub(super) fn build_cookie(request: &Parts, token: &str, lifetime_seconds: Option<i64>) -> String {
     let secure = if header(request, "origin").starts_with("https:") { "; Secure" } else { "" };
     let age = lifetime_seconds.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default();
     format!("{}={token}{age}; Path=/; HttpOnly; SameSite=Strict{secure}", cookie_name(request))
@@ -104,7 +104,7 @@ pub(super) fn cookie(request: &Parts, token: &str, lifetime_seconds: Option<i64>
 
 /// Returns `path` if it stays on this site, or `/` otherwise. Backslashes and tabs are rejected, because browsers read
 /// `\` as `/` and drop tabs.
-pub(super) fn own_path(path: &str) -> &str {
+pub(super) fn safe_redirect_path(path: &str) -> &str {
     let is_plain = path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
     if is_plain && path.starts_with('/') && !path.starts_with("//") { path } else { "/" }
 }

@@ -20,7 +20,7 @@ const MAX_FORM_BYTES: usize = 32 * 1024;
 const FORM_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) type Response = hyper::Response<Body>;
-pub(super) type Answer<T = Response> = Result<T, Problem>;
+pub(super) type PageResult<T = Response> = Result<T, Problem>;
 
 /// The parameters of a query string or a submitted form.
 #[derive(Clone, Default)]
@@ -31,7 +31,7 @@ impl Params {
         Params(form_urlencoded::parse(encoded).into_owned().collect())
     }
 
-    pub async fn read(body: Body) -> Answer<Params> {
+    pub async fn read(body: Body) -> PageResult<Params> {
         match tokio::time::timeout(FORM_TIMEOUT, to_bytes(body, MAX_FORM_BYTES)).await {
             Ok(Ok(bytes)) => Ok(Params::parse(&bytes)),
             _ => Err(Problem::new(ProblemKind::Refused, "the form is incomplete, or larger than 32 KiB")),
@@ -59,14 +59,14 @@ impl Params {
     }
 }
 
-pub(super) fn encode(pairs: &[(&str, &str)]) -> String {
+pub(super) fn encode_query(pairs: &[(&str, &str)]) -> String {
     let given = pairs.iter().filter(|(_, value)| !value.is_empty());
     form_urlencoded::Serializer::new(String::new()).extend_pairs(given).finish()
 }
 
 /// Builds a URL from a path and a query. Put user input only in the query, because a player's ID can be `..`.
 pub(super) fn url(path: &str, query: &[(&str, &str)]) -> String {
-    let query = encode(query);
+    let query = encode_query(query);
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
 }
 

@@ -3,15 +3,15 @@
 use hyper::StatusCode;
 use maud::{DOCTYPE, Markup, html};
 
-use super::html::{alerts, links, parts, words};
+use super::context::PageContext;
+use super::html::{alerts, format, links, widgets};
 use super::http::{self, Response};
-use super::visit::Visit;
 use crate::client::{Problem, ProblemKind};
 use crate::identity::Role;
 use crate::text;
 
 /// The success notice that a page shows after a form redirects to it, keyed by the `done` parameter.
-const DONE: [(&str, &str); 20] = [
+const SUCCESS_NOTICES: [(&str, &str); 20] = [
     ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
@@ -34,12 +34,12 @@ const DONE: [(&str, &str); 20] = [
     ("resume", "The end of the pause is recorded."),
 ];
 
-pub(super) fn page(visit: &Visit, title: &str, content: &Markup) -> Response {
-    document(Some(visit), title, content)
+pub(super) fn render_page(page: &PageContext, title: &str, content: &Markup) -> Response {
+    render_document(Some(page), title, content)
 }
 
-pub(super) fn document(visit: Option<&Visit>, title: &str, content: &Markup) -> Response {
-    let done = visit.and_then(|visit| DONE.iter().find(|(form, _)| *form == visit.params.get("done")));
+pub(super) fn render_document(page: Option<&PageContext>, title: &str, content: &Markup) -> Response {
+    let done = page.and_then(|page| SUCCESS_NOTICES.iter().find(|(form, _)| *form == page.params.get("done")));
     http::html(html! {
         (DOCTYPE)
         html lang="en" {
@@ -52,26 +52,26 @@ pub(super) fn document(visit: Option<&Visit>, title: &str, content: &Markup) -> 
                 link rel="stylesheet" href="/assets/table.css";
             }
             body {
-                header.top.short[visit.is_none_or(|visit| visit.is(Role::Player))] {
+                header.top.short[page.is_none_or(|page| page.has_role(Role::Player))] {
                     a.skip href="#main" { "Skip to the content" }
                     a.brand href="/" aria-label="Razz dealer" {
                         img src="/assets/icon.svg" alt="" width="26" height="26"; span { "Razz dealer" }
                     }
-                    @if let Some(visit) = visit { (navigation(visit)) }
+                    @if let Some(page) = page { (render_navigation(page)) }
                 }
                 main id="main" {
-                    @if let Some((_, words)) = done { p.notice.good role="status" { (words) } }
+                    @if let Some((_, message)) = done { p.notice.good role="status" { (message) } }
                     (content)
                 }
                 footer {
-                    @if let Some(visit) = visit {
-                        a href=(links::verify(&visit.console)) { "Check a hand yourself" }
-                        @if !visit.caller.caller_name.is_empty() {
-                            span { "Signed in as " (visit.roles().map(Role::name).collect::<Vec<_>>().join(", ")) }
+                    @if let Some(page) = page {
+                        a href=(links::verify_url(&page.console)) { "Check a hand yourself" }
+                        @if !page.caller.caller_name.is_empty() {
+                            span { "Signed in as " (page.roles().map(Role::name).collect::<Vec<_>>().join(", ")) }
                         }
-                        span { "Times in " (visit.console.time_zone.iana_name().unwrap_or("the console's zone")) }
-                        span { "razz-dealer " (visit.caller.version) }
-                        (alerts::markup(visit))
+                        span { "Times in " (page.console.time_zone.iana_name().unwrap_or("the console's zone")) }
+                        span { "razz-dealer " (page.caller.version) }
+                        (alerts::render(page))
                     } @else {
                         a href="/verify" { "Check a hand yourself" }
                     }
@@ -81,39 +81,39 @@ pub(super) fn document(visit: Option<&Visit>, title: &str, content: &Markup) -> 
     })
 }
 
-fn navigation(visit: &Visit) -> Markup {
-    let is_player = visit.is(Role::Player);
+fn render_navigation(page: &PageContext) -> Markup {
+    let is_player = page.has_role(Role::Player);
     let entries = [
         ("/", "Room", true),
-        ("/hands", "Hands", visit.may("ListHands")),
+        ("/hands", "Hands", page.may_call("ListHands")),
         ("/players", "Players", !is_player),
         ("/player", "My account", is_player),
-        ("/results", "Results", visit.may("ListResults")),
-        ("/suspicious", "Suspicious pairs", visit.may("ListSuspiciousPairs")),
-        ("/suspicious#quick-losses", "Quick losses", visit.may("ListQuickLosses")),
-        ("/staff-records", "Staff records", visit.may("ListStaffRecords")),
-        ("/audit", "Audit", visit.may("Reconcile")),
+        ("/results", "Results", page.may_call("ListResults")),
+        ("/suspicious", "Suspicious pairs", page.may_call("ListSuspiciousPairs")),
+        ("/suspicious#quick-losses", "Quick losses", page.may_call("ListQuickLosses")),
+        ("/staff-records", "Staff records", page.may_call("ListStaffRecords")),
+        ("/audit", "Audit", page.may_call("Reconcile")),
     ];
     html! {
         nav aria-label="Main" {
             @for (path, name, _) in entries.into_iter().filter(|entry| entry.2) {
-                a href=(path) aria-current=[(visit.path == path).then_some("page")] { (name) }
+                a href=(path) aria-current=[(page.path == path).then_some("page")] { (name) }
             }
         }
         form role="search" action="/search" {
-            input type="search" name="q" value=(visit.params.get("q")) aria-label="Search"
+            input type="search" name="q" value=(page.params.get("q")) aria-label="Search"
                 placeholder="Hand, table or player" required;
         }
-        @if !visit.caller.caller_name.is_empty() {
+        @if !page.caller.caller_name.is_empty() {
             form.who method="post" action="/sign-out" {
-                (words::text(&visit.caller.caller_name))
+                (format::text(&page.caller.caller_name))
                 button { "Sign out" }
             }
         }
     }
 }
 
-pub(super) fn problem_page(visit: Option<&Visit>, problem: &Problem, may_reload: bool) -> Response {
+pub(super) fn render_error_page(page: Option<&PageContext>, problem: &Problem, may_reload: bool) -> Response {
     let (status, title) = match problem.kind {
         ProblemKind::NotAuthenticated | ProblemKind::NotAllowed => (StatusCode::FORBIDDEN, "Not allowed"),
         ProblemKind::NotFound => (StatusCode::NOT_FOUND, "Not found"),
@@ -123,12 +123,12 @@ pub(super) fn problem_page(visit: Option<&Visit>, problem: &Problem, may_reload:
     let content = html! {
         section.panel.narrow {
             h1 { (title) }
-            (parts::problem(problem))
+            (widgets::error_notice(problem))
             @if may_reload { p { "Reload this page to try again. Nothing is done twice." } }
             p { a href="/" { "Back to the room" } }
         }
     };
-    let mut response = document(visit, title, &content);
+    let mut response = render_document(page, title, &content);
     *response.status_mut() = status;
     response
 }

@@ -3,19 +3,19 @@
 //! The console is an API client and has no rights of its own. Each call carries the visitor's token, so the dealer's
 //! table of roles is the only access control. The console stores nothing.
 //!
-//! A request passes through `routes` and `guard`, gets a `Visit`, and is handled in `pages` or `forms`.
+//! A request passes through `routes` and `guard`, gets a `PageContext`, and is handled in `pages` or `forms`.
 
 /// Calls the dealer on behalf of a visitor, and retries if the dealer requests a short wait. Retrying a command is
 /// safe, because it already has its request ID.
 macro_rules! call {
-    ($visit:expr, $service:ident.$method:ident($request:expr)) => {{
-        let (request, mut retries) = ($request, $crate::console::visit::Retries::default());
-        let mut service = $visit.client().$service.clone();
+    ($context:expr, $service:ident.$method:ident($request:expr)) => {{
+        let (request, mut retries) = ($request, $crate::console::context::RetryBudget::default());
+        let mut service = $context.client().$service.clone();
         loop {
             let call = Box::pin(service.$method(Clone::clone(&request)));
-            match $crate::console::visit::in_time(stringify!($method), call).await {
+            match $crate::console::context::with_timeout(stringify!($method), call).await {
                 Ok(response) => break Ok(response.into_inner()),
-                Err(problem) if retries.wait(&problem).await => {}
+                Err(problem) if retries.wait_for_retry(&problem).await => {}
                 Err(problem) => break Err(problem),
             }
         }
@@ -24,17 +24,17 @@ macro_rules! call {
 
 mod assets;
 mod cases;
+mod context;
 mod forms;
 mod guard;
 mod html;
 mod http;
-mod known;
 mod layout;
 mod pages;
 mod routes;
 mod steps;
+mod suggestions;
 mod verify;
-mod visit;
 
 use jiff::tz::TimeZone;
 

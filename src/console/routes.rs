@@ -8,86 +8,87 @@ use futures_util::future::BoxFuture;
 use hyper::http::request::Parts;
 use hyper::{Method, Request};
 
-use super::http::{self, Answer, Params, Response};
+use super::context::PageContext;
+use super::http::{self, PageResult, Params, Response};
 use super::pages::{
     audit, csv, downloads, hand, hands, live, pairs, play, player, results, room, search, sign_in, staff, table,
     table_history, wallets,
 };
-use super::visit::Visit;
 use super::{Console, assets, forms, guard, layout};
 use crate::client::{Problem, ProblemKind};
 
 impl Console {
-    pub(crate) async fn answer(self: Arc<Self>, request: Request<Body>) -> Response {
+    pub(crate) async fn handle_request(self: Arc<Self>, request: Request<Body>) -> Response {
         let (request, body) = request.into_parts();
-        let answer = admit(self, &request, body).boxed().await;
-        let mut response = answer.unwrap_or_else(|problem| refusal(None, &request, &problem));
+        let result = check_and_route(self, &request, body).boxed().await;
+        let mut response = result.unwrap_or_else(|problem| error_response(None, &request, &problem));
         guard::add_headers(response.headers_mut());
         response
     }
 }
 
-async fn admit(console: Arc<Console>, request: &Parts, body: Body) -> Answer {
+async fn check_and_route(console: Arc<Console>, request: &Parts, body: Body) -> PageResult {
     let path = request.uri.path();
     if path == "/healthz" {
         return Ok(http::file("text/plain", "ok\n"));
     }
-    guard::check(request, &console.access).map_err(|why| Problem::new(ProblemKind::NotAllowed, why))?;
+    guard::check_host_and_origin(request, &console.access).map_err(|why| Problem::new(ProblemKind::NotAllowed, why))?;
     let (is_post, params) = match request.method {
         Method::GET | Method::HEAD => (false, Params::parse(request.uri.query().unwrap_or_default().as_bytes())),
         Method::POST => (true, Params::read(body).await?),
         _ => return Err(http::not_found()),
     };
-    match (is_post, path, assets::at(path)) {
+    match (is_post, path, assets::response_for(path)) {
         (false, "/verify", Some(plain)) => Ok(live::players_page::page(console, request).await.unwrap_or(plain)),
         (false, _, Some(file)) => Ok(file),
         (false, "/sign-in", _) => Ok(sign_in::page(request, &params)),
         (true, "/sign-in", _) => Ok(sign_in::submit(&console, request, &params).await),
         (true, "/sign-out", _) => Ok(sign_in::sign_out(request)),
         _ => {
-            let visit = Arc::new(Visit::begin(console, guard::token(request).as_deref(), path, params).await?);
-            Ok(route(&visit, is_post).await.unwrap_or_else(|problem| refusal(Some(&visit), request, &problem)))
+            let page =
+                Arc::new(PageContext::new(console, guard::token_from_cookie(request).as_deref(), path, params).await?);
+            Ok(route(&page, is_post).await.unwrap_or_else(|problem| error_response(Some(&page), request, &problem)))
         }
     }
 }
 
-fn route(visit: &Arc<Visit>, is_post: bool) -> BoxFuture<'_, Answer> {
+fn route(page: &Arc<PageContext>, is_post: bool) -> BoxFuture<'_, PageResult> {
     const GET: bool = false;
     const POST: bool = true;
-    let segments: Vec<&str> = visit.path.split('/').filter(|segment| !segment.is_empty()).collect();
+    let segments: Vec<&str> = page.path.split('/').filter(|segment| !segment.is_empty()).collect();
     match (is_post, &segments[..]) {
-        (GET, []) => room::page(visit).boxed(),
-        (GET, ["events"]) => std::future::ready(live::shared::events(visit)).boxed(),
-        (GET, ["search"]) => search::page(visit).boxed(),
-        (GET, &["tables", id]) => table::page(visit, id).boxed(),
-        (GET, &["tables", id, "events"]) => live::events(visit, id).boxed(),
-        (GET, &["tables", id, "history"]) => table_history::page(visit, id).boxed(),
-        (POST, &["tables", id, "play"]) => play::submit(visit, id).boxed(),
-        (GET, ["hands"]) => hands::page(visit).boxed(),
-        (GET, &["hands", id]) => hand::page(visit, id).boxed(),
-        (GET, &["hands", id, "steps"]) => hand::frames(visit, id).boxed(),
-        (GET, &["hands", id, file]) => downloads::file(visit, id, file).boxed(),
-        (GET, ["players"]) => wallets::page(visit).boxed(),
-        (GET, ["player"]) => player::page(visit).boxed(),
-        (GET, ["results"]) => results::page(visit).boxed(),
-        (GET, ["pair"]) => pairs::pair(visit).boxed(),
-        (GET, ["suspicious"]) => pairs::suspicious(visit).boxed(),
-        (GET, ["audit"]) => audit::page(visit).boxed(),
-        (POST, ["audit", "reconcile"]) => audit::reconcile(visit).boxed(),
-        (GET, ["staff-records"]) => staff::page(visit).boxed(),
-        (GET, &["do", form]) => forms::show(visit, form).boxed(),
-        (POST, &["do", form]) => forms::submit(visit, form).boxed(),
-        (GET, &[file]) => csv::file(visit, file),
+        (GET, []) => room::page(page).boxed(),
+        (GET, ["events"]) => std::future::ready(live::shared::open_stream(page)).boxed(),
+        (GET, ["search"]) => search::page(page).boxed(),
+        (GET, &["tables", id]) => table::page(page, id).boxed(),
+        (GET, &["tables", id, "events"]) => live::stream_table(page, id).boxed(),
+        (GET, &["tables", id, "history"]) => table_history::page(page, id).boxed(),
+        (POST, &["tables", id, "play"]) => play::submit(page, id).boxed(),
+        (GET, ["hands"]) => hands::page(page).boxed(),
+        (GET, &["hands", id]) => hand::page(page, id).boxed(),
+        (GET, &["hands", id, "steps"]) => hand::serve_frames(page, id).boxed(),
+        (GET, &["hands", id, file]) => downloads::serve_file(page, id, file).boxed(),
+        (GET, ["players"]) => wallets::page(page).boxed(),
+        (GET, ["player"]) => player::page(page).boxed(),
+        (GET, ["results"]) => results::page(page).boxed(),
+        (GET, ["pair"]) => pairs::pair_page(page).boxed(),
+        (GET, ["suspicious"]) => pairs::suspicious_pairs_page(page).boxed(),
+        (GET, ["audit"]) => audit::page(page).boxed(),
+        (POST, ["audit", "reconcile"]) => audit::reconcile(page).boxed(),
+        (GET, ["staff-records"]) => staff::page(page).boxed(),
+        (GET, &["do", form]) => forms::show(page, form).boxed(),
+        (POST, &["do", form]) => forms::submit(page, form).boxed(),
+        (GET, &[file]) => csv::file(page, file),
         _ => std::future::ready(Err(http::not_found())).boxed(),
     }
 }
 
-fn refusal(visit: Option<&Visit>, request: &Parts, problem: &Problem) -> Response {
+fn error_response(page: Option<&PageContext>, request: &Parts, problem: &Problem) -> Response {
     if problem.kind == ProblemKind::NotAuthenticated {
-        return sign_in::ask(request);
+        return sign_in::redirect_to_form(request);
     }
     // Suggest a reload, which is safe because it resends the same request ID. Filling in the form again would generate
     // a new ID.
     let may_reload = problem.kind == ProblemKind::Failed && request.method == Method::POST;
-    layout::problem_page(visit, problem, may_reload)
+    layout::render_error_page(page, problem, may_reload)
 }

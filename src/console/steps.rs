@@ -16,7 +16,7 @@ pub(super) struct Step<'a> {
     pub thinking_ms: Option<i64>,
 }
 
-pub(super) fn steps(events: &[pb::GameEvent]) -> Vec<Step<'_>> {
+pub(super) fn split_into_steps(events: &[pb::GameEvent]) -> Vec<Step<'_>> {
     let is_clock = |event: &pb::GameEvent| matches!(event.r#type(), Type::TimeBankUsed | Type::ClockRestarted);
     let groups =
         events.chunk_by(|one, next| is_clock(one) || matches!(next.r#type(), Type::AntePaid | Type::CardsDealt));
@@ -33,7 +33,7 @@ pub(super) fn steps(events: &[pb::GameEvent]) -> Vec<Step<'_>> {
 }
 
 /// Returns the state of the hand after the step at `index`. `last` is the state after the final step.
-pub(super) fn hand_after(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> pb::Hand {
+pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> pb::Hand {
     let Some(next) = steps.get(index + 1).map(|step| step.event) else { return last.clone() };
     let seated = |player: &pb::HandPlayer| pb::HandPlayer {
         seat: player.seat,
@@ -52,7 +52,7 @@ pub(super) fn hand_after(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> p
         ..pb::Hand::default()
     };
     for event in steps[..=index].iter().flat_map(|step| step.events) {
-        apply(&mut hand, event);
+        apply_event(&mut hand, event);
     }
     for (player, at_end) in hand.players.iter_mut().zip(&last.players) {
         if player.status() == Status::Shown && (&player.cards, &hand.common_card) == (&at_end.cards, &last.common_card)
@@ -63,11 +63,11 @@ pub(super) fn hand_after(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> p
     }
     hand.total_pot = hand.players.iter().map(|player| player.paid_in).sum();
     let pot = |parts: &Vec<i64>| pb::Pot { amount: parts.iter().sum(), ..pb::Pot::default() };
-    hand.pots = contributions(&hand).iter().map(pot).collect();
+    hand.pots = pot_contributions(&hand).iter().map(pot).collect();
     hand
 }
 
-fn apply(hand: &mut pb::Hand, event: &pb::GameEvent) {
+fn apply_event(hand: &mut pb::Hand, event: &pb::GameEvent) {
     let kind = event.r#type();
     if matches!(kind, Type::StreetDealt | Type::HandShown | Type::PotWon) {
         hand.street = hand.street.max(event.street);
@@ -97,7 +97,7 @@ fn apply(hand: &mut pb::Hand, event: &pb::GameEvent) {
 }
 
 /// Returns each player's contribution to each pot, indexed by pot and then by player (R34).
-pub(super) fn contributions(hand: &pb::Hand) -> Vec<Vec<i64>> {
+pub(super) fn pot_contributions(hand: &pb::Hand) -> Vec<Vec<i64>> {
     let seat = |player: &pb::HandPlayer| u8::try_from(player.seat).ok().and_then(Seat::new);
     let is_playing = hand.status() == pb::HandStatus::Playing;
     let put_in = PerSeat::from_fn(|at| {

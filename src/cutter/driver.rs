@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::machine::{Call, Cutter, End, MAX_NOT_SHOWN};
+use super::machine::{Cutter, CutterCall, MAX_NOT_SHOWN, StopReason};
 use super::notice::Notice;
 use crate::client::{Client, Failed, follow};
 use crate::engine::{Cut, PlayerId};
@@ -15,110 +15,112 @@ use crate::pb;
 use crate::world::World;
 
 /// How long a stream may be silent before it counts as lost. This equals three heartbeat intervals.
-const SILENCE: Duration = Duration::from_secs(45);
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(45);
 /// The error reasons after which a stream must restart without its resume token. Restarting loses no hand, because a
 /// resumed stream also shows only the latest one.
-const CANNOT_RESUME: [&str; 2] = ["RESUME_TOKEN_INVALID", "HAND_ARCHIVED"];
+const UNRESUMABLE_REASONS: [&str; 2] = ["RESUME_TOKEN_INVALID", "HAND_ARCHIVED"];
 /// The timeout for each attempt of a call.
-const ATTEMPT: Duration = Duration::from_secs(2);
-/// The delay before the first retry. It doubles after each failure, up to `LONGEST_PAUSE`.
-const FIRST_PAUSE: Duration = Duration::from_millis(25);
-const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The delay before the first retry. It doubles after each failure, up to `MAX_BACKOFF`.
+const INITIAL_BACKOFF: Duration = Duration::from_millis(25);
+const MAX_BACKOFF: Duration = Duration::from_secs(1);
 
-/// Cuts decks until the table closes. `save` must sync its lines to disk, and `tell` must not block.
-pub(crate) async fn drive(
+/// Cuts decks until the table closes. `save` must sync its lines to disk, and `on_notice` must not block.
+pub(crate) async fn run_cutter(
     client: Client,
     mut cutter: Cutter,
     mut save: impl FnMut(&str) -> Result<()>,
-    mut tell: impl FnMut(Notice),
+    mut on_notice: impl FnMut(Notice),
 ) -> Result<()> {
     let (world, table_id, player_id) = (World::system(), cutter.table.to_string(), cutter.player.as_str().to_owned());
     let watch = || follow(&client, &table_id, &player_id);
-    let (mut updates, mut has_token, mut is_connected) = (watch(), false, true);
+    let (mut updates, mut has_resume_token, mut is_connected) = (watch(), false, true);
     // Calls run concurrently with the stream, so that a hanging call cannot cause a missed hand.
     let mut calls: JoinSet<Option<Notice>> = JoinSet::new();
     loop {
-        let news = tokio::select! {
-            news = timeout(SILENCE, updates.recv()) => news.ok().flatten(),
+        let received = tokio::select! {
+            received = timeout(SILENCE_TIMEOUT, updates.recv()) => received.ok().flatten(),
             Some(ended) = calls.join_next() => {
                 if let Ok(Some(refusal)) = ended {
-                    tell(refusal);
+                    on_notice(refusal);
                 }
                 continue;
             }
         };
-        let message = match news {
+        let message = match received {
             Some(Ok(message)) => Ok(message),
             Some(Err(lost)) if lost.again => Err(lost.message),
-            Some(Err(refused)) if has_token && CANNOT_RESUME.contains(&refused.reason.as_str()) => {
-                (updates, has_token) = (watch(), false);
+            Some(Err(refused)) if has_resume_token && UNRESUMABLE_REASONS.contains(&refused.reason.as_str()) => {
+                (updates, has_resume_token) = (watch(), false);
                 continue;
             }
             Some(Err(refused)) => return Err(refused.into()),
             None => {
-                (updates, has_token) = (watch(), false);
-                Err(format!("the service has sent nothing for {SILENCE:?}"))
+                (updates, has_resume_token) = (watch(), false);
+                Err(format!("the service has sent nothing for {SILENCE_TIMEOUT:?}"))
             }
         };
         if std::mem::replace(&mut is_connected, message.is_ok()) != message.is_ok() {
-            tell(message.as_ref().err().cloned().map_or(Notice::Connected, Notice::Disconnected));
+            on_notice(message.as_ref().err().cloned().map_or(Notice::Connected, Notice::Disconnected));
         }
         let Ok(message) = message else { continue };
-        let effects = cutter.see(&message, Cut(world.random()?));
-        has_token = true;
+        let effects = cutter.handle_message(&message, Cut(world.random()?));
+        has_resume_token = true;
         if !effects.lines.is_empty() {
             save(&effects.lines)?;
         }
         if let Some(call) = effects.call {
             let ids = [table_id.clone(), player_id.clone(), hex::encode(world.random::<16>()?)];
             calls.abort_all();
-            calls.spawn(send(client.clone(), call, ids));
+            calls.spawn(send_with_retries(client.clone(), call, ids));
         }
-        effects.notices.into_iter().for_each(&mut tell);
+        effects.notices.into_iter().for_each(&mut on_notice);
         match effects.end {
-            Some(End::TableClosed) => return Ok(()),
-            Some(End::TooManyNotShown) => bail!("the house has skipped more than {MAX_NOT_SHOWN} hand numbers at once"),
+            Some(StopReason::TableClosed) => return Ok(()),
+            Some(StopReason::TooManyNotShown) => {
+                bail!("the house has skipped more than {MAX_NOT_SHOWN} hand numbers at once")
+            }
             None => {}
         }
     }
 }
 
 /// Spawns tasks that cut for `players` until the returned set is dropped. The tasks save no receipts.
-pub(crate) fn cut_for_bots(client: &Client, table: TableId, players: Vec<PlayerId>) -> JoinSet<Result<()>> {
-    players.into_iter().map(|player| drive(client.clone(), Cutter::new(table, player), |_| Ok(()), drop)).collect()
+pub(crate) fn spawn_bot_cutters(client: &Client, table: TableId, players: Vec<PlayerId>) -> JoinSet<Result<()>> {
+    players.into_iter().map(|player| run_cutter(client.clone(), Cutter::new(table, player), |_| Ok(()), drop)).collect()
 }
 
 /// Retries a call until the dealer responds, and returns a notice if the call is rejected. `ids` holds the table,
 /// player and request IDs.
-async fn send(mut client: Client, call: Call, ids: [String; 3]) -> Option<Notice> {
-    let mut pause = FIRST_PAUSE;
+async fn send_with_retries(mut client: Client, call: CutterCall, ids: [String; 3]) -> Option<Notice> {
+    let mut backoff = INITIAL_BACKOFF;
     let reason = loop {
-        match timeout(ATTEMPT, Box::pin(attempt(&mut client, &call, ids.clone()))).await {
+        match timeout(ATTEMPT_TIMEOUT, Box::pin(send_once(&mut client, &call, ids.clone()))).await {
             Ok(Ok(())) => return None,
             // Retry on an expired token, which may be renewed soon. For other rejections, keep only the reason, because
             // the message could contain the cut.
             Ok(Err(failed)) if !failed.again && failed.reason != "NOT_AUTHENTICATED" => break failed.reason,
-            _ => sleep(pause).await,
+            _ => sleep(backoff).await,
         }
-        pause = LONGEST_PAUSE.min(pause * 2);
+        backoff = MAX_BACKOFF.min(backoff * 2);
     };
     Some(match call {
-        Call::Pledge(_) => Notice::PledgeRefused(reason),
-        Call::Cut { number, .. } => Notice::CutRefused(number, reason),
+        CutterCall::Pledge(_) => Notice::PledgeRefused(reason),
+        CutterCall::Cut { number, .. } => Notice::CutRefused(number, reason),
     })
 }
 
-async fn attempt(
+async fn send_once(
     client: &mut Client,
-    call: &Call,
+    call: &CutterCall,
     [table_id, player_id, request_id]: [String; 3],
 ) -> Result<(), Failed> {
     match call {
-        Call::Pledge(pledge) => {
+        CutterCall::Pledge(pledge) => {
             let pledge = pledge.bytes().to_vec();
             client.fairness.pledge_cut(pb::PledgeCutRequest { table_id, player_id, pledge, request_id }).await?;
         }
-        Call::Cut { hand, cut, next_pledge, .. } => {
+        CutterCall::Cut { hand, cut, next_pledge, .. } => {
             let (hand_id, cut, next_pledge) = (hand.to_string(), cut.0.to_vec(), next_pledge.bytes().to_vec());
             client.fairness.cut(pb::CutRequest { hand_id, player_id, cut, next_pledge, request_id }).await?;
         }

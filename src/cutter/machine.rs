@@ -5,15 +5,15 @@ use std::collections::{BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
 
 use super::notice::Notice;
-use super::saved::Saved;
-use super::shown::{self, Shown, has_cut_time};
+use super::receipt_index::ReceiptIndex;
+use super::shown::{self, ShownHand, has_cut_time};
 use crate::engine::{Cut, PlayerId, Pledge, Seat};
-use crate::evidence::receipts::{Receipt, Receipts, Seen};
+use crate::evidence::receipts::{Receipt, ReceiptKind, Receipts};
 use crate::fairness::pledge_of;
 use crate::ledger::{HandId, TableId};
 use crate::pb;
 
-const MAX_UNUSED: usize = 8;
+const MAX_UNUSED_CUTS: usize = 8;
 /// The maximum number of receipts that one message can produce for hands that were not shown.
 pub(super) const MAX_NOT_SHOWN: usize = 10_000;
 
@@ -23,18 +23,18 @@ pub struct Effects {
     /// The receipts to append, each ending in LF. They must be on disk before `call` is sent.
     pub lines: String,
     /// The call to send, which supersedes any call still in flight.
-    pub call: Option<Call>,
+    pub call: Option<CutterCall>,
     pub notices: Vec<Notice>,
-    pub end: Option<End>,
+    pub end: Option<StopReason>,
 }
 
-pub enum Call {
+pub enum CutterCall {
     Pledge(Pledge),
     Cut { hand: HandId, number: u64, cut: Cut, next_pledge: Pledge },
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum End {
+pub enum StopReason {
     TableClosed,
     TooManyNotShown,
 }
@@ -43,24 +43,24 @@ pub enum End {
 pub struct Cutter {
     pub(super) table: TableId,
     pub(super) player: PlayerId,
-    saved: Saved,
+    saved: ReceiptIndex,
     /// The pledged cuts that have not been sent yet, oldest first.
     unused: VecDeque<(Pledge, Cut)>,
     /// The pledge of the latest cut that was sent.
-    sent: Option<Pledge>,
+    sent_pledge: Option<Pledge>,
     /// The latest hand number as of the previous message.
-    latest: u64,
+    latest_hand: u64,
     has_watched: bool,
     /// The pending range of uncounted hands. It is written once the file has a line whose hand number it can repeat.
     not_counted: Option<(u64, u64)>,
-    stay: Stay,
+    session: SeatSession,
     /// The last reported reason why the player cannot cut, if it still applies.
     obstacle: Option<Notice>,
 }
 
 /// The state that is reset when the player leaves their seat.
 #[derive(Default)]
-struct Stay {
+struct SeatSession {
     seat: Option<Seat>,
     /// Whether the player is sitting out. Always false at a tournament table.
     is_sitting_out: bool,
@@ -70,23 +70,23 @@ struct Stay {
     is_unconfirmed: bool,
     last_cut: Option<u64>,
     /// The hand number of the latest `OtherPledge` warning.
-    warned: Option<u64>,
+    warned_hand: Option<u64>,
 }
 
 impl Cutter {
     /// Creates a cutter with no saved receipts.
     pub fn new(table: TableId, player: PlayerId) -> Cutter {
-        let (saved, stay) = (Saved::default(), Stay::default());
+        let (saved, session) = (ReceiptIndex::default(), SeatSession::default());
         Cutter {
             table,
             player,
             saved,
             unused: VecDeque::new(),
-            sent: None,
-            latest: 0,
+            sent_pledge: None,
+            latest_hand: 0,
             has_watched: false,
             not_counted: None,
-            stay,
+            session,
             obstacle: None,
         }
     }
@@ -95,7 +95,7 @@ impl Cutter {
     ///
     /// # Errors
     /// Reports the first line that is neither a receipt nor torn.
-    pub fn remember(&mut self, file: &str) -> Result<(), String> {
+    pub fn load_receipts(&mut self, file: &str) -> Result<(), String> {
         let mut receipts = Receipts::default();
         receipts.add_file(file)?;
         for receipt in receipts.all().filter(|it| it.table == self.table && it.player == self.player) {
@@ -105,36 +105,36 @@ impl Cutter {
     }
 
     /// Runs the five steps for one message, and returns their effects. `fresh` must be newly generated random bytes.
-    pub fn see(&mut self, message: &pb::WatchTableResponse, fresh: Cut) -> Effects {
+    pub fn handle_message(&mut self, message: &pb::WatchTableResponse, fresh: Cut) -> Effects {
         let mut effects = Effects::default();
         let Some(table) = &message.table else { return effects };
-        let hand = table.hand.as_ref().and_then(|hand| Shown::of(hand, &self.player));
-        let named = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
-        let latest = shown::number(named.max(table.next_hand_number.saturating_sub(1)));
-        let since = std::mem::replace(&mut self.latest, latest) + 1..=latest;
+        let hand = table.hand.as_ref().and_then(|hand| ShownHand::from_message(hand, &self.player));
+        let shown_number = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
+        let latest = shown::decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
+        let new_numbers = std::mem::replace(&mut self.latest_hand, latest) + 1..=latest;
         let is_first = !std::mem::replace(&mut self.has_watched, true);
-        let sat_out_in = self.stay.seat.filter(|_| self.stay.is_sitting_out);
-        self.note_not_shown(since.clone(), hand.as_ref(), &mut effects);
+        let sat_out_seat = self.session.seat.filter(|_| self.session.is_sitting_out);
+        self.record_hands_not_shown(new_numbers.clone(), hand.as_ref(), &mut effects);
         if effects.end.is_some() {
             return effects;
         }
         let own = table.players.iter().find(|seated| seated.player_id == self.player.as_str());
-        let seat = own.and_then(|own| shown::seat(own.seat));
+        let seat = own.and_then(|own| shown::decode_seat(own.seat));
         // A single message can cover the player both leaving and sitting down again.
         let mut own_events = message.events.iter().filter(|event| event.player_id == self.player.as_str());
-        if seat != self.stay.seat || own_events.any(|event| event.r#type() == pb::GameEventType::SeatLeft) {
-            self.stay = Stay { seat, ..Stay::default() };
+        if seat != self.session.seat || own_events.any(|event| event.r#type() == pb::GameEventType::SeatLeft) {
+            self.session = SeatSession { seat, ..SeatSession::default() };
         }
-        self.stay.is_sitting_out = own.is_some_and(|own| own.sitting_out) && shown::is_cash(table);
+        self.session.is_sitting_out = own.is_some_and(|own| own.sitting_out) && shown::is_cash_table(table);
         if let Some(hand) = &hand {
-            effects.call = self.cut(hand, fresh, &mut effects);
-            self.note(hand, &mut effects);
+            effects.call = self.cut_if_awaited(hand, fresh, &mut effects);
+            self.record_shown_hand(hand, &mut effects);
         }
         if !is_first {
-            self.note_not_counted(since, hand.as_ref(), sat_out_in, &mut effects);
+            self.record_uncounted_range(new_numbers, hand.as_ref(), sat_out_seat, &mut effects);
         }
         if table.status() == pb::TableStatus::Closed {
-            return Effects { end: Some(End::TableClosed), ..effects };
+            return Effects { end: Some(StopReason::TableClosed), ..effects };
         }
         let obstacle =
             if has_cut_time(table) { seat.is_none().then_some(Notice::NoSeat) } else { Some(Notice::NoCutTime) };
@@ -145,52 +145,63 @@ impl Cutter {
         // Do not pledge while our `Cut` call is pending, because it carries the next pledge. This also ensures that
         // `fresh` is used at most once.
         let awaited = hand.and_then(|hand| hand.awaited);
-        let is_cutting = self.sent.as_ref().is_some_and(|sent| awaited == Some(&sent.bytes()[..]));
+        let is_cutting = self.sent_pledge.as_ref().is_some_and(|sent| awaited == Some(&sent.bytes()[..]));
         if let Some(own) = own.filter(|_| self.obstacle.is_none() && !is_cutting) {
-            self.pledge(shown::number(table.next_hand_number), &own.cut_pledge, fresh, &mut effects);
+            self.pledge_if_needed(
+                shown::decode_hand_number(table.next_hand_number),
+                &own.cut_pledge,
+                fresh,
+                &mut effects,
+            );
         }
         effects
     }
 
     /// Saves a receipt for each hand that was not shown while the player was seated (step 1).
-    fn note_not_shown(&mut self, since: RangeInclusive<u64>, hand: Option<&Shown<'_>>, effects: &mut Effects) {
-        let Some(seat) = self.stay.seat else { return };
-        let without_player = hand.filter(|hand| hand.seat.is_none() && since.contains(&hand.number));
+    fn record_hands_not_shown(
+        &mut self,
+        new_numbers: RangeInclusive<u64>,
+        hand: Option<&ShownHand<'_>>,
+        effects: &mut Effects,
+    ) {
+        let Some(seat) = self.session.seat else { return };
+        let without_player = hand.filter(|hand| hand.seat.is_none() && new_numbers.contains(&hand.number));
         let not_dealt_in = without_player.map(|hand| Notice::NotDealtIn(hand.number));
-        if self.stay.is_sitting_out {
+        if self.session.is_sitting_out {
             effects.notices.extend(not_dealt_in);
             return;
         }
-        let is_known =
-            |number: &u64| hand.is_some_and(|it| it.number == *number) || self.saved.numbers.contains(number);
-        let mut missing = since.filter(|number| !is_known(number));
+        let is_known = |number: &u64| {
+            hand.is_some_and(|shown_hand| shown_hand.number == *number) || self.saved.numbers.contains(number)
+        };
+        let mut missing = new_numbers.filter(|number| !is_known(number));
         let numbers: Vec<u64> = missing.by_ref().take(MAX_NOT_SHOWN).collect();
-        effects.end = missing.next().map(|_| End::TooManyNotShown);
+        effects.end = missing.next().map(|_| StopReason::TooManyNotShown);
         let runs = numbers.chunk_by(|a, b| a + 1 == *b);
         effects.notices.extend(runs.map(|run| Notice::NotShown(run[0], run[run.len() - 1])));
         effects.notices.extend(not_dealt_in);
         for number in numbers {
-            self.save(number, seat, Seen::Nothing, effects);
+            self.save_receipt(number, seat, ReceiptKind::NotShown, effects);
         }
     }
 
     /// Saves a receipt and returns the `Cut` call, if the hand awaits one of our unused cuts (step 2).
-    fn cut(&mut self, hand: &Shown<'_>, fresh: Cut, effects: &mut Effects) -> Option<Call> {
+    fn cut_if_awaited(&mut self, hand: &ShownHand<'_>, fresh: Cut, effects: &mut Effects) -> Option<CutterCall> {
         let (number, seat, opening) = (hand.number, hand.seat?, hand.opening?);
-        let index = self.find_unused(hand.awaited?).filter(|_| !self.saved.cut_numbers.contains(&number))?;
+        let index = self.find_unused_cut(hand.awaited?).filter(|_| !self.saved.cut_numbers.contains(&number))?;
         let (pledge, cut) = self.unused.remove(index)?;
-        self.save(number, seat, Seen::Cut(hand.id, opening, pledge.clone()), effects);
-        (self.sent, self.stay.last_cut, self.stay.is_unconfirmed) = (Some(pledge), Some(number), false);
+        self.save_receipt(number, seat, ReceiptKind::Cut(hand.id, opening, pledge.clone()), effects);
+        (self.sent_pledge, self.session.last_cut, self.session.is_unconfirmed) = (Some(pledge), Some(number), false);
         effects.notices.push(Notice::Cutting(number));
-        Some(Call::Cut { hand: hand.id, number, cut, next_pledge: self.keep(fresh) })
+        Some(CutterCall::Cut { hand: hand.id, number, cut, next_pledge: self.store_unused_cut(fresh) })
     }
 
     /// Saves a receipt for a hand that was not cut, or for a second opening (step 3). Does nothing directly after a
     /// cut.
-    fn note(&mut self, hand: &Shown<'_>, effects: &mut Effects) {
-        let Shown { id, number, .. } = *hand;
+    fn record_shown_hand(&mut self, hand: &ShownHand<'_>, effects: &mut Effects) {
+        let ShownHand { id, number, .. } = *hand;
         if let Some(seat) = hand.seat.filter(|seat| !self.saved.hands.contains(&(number, id, *seat))) {
-            self.save(number, seat, Seen::Hand(id), effects);
+            self.save_receipt(number, seat, ReceiptKind::Hand(id), effects);
             effects.notices.push(match hand.awaited {
                 _ if self.saved.cut_numbers.contains(&number) => Notice::Replaced(number),
                 Some(_) => Notice::UnknownCut(number),
@@ -200,28 +211,28 @@ impl Cutter {
         if let Some(&(number, seat)) = self.saved.cuts.get(&id)
             && let Some(other) = hand.opening.filter(|opening| !self.saved.openings.contains(&(id, opening.0)))
         {
-            self.save(number, seat, Seen::OtherOpening(id, other), effects);
+            self.save_receipt(number, seat, ReceiptKind::OtherOpening(id, other), effects);
             effects.notices.push(Notice::SecondOpening(number));
         }
     }
 
-    /// Saves the range of new hands that have no receipt (step 4). `sat_out_in` is the player's seat if the previous
+    /// Saves the range of new hands that have no receipt (step 4). `sat_out_seat` is the player's seat if the previous
     /// message showed them sitting out.
-    fn note_not_counted(
+    fn record_uncounted_range(
         &mut self,
-        since: RangeInclusive<u64>,
-        hand: Option<&Shown<'_>>,
-        sat_out_in: Option<Seat>,
+        new_numbers: RangeInclusive<u64>,
+        hand: Option<&ShownHand<'_>>,
+        sat_out_seat: Option<Seat>,
         effects: &mut Effects,
     ) {
-        let mut missing = since.filter(|number| !self.saved.numbers.contains(number));
+        let mut missing = new_numbers.filter(|number| !self.saved.numbers.contains(number));
         let mut repeated = self.saved.last;
         if let Some(first) = missing.next() {
             let last = missing.next_back().unwrap_or(first);
             let (low, high) = self.not_counted.unwrap_or((first, last));
             self.not_counted = Some((low.min(first), high.max(last)));
             let was_shown = first == last && hand.is_some_and(|hand| hand.number == first);
-            if let Some(seat) = sat_out_in.filter(|_| !was_shown) {
+            if let Some(seat) = sat_out_seat.filter(|_| !was_shown) {
                 effects.notices.push(Notice::NotCounted(first, last));
                 repeated = repeated.or(Some((first, seat)));
             }
@@ -229,36 +240,36 @@ impl Cutter {
         if let Some((number, seat)) = repeated
             && let Some((first, last)) = self.not_counted.take()
         {
-            self.save(number, seat, Seen::NotCounted(first, last), effects);
+            self.save_receipt(number, seat, ReceiptKind::NotCounted(first, last), effects);
         }
     }
 
     /// Pledges a new cut if one is needed (step 5). `held` is the pledge that the table shows for hand number `next`.
-    fn pledge(&mut self, next: u64, held: &[u8], fresh: Cut, effects: &mut Effects) {
-        if self.find_unused(held).is_some() {
-            effects.notices.extend(std::mem::take(&mut self.stay.is_unconfirmed).then_some(Notice::Ready(next)));
+    fn pledge_if_needed(&mut self, next: u64, held: &[u8], fresh: Cut, effects: &mut Effects) {
+        if self.find_unused_cut(held).is_some() {
+            effects.notices.extend(std::mem::take(&mut self.session.is_unconfirmed).then_some(Notice::Ready(next)));
             return;
         }
         if self.saved.cut_numbers.contains(&next) {
             return;
         }
-        if !held.is_empty() && self.stay.warned.replace(next) != Some(next) {
+        if !held.is_empty() && self.session.warned_hand.replace(next) != Some(next) {
             effects.notices.push(Notice::OtherPledge(next));
         }
-        if self.stay.pledged.insert(next) {
-            let lost_with = self.stay.last_cut.filter(|last| held.is_empty() && last + 1 == next);
+        if self.session.pledged.insert(next) {
+            let lost_with = self.session.last_cut.filter(|last| held.is_empty() && last + 1 == next);
             effects.notices.extend(lost_with.map(Notice::PledgeMissing));
-            effects.call = Some(Call::Pledge(self.keep(fresh)));
-            self.stay.is_unconfirmed = true;
+            effects.call = Some(CutterCall::Pledge(self.store_unused_cut(fresh)));
+            self.session.is_unconfirmed = true;
         }
     }
 
-    fn find_unused(&self, pledge: &[u8]) -> Option<usize> {
+    fn find_unused_cut(&self, pledge: &[u8]) -> Option<usize> {
         self.unused.iter().position(|(own, _)| own.bytes() == pledge)
     }
 
-    fn keep(&mut self, cut: Cut) -> Pledge {
-        if self.unused.len() == MAX_UNUSED {
+    fn store_unused_cut(&mut self, cut: Cut) -> Pledge {
+        if self.unused.len() == MAX_UNUSED_CUTS {
             self.unused.pop_front();
         }
         let pledge = pledge_of(&cut);
@@ -266,8 +277,8 @@ impl Cutter {
         pledge
     }
 
-    fn save(&mut self, number: u64, seat: Seat, what: Seen, effects: &mut Effects) {
-        let receipt = Receipt { table: self.table, number, player: self.player.clone(), seat, seen: what };
+    fn save_receipt(&mut self, number: u64, seat: Seat, seen: ReceiptKind, effects: &mut Effects) {
+        let receipt = Receipt { table: self.table, number, player: self.player.clone(), seat, kind: seen };
         self.saved.add(&receipt);
         effects.lines += &receipt.to_string();
         effects.lines.push('\n');

@@ -5,10 +5,10 @@
 mod driver;
 mod machine;
 mod notice;
-mod saved;
+mod receipt_index;
 mod shown;
 
-pub(crate) use driver::{cut_for_bots, drive};
-pub use machine::{Call, Cutter, Effects, End};
+pub(crate) use driver::{run_cutter, spawn_bot_cutters};
+pub use machine::{Cutter, CutterCall, Effects, StopReason};
 pub use notice::Notice;
 pub(crate) use shown::has_cut_time;

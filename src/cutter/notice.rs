@@ -38,8 +38,8 @@ impl Notice {
     }
 
     /// Returns the text of the notice. A warning may contain text from the house, which the caller must escape.
-    pub(crate) fn in_words(&self) -> String {
-        const OTHER: &str = "from an earlier run, another device or the house";
+    pub(crate) fn describe(&self) -> String {
+        const FOREIGN_SOURCE: &str = "from an earlier run, another device or the house";
         match self {
             Notice::NoCutTime => "This table has no cut_time, so nobody can cut. Waiting until it has one.".to_owned(),
             Notice::NoSeat => {
@@ -61,7 +61,9 @@ impl Notice {
                 format!("hands {first} to {last} were not cut, because the house did not show them in time")
             }
             Notice::NotAwaited(hand) => format!("hand {hand} is not waiting for your cut, so this run did not cut it"),
-            Notice::UnknownCut(hand) => format!("hand {hand} was not cut, because your seat has a pledge {OTHER}"),
+            Notice::UnknownCut(hand) => {
+                format!("hand {hand} was not cut, because your seat has a pledge {FOREIGN_SOURCE}")
+            }
             Notice::Replaced(hand) => {
                 format!("hand {hand} was not cut again: the house changed the hand or your seat after your cut")
             }
@@ -72,7 +74,7 @@ impl Notice {
                 format!("your cut for hand {hand} may have been missed: the table lacks the pledge sent with it")
             }
             Notice::OtherPledge(hand) => {
-                format!("the pledge for hand {hand} is {OTHER}. Cut on only one device at a time")
+                format!("the pledge for hand {hand} is {FOREIGN_SOURCE}. Cut on only one device at a time")
             }
             Notice::CutRefused(hand, why) => format!("the house refused your cut for hand {hand}: {why}"),
             Notice::PledgeRefused(why) => format!("the house refused your pledge: {why}"),

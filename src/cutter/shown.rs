@@ -8,7 +8,7 @@ use crate::pb;
 use crate::record::Hash;
 
 /// A hand shown by the house, whose fields are all valid for a receipt.
-pub(super) struct Shown<'a> {
+pub(super) struct ShownHand<'a> {
     pub id: HandId,
     pub number: u64,
     /// The player's seat, if they are dealt in.
@@ -19,16 +19,16 @@ pub(super) struct Shown<'a> {
     pub awaited: Option<&'a [u8]>,
 }
 
-impl<'a> Shown<'a> {
-    pub fn of(hand: &'a pb::Hand, player: &PlayerId) -> Option<Shown<'a>> {
+impl<'a> ShownHand<'a> {
+    pub fn from_message(hand: &'a pb::Hand, player: &PlayerId) -> Option<ShownHand<'a>> {
         let id = Uuid::try_parse(&hand.hand_id).ok().filter(|id| id.to_string() == hand.hand_id)?;
         let own = hand.players.iter().find(|dealt| dealt.player_id == player.as_str()).map(|dealt| dealt.seat);
         let awaited = hand.cut.iter().flat_map(|wait| &wait.awaited).find(|awaited| Some(awaited.seat) == own);
         let opening = hand.cut.as_ref().map(|wait| wait.opening.as_slice().try_into().map(Hash));
-        Some(Shown {
+        Some(ShownHand {
             id: HandId(id.into_bytes()),
-            number: Some(number(hand.hand_number)).filter(|number| *number > 0)?,
-            seat: own.map_or(Some(None), |own| seat(own).map(Some))?,
+            number: Some(decode_hand_number(hand.hand_number)).filter(|number| *number > 0)?,
+            seat: own.map_or(Some(None), |own| decode_seat(own).map(Some))?,
             opening: opening.transpose().ok()?,
             awaited: awaited.map(|awaited| awaited.pledge.as_slice()),
         })
@@ -36,16 +36,16 @@ impl<'a> Shown<'a> {
 }
 
 /// Converts a hand number from a message. A negative number becomes 0, which means no hand.
-pub(super) fn number(shown: i32) -> u64 {
+pub(super) fn decode_hand_number(shown: i32) -> u64 {
     shown.try_into().unwrap_or(0)
 }
 
-pub(super) fn seat(shown: i32) -> Option<Seat> {
+pub(super) fn decode_seat(shown: i32) -> Option<Seat> {
     Seat::new(shown.try_into().ok()?)
 }
 
 /// Returns whether this is a cash table. A tournament table differs in dealing in players who sit out (R42).
-pub(super) fn is_cash(table: &pb::Table) -> bool {
+pub(super) fn is_cash_table(table: &pb::Table) -> bool {
     table.level.is_none() && table.settings.as_ref().is_none_or(|settings| settings.tournament.is_none())
 }
 

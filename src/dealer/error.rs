@@ -54,7 +54,7 @@ pub enum DealerError {
         turn: Option<Box<Turn>>,
     },
     /// The wallet has too few chips.
-    #[error("{} has {balance} chips in the wallet{}, but needs {needed}", player.owner(), of_currency(player))]
+    #[error("{} has {balance} chips in the wallet{}, but needs {needed}", player.owner(), currency_suffix(player))]
     BalanceTooLow {
         /// The key of the wallet.
         player: PlayerId,
@@ -183,12 +183,12 @@ impl std::fmt::Display for InvalidFields {
 
 impl DealerError {
     /// Returns the error for a hand whose records cannot be replayed.
-    pub(super) fn bad_hand(id: HandId, why: &Wrong) -> DealerError {
+    pub(super) fn from_hand_error(id: HandId, why: &Wrong) -> DealerError {
         why.newer.map_or_else(|| DealerError::Corrupt(format!("hand {id}: {why}")), DealerError::FormatTooNew)
     }
 
     /// Returns the error for a table whose record cannot be read.
-    pub(super) fn bad_table(id: TableId, why: &Wrong) -> DealerError {
+    pub(super) fn from_table_error(id: TableId, why: &Wrong) -> DealerError {
         why.newer.map_or_else(|| DealerError::Corrupt(format!("table {id}: {why}")), DealerError::FormatTooNew)
     }
 
@@ -216,7 +216,7 @@ impl DealerError {
 
 /// Runs background work for one table, and converts a panic into an error. The panic must not end the process, because
 /// a restarted dealer would panic on the same table again.
-pub(super) fn isolated<T>(
+pub(super) fn catch_panic<T>(
     work: impl Future<Output = Result<T, DealerError>>,
 ) -> impl Future<Output = Result<T, DealerError>> {
     let panicked =
@@ -270,7 +270,7 @@ impl From<RecordError> for DealerError {
 }
 
 /// Formats a wallet's currency for an error message. Returns an empty string for the default currency.
-fn of_currency(key: &PlayerId) -> String {
+fn currency_suffix(key: &PlayerId) -> String {
     let currency = key.currency();
     if currency.is_default() { String::new() } else { format!(" for the currency {currency}") }
 }

@@ -33,7 +33,7 @@ impl Default for Limits {
 const LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum number of queued reads.
-const WAITING_READS: u32 = 4_096;
+const MAX_WAITING_READS: u32 = 4_096;
 
 /// A semaphore that rejects a request instead of queueing it.
 #[derive(Debug)]
@@ -54,7 +54,7 @@ impl Quota {
 }
 
 /// Acquires a lock, or fails with [`DealerError::Busy`] after [`LOCK_TIMEOUT`].
-pub(super) async fn lock<T>(mutex: &Mutex<T>) -> Result<MutexGuard<'_, T>, DealerError> {
+pub(super) async fn lock_with_timeout<T>(mutex: &Mutex<T>) -> Result<MutexGuard<'_, T>, DealerError> {
     // Usually the lock is free, and no timer is needed.
     if let Ok(guard) = mutex.try_lock() {
         return Ok(guard);
@@ -63,15 +63,15 @@ pub(super) async fn lock<T>(mutex: &Mutex<T>) -> Result<MutexGuard<'_, T>, Deale
 }
 
 /// The permits and the queue for one kind of read.
-struct Readers {
+struct ReadQueue {
     waiting: Quota,
     running: Semaphore,
 }
 
-impl Readers {
-    fn new(limits: &Limits) -> Readers {
+impl ReadQueue {
+    fn new(limits: &Limits) -> ReadQueue {
         let running = Semaphore::new(limits.reads.max(1) as usize);
-        Readers { waiting: Quota::new(Crowd::Reads, WAITING_READS), running }
+        ReadQueue { waiting: Quota::new(Crowd::Reads, MAX_WAITING_READS), running }
     }
 
     /// Waits for a permit. Fails if the caller has stopped waiting by then, so that the read is skipped.
@@ -88,9 +88,9 @@ impl Readers {
 /// delay play.
 pub(super) struct Permits {
     commands: Quota,
-    reads: Readers,
-    lists: Readers,
-    reports: Readers,
+    reads: ReadQueue,
+    lists: ReadQueue,
+    reports: ReadQueue,
     reconciliations: Arc<Semaphore>,
     search: Mutex<()>,
 }
@@ -99,43 +99,47 @@ impl Permits {
     pub fn new(limits: &Limits) -> Permits {
         Permits {
             commands: Quota::new(Crowd::Commands, limits.commands),
-            reads: Readers::new(limits),
-            lists: Readers::new(limits),
-            reports: Readers::new(limits),
+            reads: ReadQueue::new(limits),
+            lists: ReadQueue::new(limits),
+            reports: ReadQueue::new(limits),
             reconciliations: Arc::new(Semaphore::new(1)),
             search: Mutex::default(),
         }
     }
 
-    pub fn command(&self) -> Result<SemaphorePermit<'_>, DealerError> {
+    pub fn try_acquire_command(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         self.commands.try_acquire()
     }
 
     /// Waits for a permit to read data that play depends on: tables, the lobby, recent hands and balances.
-    pub async fn read(&self) -> Result<SemaphorePermit<'_>, DealerError> {
+    pub async fn acquire_read(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         self.reads.acquire().await
     }
 
     /// Waits for a permit to read historical data: lists, exports, evidence and the feed.
-    pub async fn list(&self) -> Result<SemaphorePermit<'_>, DealerError> {
+    pub async fn acquire_list(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         self.lists.acquire().await
     }
 
     /// Waits for a permit to read one hand. `now` is the store's current time.
-    pub async fn hand(&self, hand: HandId, now: Option<Micros>) -> Result<SemaphorePermit<'_>, DealerError> {
-        if now.is_some_and(|now| hand.is_old(now)) { self.list().await } else { self.read().await }
+    pub async fn acquire_hand_read(
+        &self,
+        hand: HandId,
+        now: Option<Micros>,
+    ) -> Result<SemaphorePermit<'_>, DealerError> {
+        if now.is_some_and(|now| hand.is_old(now)) { self.acquire_list().await } else { self.acquire_read().await }
     }
 
-    pub async fn report(&self) -> Result<SemaphorePermit<'_>, DealerError> {
+    pub async fn acquire_report(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         self.reports.acquire().await
     }
 
     /// Waits for the permit to search for cheaters. A search keeps a core busy, so only one runs at a time.
-    pub async fn search(&self) -> Result<MutexGuard<'_, ()>, DealerError> {
-        lock(&self.search).await.map_err(|_| DealerError::Crowded { crowd: Crowd::Reads, limit: 1 })
+    pub async fn acquire_search(&self) -> Result<MutexGuard<'_, ()>, DealerError> {
+        lock_with_timeout(&self.search).await.map_err(|_| DealerError::Crowded { crowd: Crowd::Reads, limit: 1 })
     }
 
-    pub fn reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {
+    pub fn try_acquire_reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {
         let permit = Arc::clone(&self.reconciliations).try_acquire_owned();
         permit.map_err(|_| DealerError::Crowded { crowd: Crowd::Reconciliations, limit: 1 })
     }

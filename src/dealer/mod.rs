@@ -124,8 +124,8 @@ impl Dealer {
 
     /// Builds a table from these rows, as a full load does. Returns `None` if the rows are inconsistent.
     #[doc(hidden)]
-    pub async fn table_from(&self, table: &StoredTable, hand: &StoredHand) -> Option<TableCopy> {
-        self.state.restore(table, hand).await.ok().flatten().map(TableCopy)
+    pub async fn table_from_rows(&self, table: &StoredTable, hand: &StoredHand) -> Option<TableCopy> {
+        self.state.restore_table(table, hand).await.ok().flatten().map(TableCopy)
     }
 
     /// The signed log.
@@ -164,6 +164,6 @@ impl Dealer {
     /// # Errors
     /// [`DealerError::Crowded`] if another reconciliation is running.
     pub fn begin_reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {
-        self.state.permits.reconciliation()
+        self.state.permits.try_acquire_reconciliation()
     }
 }

@@ -130,7 +130,7 @@ pub fn split(amount: Chips, winners: &[Winner], odd_chip: OddChip, suits: SuitOr
     let mut odd = amount - each.times(count.units());
     let mut order: Vec<&Winner> = winners.iter().collect();
     if odd_chip == OddChip::HighCard && !odd.is_zero() {
-        order.sort_by_cached_key(|winner| std::cmp::Reverse(standing(winner.cards, suits)));
+        order.sort_by_cached_key(|winner| std::cmp::Reverse(odd_chip_sort_key(winner.cards, suits)));
     }
     let mut shares: Vec<(Seat, Chips)> = Vec::with_capacity(winners.len());
     for winner in order {
@@ -145,7 +145,7 @@ pub fn split(amount: Chips, winners: &[Winner], odd_chip: OddChip, suits: SuitOr
 /// Returns a winner's sort key for odd chips (R36): for each of the five winning ranks, highest first, the best suit
 /// that the player holds in that rank. Tied winners have the same five ranks. Two keys can be equal at a rank only if
 /// both players use the common card, in which case the next rank decides.
-fn standing(cards: CardSet, suits: SuitOrder) -> Vec<u8> {
+fn odd_chip_sort_key(cards: CardSet, suits: SuitOrder) -> Vec<u8> {
     let mut ranks: Vec<Rank> = Low::of(cards).ranks().collect();
     ranks.sort_unstable_by(|a, b| b.cmp(a));
     let best_suit = |rank: Rank| {

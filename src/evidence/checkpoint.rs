@@ -31,8 +31,8 @@ impl Checkpoint {
     }
 
     /// Returns the keys that the checkpoint claims to be signed with, as `NAME+ID`.
-    pub(crate) fn named_keys(&self) -> Vec<String> {
-        self.note.named_keys()
+    pub(crate) fn claimed_signers(&self) -> Vec<String> {
+        self.note.claimed_signers()
     }
 
     /// Checks that one of `keys` has signed the checkpoint, and that none of their signatures is invalid. Keys whose
@@ -63,13 +63,13 @@ impl FromStr for Checkpoint {
         let (&[origin, size, root, ..], false) = (lines.as_slice(), lines.contains(&"")) else {
             return Err(Malformed("a checkpoint with three lines: the origin, the size and the root"));
         };
-        let size = decimal(size).ok_or(Malformed("a size in decimal digits, without leading zeros"))?;
+        let size = parse_decimal(size).ok_or(Malformed("a size in decimal digits, without leading zeros"))?;
         let root = TreeHash::from_base64(root).ok_or(Malformed("a root of 32 bytes in base64"))?;
         Ok(Checkpoint { origin: origin.to_owned(), head: Head { size, root }, note })
     }
 }
 
 /// Parses a decimal number in canonical form, without a sign or leading zeros.
-pub(super) fn decimal(text: &str) -> Option<u64> {
+pub(super) fn parse_decimal(text: &str) -> Option<u64> {
     text.parse().ok().filter(|number: &u64| number.to_string() == text)
 }

@@ -10,26 +10,26 @@ use crate::fairness::{Node, Revealed};
 /// An error in the format of a file. The message may quote the file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{0}")]
-pub(crate) struct FormError(pub(super) String);
+pub(crate) struct FormatError(pub(super) String);
 
-pub(super) type Read<T> = Result<T, FormError>;
+pub(super) type FormatResult<T> = Result<T, FormatError>;
 
-pub(super) fn expected(what: &str) -> FormError {
-    FormError(format!("expected {what}"))
+pub(super) fn expected(what: &str) -> FormatError {
+    FormatError(format!("expected {what}"))
 }
 
-pub(super) fn card(value: &Value) -> Read<Card> {
+pub(super) fn parse_card(value: &Value) -> FormatResult<Card> {
     value.as_str().and_then(|text| text.parse().ok()).ok_or_else(|| expected("a card, such as \"Td\""))
 }
 
 /// Decodes a list of hexadecimal hashes.
-pub(super) fn nodes(list: &[Value], name: &str) -> Read<Vec<Node>> {
-    let nodes: Option<Vec<Node>> = list.iter().map(|value| value.as_str().and_then(bytes)).collect();
+pub(super) fn nodes(list: &[Value], name: &str) -> FormatResult<Vec<Node>> {
+    let nodes: Option<Vec<Node>> = list.iter().map(|value| value.as_str().and_then(decode_hex)).collect();
     nodes.ok_or_else(|| expected(&format!("each of \"{name}\" to be 64 lower-case hexadecimal digits")))
 }
 
 /// Decodes exactly `N` bytes from lower-case hexadecimal digits.
-fn bytes<const N: usize>(text: &str) -> Option<[u8; N]> {
+fn decode_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
     let is_lower_case = !text.bytes().any(|letter| letter.is_ascii_uppercase());
     hex::decode(text).ok().filter(|_| is_lower_case)?.try_into().ok()
 }
@@ -38,14 +38,14 @@ fn bytes<const N: usize>(text: &str) -> Option<[u8; N]> {
 pub(super) struct Fields(Map<String, Value>);
 
 impl Fields {
-    pub(super) fn of(value: Value, what: &str) -> Read<Fields> {
+    pub(super) fn from_value(value: Value, what: &str) -> FormatResult<Fields> {
         match value {
             Value::Object(fields) => Ok(Fields(fields)),
             _ => Err(expected(what)),
         }
     }
 
-    pub(super) fn end(self) -> Read<()> {
+    pub(super) fn check_no_unknown_fields(self) -> FormatResult<()> {
         match self.0.keys().next() {
             Some(name) => Err(expected(&format!("no field \"{name}\""))),
             None => Ok(()),
@@ -53,57 +53,61 @@ impl Fields {
     }
 
     /// Reads an optional field.
-    pub(super) fn optional<T>(&mut self, name: &str, read: fn(&mut Fields, &str) -> Read<T>) -> Read<Option<T>> {
+    pub(super) fn optional<T>(
+        &mut self,
+        name: &str,
+        read: fn(&mut Fields, &str) -> FormatResult<T>,
+    ) -> FormatResult<Option<T>> {
         self.0.contains_key(name).then(|| read(self, name)).transpose()
     }
 
-    pub(super) fn take(&mut self, name: &str) -> Read<Value> {
+    pub(super) fn take(&mut self, name: &str) -> FormatResult<Value> {
         self.0.remove(name).ok_or_else(|| expected(&format!("a field \"{name}\"")))
     }
 
     /// Checks that the field `name` has exactly this `value`.
-    pub(super) fn constant(&mut self, name: &str, value: &str) -> Read<()> {
+    pub(super) fn expect_value(&mut self, name: &str, value: &str) -> FormatResult<()> {
         if self.text(name)? == value { Ok(()) } else { Err(expected(&format!("\"{name}\": \"{value}\""))) }
     }
 
-    pub(super) fn text(&mut self, name: &str) -> Read<String> {
+    pub(super) fn text(&mut self, name: &str) -> FormatResult<String> {
         match self.take(name)? {
             Value::String(text) => Ok(text),
             _ => Err(expected(&format!("\"{name}\" to be a string"))),
         }
     }
 
-    pub(super) fn list(&mut self, name: &str) -> Read<Vec<Value>> {
+    pub(super) fn list(&mut self, name: &str) -> FormatResult<Vec<Value>> {
         match self.take(name)? {
             Value::Array(list) => Ok(list),
             _ => Err(expected(&format!("\"{name}\" to be a list"))),
         }
     }
 
-    fn byte(&mut self, name: &str) -> Read<u8> {
+    fn byte(&mut self, name: &str) -> FormatResult<u8> {
         let number = self.take(name)?.as_u64().and_then(|number| u8::try_from(number).ok());
         number.ok_or_else(|| expected(&format!("\"{name}\" to be a whole number from 0 to {}", u8::MAX)))
     }
 
-    pub(super) fn hex<const N: usize>(&mut self, name: &str) -> Read<[u8; N]> {
+    pub(super) fn hex<const N: usize>(&mut self, name: &str) -> FormatResult<[u8; N]> {
         let text = self.text(name)?;
-        bytes(&text).ok_or_else(|| expected(&format!("\"{name}\" to be {} lower-case hexadecimal digits", 2 * N)))
+        decode_hex(&text).ok_or_else(|| expected(&format!("\"{name}\" to be {} lower-case hexadecimal digits", 2 * N)))
     }
 
     /// Reads a UUID. Accepts only the form that the service writes: lower case, with hyphens.
-    pub(super) fn id(&mut self, name: &str) -> Read<[u8; 16]> {
+    pub(super) fn id(&mut self, name: &str) -> FormatResult<[u8; 16]> {
         let text = self.text(name)?;
         let id = Uuid::try_parse(&text).ok().filter(|id| id.to_string() == text);
         let owner = name.trim_end_matches("_id");
         Ok(id.ok_or_else(|| expected(&format!("\"{name}\" to be a {owner}'s id, a UUID")))?.into_bytes())
     }
 
-    pub(super) fn nodes(&mut self, name: &str) -> Read<Vec<Node>> {
+    pub(super) fn nodes(&mut self, name: &str) -> FormatResult<Vec<Node>> {
         nodes(&self.list(name)?, name)
     }
 
-    pub(super) fn revealed(&mut self) -> Read<Revealed> {
-        let (position, card) = (self.byte("position")?, card(&self.take("card")?)?);
+    pub(super) fn revealed(&mut self) -> FormatResult<Revealed> {
+        let (position, card) = (self.byte("position")?, parse_card(&self.take("card")?)?);
         Ok(Revealed { position, card, salt: self.hex("salt")? })
     }
 }

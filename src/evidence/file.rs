@@ -39,12 +39,12 @@ impl Evidence {
     pub fn to_json(&self, root: Root) -> String {
         let (hand, root) = (self.hand.to_string(), root.to_string());
         let proof = |kind: &str| json!({ "format": proof_file::FORMAT, "kind": kind, "hand_id": hand, "root": root });
-        let card = |one: &CardProof| {
+        let card = |card_proof: &CardProof| {
             let mut card = proof("card");
-            card["position"] = json!(one.revealed.position);
-            card["card"] = json!(one.revealed.card.to_string());
-            card["salt"] = json!(hex::encode(one.revealed.salt));
-            card["path"] = one.path.iter().map(hex::encode).collect();
+            card["position"] = json!(card_proof.revealed.position);
+            card["card"] = json!(card_proof.revealed.card.to_string());
+            card["salt"] = json!(hex::encode(card_proof.revealed.salt));
+            card["path"] = card_proof.path.iter().map(hex::encode).collect();
             card
         };
         let mut file = json!({
@@ -71,13 +71,13 @@ impl Evidence {
             }
             file["deck"] = deck;
         }
-        in_ascii(&format!("{file:#}\n"))
+        escape_non_ascii(&format!("{file:#}\n"))
     }
 }
 
 /// Escapes non-ASCII characters, such as the dash of a signature line, so that a code page conversion cannot damage the
 /// file.
-fn in_ascii(json: &str) -> String {
+fn escape_non_ascii(json: &str) -> String {
     let mut ascii = String::with_capacity(json.len());
     for unit in json.encode_utf16() {
         match u8::try_from(unit) {

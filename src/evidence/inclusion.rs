@@ -6,7 +6,7 @@ use std::str::FromStr;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use super::checkpoint::{Checkpoint, decimal};
+use super::checkpoint::{Checkpoint, parse_decimal};
 use super::note::Malformed;
 use super::tree::{Head, MAX_PROOF_HASHES, TreeHash, inclusion_ranges};
 
@@ -85,7 +85,7 @@ impl FromStr for Inclusion {
         lines.next_if_eq(&HEADER).ok_or(Malformed("the first line c2sp.org/tlog-proof@v1"))?;
         // The format allows a line of extra data. It is unsigned, so it is ignored.
         lines.next_if(|line| line.strip_prefix("extra ").is_some_and(|extra| STANDARD.decode(extra).is_ok()));
-        let index = lines.next().and_then(|line| decimal(line.strip_prefix("index ")?));
+        let index = lines.next().and_then(|line| parse_decimal(line.strip_prefix("index ")?));
         let index = index.ok_or(Malformed("a line with `index` and a number"))?;
         let path: Option<Vec<_>> = lines.by_ref().take(MAX_PROOF_HASHES).map(TreeHash::from_base64).collect();
         let path = path.filter(|_| lines.next().is_none());

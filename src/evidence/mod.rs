@@ -4,10 +4,10 @@
 
 mod check;
 mod checkpoint;
+mod cross_check;
 mod fields;
 mod file;
 mod inclusion;
-mod joined;
 mod json;
 mod leaf;
 mod note;
@@ -17,15 +17,15 @@ pub(crate) mod receipts;
 pub(crate) mod saved;
 pub mod tree;
 
+pub use check::verdict_name;
 #[doc(hidden)]
-pub use check::answer;
-pub use check::first_word;
-pub(crate) use check::{CheckedHand, Deal, Failure, Logged, SealedCards, Trusted};
+pub use check::verdict_with_warnings;
+pub(crate) use check::{CheckedHand, Deal, Failure, LogPosition, SealedCards, TrustedInputs};
 pub use checkpoint::Checkpoint;
+pub(crate) use cross_check::{Contradiction, CrossCheck};
 pub use file::Evidence;
 pub(crate) use file::FORMAT as EVIDENCE_FORMAT;
 pub use inclusion::Inclusion;
-pub(crate) use joined::{Contradiction, Joined};
 pub(crate) use json::decode as decode_text;
 pub use leaf::{Leaf, LeafError, Subject};
 pub use note::{Malformed, SignatureError, Signer, Verifier};

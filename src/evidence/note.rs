@@ -46,7 +46,7 @@ pub struct Verifier {
 
 impl Verifier {
     fn new(name: &str, key: [u8; 32]) -> Result<Verifier, Malformed> {
-        if !is_name(name) {
+        if !is_valid_name(name) {
             return Err(Malformed("a name of 1 to 255 bytes without spaces and `+`, such as poker.example/razz/1"));
         }
         let hash = Sha256::new().chain_update(name).chain_update([b'\n', ALGORITHM]).chain_update(key).finalize();
@@ -143,7 +143,7 @@ impl fmt::Debug for Signer {
     }
 }
 
-fn is_name(name: &str) -> bool {
+fn is_valid_name(name: &str) -> bool {
     let is_allowed = |letter: char| !letter.is_whitespace() && !letter.is_control() && letter != '+';
     (1..=MAX_NAME_BYTES).contains(&name.len()) && name.chars().all(is_allowed)
 }
@@ -200,8 +200,11 @@ impl Note {
     }
 
     /// Returns the keys that the note claims to be signed with, as `NAME+ID`.
-    pub fn named_keys(&self) -> Vec<String> {
-        self.signatures.iter().map(|it| format!("{}+{}", it.name, hex::encode(it.key_id))).collect()
+    pub fn claimed_signers(&self) -> Vec<String> {
+        self.signatures
+            .iter()
+            .map(|signature| format!("{}+{}", signature.name, hex::encode(signature.key_id)))
+            .collect()
     }
 
     /// Verifies all signatures that claim to be from `verifier`. Signatures from other keys are ignored.
@@ -220,6 +223,10 @@ impl Signature {
         let (name, encoded) = line.strip_prefix(SIGNATURE_PREFIX)?.split_once(' ')?;
         let decoded = STANDARD.decode(encoded).ok()?;
         let (&key_id, bytes) = decoded.split_first_chunk()?;
-        (is_name(name) && !bytes.is_empty()).then(|| Signature { name: name.to_owned(), key_id, bytes: bytes.to_vec() })
+        (is_valid_name(name) && !bytes.is_empty()).then(|| Signature {
+            name: name.to_owned(),
+            key_id,
+            bytes: bytes.to_vec(),
+        })
     }
 }

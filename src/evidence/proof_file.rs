@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::fields::{self, Fields, FormError, Read, expected};
+use super::fields::{self, Fields, FormatError, FormatResult, expected};
 use super::json;
 use crate::engine::Card;
 use crate::fairness::{
@@ -24,7 +24,7 @@ pub struct Unreadable(String);
 /// The contents of a proof file, not yet checked.
 #[derive(Clone)]
 pub(crate) struct ProofFile {
-    pub(crate) of: HandRef,
+    pub(crate) hand: HandRef,
     pub(crate) root: Root,
     pub(crate) proof: Proof,
 }
@@ -43,24 +43,24 @@ pub(crate) enum Proof {
 impl ProofFile {
     /// Reads the text of a proof file.
     pub(crate) fn read(text: &str) -> Result<ProofFile, Unreadable> {
-        parse(text).and_then(ProofFile::of).map_err(|FormError(why)| Unreadable(why))
+        parse_with_limits(text).and_then(ProofFile::from_value).map_err(|FormatError(why)| Unreadable(why))
     }
 
     /// Reads a `razz.proof.v1` object.
-    pub(super) fn of(value: Value) -> Read<ProofFile> {
-        let mut fields = Fields::of(value, "an object")?;
-        fields.constant("format", FORMAT)?;
+    pub(super) fn from_value(value: Value) -> FormatResult<ProofFile> {
+        let mut fields = Fields::from_value(value, "an object")?;
+        fields.expect_value("format", FORMAT)?;
         let kind = fields.text("kind")?;
-        let of = HandRef(fields.id("hand_id")?);
+        let hand = HandRef(fields.id("hand_id")?);
         let root = Root(fields.hex("root")?);
         let proof = match kind.as_str() {
             "card" => Proof::Card { revealed: fields.revealed()?, path: fields.nodes("path")? },
-            "hand" => hand(&mut fields)?,
-            "deck" => deck(&mut fields)?,
+            "hand" => read_hand_proof(&mut fields)?,
+            "deck" => read_deck_proof(&mut fields)?,
             _ => return Err(expected("\"kind\": \"card\", \"hand\" or \"deck\"")),
         };
-        fields.end()?;
-        Ok(ProofFile { of, root, proof })
+        fields.check_no_unknown_fields()?;
+        Ok(ProofFile { hand, root, proof })
     }
 
     /// Checks the proof against the hand and the root in the file.
@@ -68,10 +68,10 @@ impl ProofFile {
         match &self.proof {
             Proof::Card { revealed, path } => {
                 let path = path[..].try_into().map_err(|_| ProofError::PathLength { found: path.len() })?;
-                CardProof { revealed: *revealed, path }.verify(self.of, self.root)
+                CardProof { revealed: *revealed, path }.verify(self.hand, self.root)
             }
-            Proof::Hand(proof) => proof.verify(self.of, self.root),
-            Proof::Deck(opened) => opened.verify(self.of, self.root),
+            Proof::Hand(proof) => proof.verify(self.hand, self.root),
+            Proof::Deck(opened) => opened.verify(self.hand, self.root),
         }
     }
 
@@ -87,22 +87,22 @@ impl ProofFile {
 
 /// Checks the size and depth limits, and parses the JSON. Escapes are rejected, because each value in a proof file has
 /// exactly one spelling.
-fn parse(text: &str) -> Read<Value> {
+fn parse_with_limits(text: &str) -> FormatResult<Value> {
     if text.len() > MAX_KIB * 1024 {
-        return Err(FormError(format!("it is too large; expected at most {MAX_KIB} KiB")));
+        return Err(FormatError(format!("it is too large; expected at most {MAX_KIB} KiB")));
     }
-    if depth(text) > MAX_DEPTH {
-        return Err(FormError(format!("it is nested too deeply; expected at most {MAX_DEPTH} levels")));
+    if nesting_depth(text) > MAX_DEPTH {
+        return Err(FormatError(format!("it is nested too deeply; expected at most {MAX_DEPTH} levels")));
     }
     if text.contains('\\') {
-        return Err(FormError("a backslash is in it, and no text of a proof needs one".to_owned()));
+        return Err(FormatError("a backslash is in it, and no text of a proof needs one".to_owned()));
     }
-    json::parse(text).map_err(|error| FormError(error.to_string()))
+    json::parse(text).map_err(|error| FormatError(error.to_string()))
 }
 
 /// Returns the maximum nesting depth of brackets. Strings need no special handling, because those in a valid proof
 /// contain no brackets.
-fn depth(text: &str) -> usize {
+fn nesting_depth(text: &str) -> usize {
     let step = |open: &mut usize, byte| {
         match byte {
             b'[' | b'{' => *open += 1,
@@ -114,18 +114,18 @@ fn depth(text: &str) -> usize {
     text.bytes().scan(0, step).max().unwrap_or(0)
 }
 
-fn hand(fields: &mut Fields) -> Read<Proof> {
+fn read_hand_proof(fields: &mut Fields) -> FormatResult<Proof> {
     let mut cards = Vec::new();
     for value in fields.list("cards")? {
-        let mut inner = Fields::of(value, "each of \"cards\" to be an object")?;
+        let mut inner = Fields::from_value(value, "each of \"cards\" to be an object")?;
         cards.push(inner.revealed()?);
-        inner.end()?;
+        inner.check_no_unknown_fields()?;
     }
     Ok(Proof::Hand(Multiproof { cards, nodes: fields.nodes("nodes")? }))
 }
 
-fn deck(fields: &mut Fields) -> Read<Proof> {
-    let order = fields.list("order")?.iter().map(fields::card).collect::<Read<Vec<Card>>>()?;
+fn read_deck_proof(fields: &mut Fields) -> FormatResult<Proof> {
+    let order = fields.list("order")?.iter().map(fields::parse_card).collect::<FormatResult<Vec<Card>>>()?;
     let from = match fields.optional("salts_key", Fields::hex)? {
         Some(key) => OpenedFrom::Script { salts: SaltsKey::new(key) },
         None => OpenedFrom::Seed(Seed::new(fields.hex("seed")?)),

@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::fields::{self, Fields, FormError, Read, expected};
+use super::fields::{self, Fields, FormatError, FormatResult, expected};
 use super::file::FORMAT;
 use super::inclusion::Inclusion;
 use super::json;
@@ -47,9 +47,9 @@ pub(crate) enum AnyFile {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum ReadError {
     #[error("neither an evidence file nor a proof file: {0}")]
-    Unknown(FormError),
+    Unknown(FormatError),
     #[error("not a valid evidence file: {0}")]
-    Evidence(FormError),
+    Evidence(FormatError),
     #[error(transparent)]
     Proof(#[from] Unreadable),
 }
@@ -62,15 +62,15 @@ impl AnyFile {
             return Err(unknown(&format!("at most {MAX_KIB} KiB")));
         }
         let text = json::decode(bytes).ok_or_else(|| unknown("text in UTF-8, or in UTF-16 with a byte order mark"))?;
-        if is_receipts(&text) {
-            return Err(ReadError::Unknown(FormError("it has receipts, so put --receipts before it".to_owned())));
+        if is_receipts_file(&text) {
+            return Err(ReadError::Unknown(FormatError("it has receipts, so put --receipts before it".to_owned())));
         }
         if text.bytes().filter(|byte| b"[{,".contains(byte)).count() > MAX_VALUES {
             return Err(unknown(&format!("at most {MAX_VALUES} commas and opening brackets")));
         }
-        let value = json::parse(&text).map_err(|error| ReadError::Unknown(FormError(error.to_string())))?;
+        let value = json::parse(&text).map_err(|error| ReadError::Unknown(FormatError(error.to_string())))?;
         match value.get("format").and_then(Value::as_str) {
-            Some(FORMAT) => Ok(AnyFile::Evidence(Box::new(evidence(value).map_err(ReadError::Evidence)?))),
+            Some(FORMAT) => Ok(AnyFile::Evidence(Box::new(read_evidence(value).map_err(ReadError::Evidence)?))),
             // Parse the text again, because proof files have stricter rules.
             Some(proof_file::FORMAT) => Ok(AnyFile::Proof(ProofFile::read(&text)?)),
             _ => Err(unknown(&format!("an object with \"format\": \"{FORMAT}\" or \"{}\"", proof_file::FORMAT))),
@@ -80,76 +80,76 @@ impl AnyFile {
 
 /// Whether the text begins like a receipts file from one of our cutting programs. Evidence and proof files have no
 /// `table_id` field.
-fn is_receipts(text: &str) -> bool {
+fn is_receipts_file(text: &str) -> bool {
     text.trim_start_matches('\u{feff}').starts_with("{\"table_id\"")
 }
 
-fn evidence(value: Value) -> Read<EvidenceFile> {
-    let mut fields = Fields::of(value, "an object")?;
-    fields.constant("format", FORMAT)?;
+fn read_evidence(value: Value) -> FormatResult<EvidenceFile> {
+    let mut fields = Fields::from_value(value, "an object")?;
+    fields.expect_value("format", FORMAT)?;
     let file = EvidenceFile {
         hand: HandId(fields.id("hand_id")?),
-        records: records(&fields.list("records")?)?,
-        ended: fields.text("ended")?.parse::<Inclusion>().map_err(|why| inside("ended", &why))?,
-        cards: cards(fields.list("cards")?)?,
-        player: fields.optional("player_id", player)?,
-        sealed_cards: fields.optional("sealed_cards", |fields, name| base64(&fields.take(name)?, name))?,
-        sealed_paths: fields.optional("sealed_paths", paths)?.unwrap_or_default(),
-        deck: fields.optional("deck", deck)?,
+        records: read_records(&fields.list("records")?)?,
+        ended: fields.text("ended")?.parse::<Inclusion>().map_err(|why| error_in("ended", &why))?,
+        cards: read_card_proofs(fields.list("cards")?)?,
+        player: fields.optional("player_id", read_player_id)?,
+        sealed_cards: fields.optional("sealed_cards", |fields, name| decode_base64(&fields.take(name)?, name))?,
+        sealed_paths: fields.optional("sealed_paths", read_sealed_paths)?.unwrap_or_default(),
+        deck: fields.optional("deck", read_deck_proof)?,
     };
-    fields.end().map(|()| file)
+    fields.check_no_unknown_fields().map(|()| file)
 }
 
-fn inside(part: &str, why: &dyn std::fmt::Display) -> FormError {
-    FormError(format!("{part}: {why}"))
+fn error_in(part: &str, why: &dyn std::fmt::Display) -> FormatError {
+    FormatError(format!("{part}: {why}"))
 }
 
-fn base64(value: &Value, part: &str) -> Read<Vec<u8>> {
+fn decode_base64(value: &Value, part: &str) -> FormatResult<Vec<u8>> {
     let bytes = value.as_str().and_then(|text| STANDARD.decode(text).ok());
-    bytes.ok_or_else(|| inside(part, &expected("a string in standard base64, with padding")))
+    bytes.ok_or_else(|| error_in(part, &expected("a string in standard base64, with padding")))
 }
 
-fn records(list: &[Value]) -> Read<Vec<Vec<u8>>> {
+fn read_records(list: &[Value]) -> FormatResult<Vec<Vec<u8>>> {
     if list.is_empty() {
         return Err(expected("at least one of \"records\""));
     }
     let record = |(seq, value): (u64, _)| {
         let part = format!("record {seq}");
-        let bytes = base64(value, &part)?;
+        let bytes = decode_base64(value, &part)?;
         if bytes.len() > MAX_RECORD_KIB * 1024 {
-            return Err(inside(&part, &expected(&format!("at most {MAX_RECORD_KIB} KiB"))));
+            return Err(error_in(&part, &expected(&format!("at most {MAX_RECORD_KIB} KiB"))));
         }
         Ok(bytes)
     };
     (1..).zip(list).map(record).collect()
 }
 
-fn cards(list: Vec<Value>) -> Read<Vec<ProofFile>> {
+fn read_card_proofs(list: Vec<Value>) -> FormatResult<Vec<ProofFile>> {
     if list.len() > Card::COUNT {
         return Err(expected(&format!("at most {} \"cards\"", Card::COUNT)));
     }
-    let card = |value| match ProofFile::of(value)? {
+    let card = |value| match ProofFile::from_value(value)? {
         proof @ ProofFile { proof: Proof::Card { .. }, .. } => Ok(proof),
         _ => Err(expected("\"kind\": \"card\"")),
     };
     let numbered = list.into_iter().enumerate();
-    numbered.map(|(index, value)| card(value).map_err(|why| inside(&format!("cards[{index}]"), &why))).collect()
+    numbered.map(|(index, value)| card(value).map_err(|why| error_in(&format!("cards[{index}]"), &why))).collect()
 }
 
-fn deck(fields: &mut Fields, name: &str) -> Read<ProofFile> {
-    match ProofFile::of(fields.take(name)?).map_err(|why| inside(name, &why))? {
+fn read_deck_proof(fields: &mut Fields, name: &str) -> FormatResult<ProofFile> {
+    match ProofFile::from_value(fields.take(name)?).map_err(|why| error_in(name, &why))? {
         proof @ ProofFile { proof: Proof::Deck(_), .. } => Ok(proof),
-        _ => Err(inside(name, &expected("\"kind\": \"deck\""))),
+        _ => Err(error_in(name, &expected("\"kind\": \"deck\""))),
     }
 }
 
-fn player(fields: &mut Fields, name: &str) -> Read<PlayerId> {
-    let wrong = || inside(name, &expected("1 to 64 printable ASCII characters without spaces"));
+fn read_player_id(fields: &mut Fields, name: &str) -> FormatResult<PlayerId> {
+    let wrong = || error_in(name, &expected("1 to 64 printable ASCII characters without spaces"));
     PlayerId::new(&fields.text(name)?).ok_or_else(wrong)
 }
 
-fn paths(fields: &mut Fields, name: &str) -> Read<Vec<[Node; PATH_NODES]>> {
-    let wrong = || inside(name, &expected(&format!("at most {MAX_SEALED_CARDS} lists of {PATH_NODES} hashes")));
+fn read_sealed_paths(fields: &mut Fields, name: &str) -> FormatResult<Vec<[Node; PATH_NODES]>> {
+    let wrong = || error_in(name, &expected(&format!("at most {MAX_SEALED_CARDS} lists of {PATH_NODES} hashes")));
     let path =
         |value: &Value| fields::nodes(value.as_array().ok_or_else(wrong)?, name)?.try_into().map_err(|_| wrong());
     let list = fields.list(name)?;

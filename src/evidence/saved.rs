@@ -14,12 +14,12 @@ use super::tree::TreeHash;
 /// The characters for the bytes 0x80 to 0x9f in Windows-1252. All other bytes are the same as in Latin-1.
 const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
 /// Byte order marks as they appear when misread as Windows-1252.
-const MISREAD_MARKS: [&str; 3] = ["ï»¿", "ÿþ", "þÿ"];
+const MISREAD_BYTE_ORDER_MARKS: [&str; 3] = ["ï»¿", "ÿþ", "þÿ"];
 /// The length of a key ID plus an Ed25519 signature.
 const SIGNATURE_BYTES: usize = 68;
 
 /// Decodes UTF-8, UTF-16 or Windows-1252, converts line endings to line feeds, and drops invisible marks.
-pub(crate) fn text(bytes: &[u8]) -> Zeroizing<String> {
+pub(crate) fn decode_leniently(bytes: &[u8]) -> Zeroizing<String> {
     // Allocate enough in advance, because a reallocation could leave a copy of a secret key in memory.
     let mut text = Zeroizing::new(String::with_capacity(3 * bytes.len()));
     let mut previous = ' ';
@@ -32,7 +32,7 @@ pub(crate) fn text(bytes: &[u8]) -> Zeroizing<String> {
         }
         previous = letter;
     };
-    if let Some(unit) = utf16_order(bytes) {
+    if let Some(unit) = detect_utf16_byte_order(bytes) {
         let letters = char::decode_utf16(bytes.as_chunks().0.iter().copied().map(unit));
         letters.map(|letter| letter.unwrap_or(char::REPLACEMENT_CHARACTER)).for_each(add);
     } else {
@@ -44,7 +44,7 @@ pub(crate) fn text(bytes: &[u8]) -> Zeroizing<String> {
 
 /// Detects the byte order of UTF-16 from the zero bytes, since keys and checkpoints are mostly ASCII. Returns `None`
 /// unless the whole text is UTF-16, because PowerShell appends UTF-16 to files of any encoding.
-fn utf16_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
+fn detect_utf16_byte_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     if !bytes.contains(&0) || bytes.split(|byte| !byte.is_ascii_graphic()).any(|word| word.len() >= 32) {
         return None;
     }
@@ -57,8 +57,8 @@ fn from_windows_1252(byte: u8) -> char {
 }
 
 /// Strips indentation, email quote markers and quotation marks.
-fn unquoted(text: &str) -> &str {
-    let text = MISREAD_MARKS.iter().fold(text, |text, mark| text.trim_start_matches(mark));
+fn strip_quoting(text: &str) -> &str {
+    let text = MISREAD_BYTE_ORDER_MARKS.iter().fold(text, |text, mark| text.trim_start_matches(mark));
     text.trim_matches(|letter: char| letter.is_whitespace() || "<>|\"'`“”‘’".contains(letter))
 }
 
@@ -67,7 +67,7 @@ fn unquoted(text: &str) -> &str {
 /// # Errors
 /// If there is no key, or a key is damaged or secret. Several keys mixed with other words are an error too, because the
 /// words might say that one of the keys was stolen.
-pub(crate) fn verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
+pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
     let (mut keys, mut has_other_words) = (Vec::new(), false);
     'lines: for line in text.lines() {
         for word in line.split_whitespace() {
@@ -76,7 +76,7 @@ pub(crate) fn verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
                 keys.push(key);
                 continue;
             }
-            for part in word.split([',', ';']).map(|part| unquoted(part.trim_end_matches('.'))) {
+            for part in word.split([',', ';']).map(|part| strip_quoting(part.trim_end_matches('.'))) {
                 if part.starts_with('#') {
                     continue 'lines;
                 } else if part.starts_with(SECRET_PREFIX) || part.matches('+').count() >= 2 {
@@ -96,15 +96,15 @@ pub(crate) fn verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
 }
 
 /// A recovered checkpoint whose signature has not been verified yet.
-pub(crate) struct Restored {
+pub(crate) struct RecoveredCheckpoint {
     pub checkpoint: Checkpoint,
     /// The signed note, in the strict format.
     pub note: String,
 }
 
-impl Restored {
-    fn of(note: String) -> Result<Restored, Malformed> {
-        Ok(Restored { checkpoint: note.parse()?, note })
+impl RecoveredCheckpoint {
+    fn from_note(note: String) -> Result<RecoveredCheckpoint, Malformed> {
+        Ok(RecoveredCheckpoint { checkpoint: note.parse()?, note })
     }
 }
 
@@ -115,18 +115,18 @@ struct Word<'a> {
 
 /// Finds all checkpoints in `text`, with an error in place of each damaged one. Returns a single error if there are
 /// none.
-pub(crate) fn checkpoints(text: &str) -> Vec<Result<Restored, Malformed>> {
-    if let Some(intact) = intact(text) {
+pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Malformed>> {
+    if let Some(intact) = parse_intact_note(text) {
         return vec![Ok(intact)];
     }
-    let lines: Vec<&str> = text.lines().map(unquoted).collect();
+    let lines: Vec<&str> = text.lines().map(strip_quoting).collect();
     let mut words = Vec::new();
     for (line, text) in lines.iter().enumerate() {
         words.extend(text.split_whitespace().map(|text| Word { text, line }));
     }
     let (mut found, mut rest) = (Vec::new(), &words[..]);
-    while let Some(start) = rest.windows(3).rposition(is_head) {
-        found.push(restore(&rest[start..], &lines));
+    while let Some(start) = rest.windows(3).rposition(is_checkpoint_start) {
+        found.push(rebuild_note(&rest[start..], &lines));
         rest = &rest[..start];
     }
     if found.is_empty() || rest.iter().any(is_signature) {
@@ -138,15 +138,16 @@ pub(crate) fn checkpoints(text: &str) -> Vec<Result<Restored, Malformed>> {
 
 /// Parses text that is exactly one undamaged note. This needs no guessing, so it works with any origin and any
 /// extension lines.
-fn intact(text: &str) -> Option<Restored> {
-    let found = Restored::of(text.trim().lines().flat_map(|line| [line.trim_end(), "\n"]).collect()).ok()?;
+fn parse_intact_note(text: &str) -> Option<RecoveredCheckpoint> {
+    let found =
+        RecoveredCheckpoint::from_note(text.trim().lines().flat_map(|line| [line.trim_end(), "\n"]).collect()).ok()?;
     let origin = found.checkpoint.origin();
     let is_single = found.note.lines().filter(|line| line.ends_with(origin)).count() == 1;
     (is_single && found.note.contains(&format!("\n{SIGNATURE_PREFIX}{origin} "))).then_some(found)
 }
 
 /// Whether three words are an origin, a size and a root.
-fn is_head(words: &[Word<'_>]) -> bool {
+fn is_checkpoint_start(words: &[Word<'_>]) -> bool {
     words[1].text.bytes().all(|byte| byte.is_ascii_digit()) && TreeHash::from_base64(words[2].text).is_some()
 }
 
@@ -155,7 +156,7 @@ fn is_signature(word: &Word<'_>) -> bool {
 }
 
 /// Rebuilds a note from `words`, which begin with the origin, size and root, and contain the signatures after those.
-fn restore(words: &[Word<'_>], lines: &[&str]) -> Result<Restored, Malformed> {
+fn rebuild_note(words: &[Word<'_>], lines: &[&str]) -> Result<RecoveredCheckpoint, Malformed> {
     let (origin, size, root) = (words[0].text, words[1].text, &words[2]);
     let signatures: Vec<_> = words[3..].windows(2).filter(|pair| is_signature(&pair[1])).collect();
     let first = signatures.first().ok_or(Malformed("a line with a name and a whole signature after the root"))?;
@@ -168,5 +169,5 @@ fn restore(words: &[Word<'_>], lines: &[&str]) -> Result<Restored, Malformed> {
         let name = if pair[0].text.strip_suffix(origin).is_some_and(is_dash) { origin } else { pair[0].text };
         note.extend([SIGNATURE_PREFIX, name, " ", pair[1].text, "\n"]);
     }
-    Restored::of(note)
+    RecoveredCheckpoint::from_note(note)
 }

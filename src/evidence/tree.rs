@@ -199,15 +199,15 @@ pub fn consistency_ranges(old_size: u64, size: u64) -> Vec<Range<u64>> {
 /// Descends from the root towards the leaf at `index` until `stops_at` returns true. Returns the subtree that was
 /// reached, and the siblings along the path from the bottom up.
 fn descend(index: u64, size: u64, stops_at: impl Fn(&Range<u64>) -> bool) -> (Range<u64>, Vec<Range<u64>>) {
-    let (mut here, mut siblings) = (0..size, Vec::new());
-    while !stops_at(&here) {
+    let (mut subtree, mut siblings) = (0..size, Vec::new());
+    while !stops_at(&subtree) {
         // The size of the left child is the largest power of two that is smaller than the range.
-        let middle = here.start + (1 << (here.end - here.start - 1).ilog2());
-        let (left, right) = (here.start..middle, middle..here.end);
+        let middle = subtree.start + (1 << (subtree.end - subtree.start - 1).ilog2());
+        let (left, right) = (subtree.start..middle, middle..subtree.end);
         let sibling;
-        (here, sibling) = if index < middle { (left, right) } else { (right, left) };
+        (subtree, sibling) = if index < middle { (left, right) } else { (right, left) };
         siblings.push(sibling);
     }
     siblings.reverse();
-    (here, siblings)
+    (subtree, siblings)
 }

@@ -34,11 +34,11 @@ impl CardSecret {
 
     /// Returns the public key that the player provides when taking a seat.
     pub fn card_key(&self) -> CardKey {
-        let public = self.private().map(|private| X25519HkdfSha256::sk_to_pk(&private).to_bytes().into());
+        let public = self.private_key().map(|private| X25519HkdfSha256::sk_to_pk(&private).to_bytes().into());
         CardKey::new(public.unwrap_or_default())
     }
 
-    fn private(&self) -> Result<<X25519HkdfSha256 as Kem>::PrivateKey, HandoverError> {
+    fn private_key(&self) -> Result<<X25519HkdfSha256 as Kem>::PrivateKey, HandoverError> {
         <X25519HkdfSha256 as Kem>::PrivateKey::from_bytes(&*self.0).map_err(|_| HandoverError::NotOpened)
     }
 }
@@ -83,7 +83,7 @@ impl HandoverError {
     }
 }
 
-fn info(of: HandRef, seat: Seat) -> Vec<u8> {
+fn hpke_info(of: HandRef, seat: Seat) -> Vec<u8> {
     [LABEL, &of.0, &[seat.number()]].concat()
 }
 
@@ -109,7 +109,7 @@ pub fn hand_over(
     let sealed = hpke::single_shot_seal_with_rng::<ChaCha20Poly1305, HkdfSha256, X25519HkdfSha256>(
         &OpModeS::Base,
         &recipient,
-        &info(of, seat),
+        &hpke_info(of, seat),
         &plain,
         b"",
         &mut rng,
@@ -131,8 +131,8 @@ pub fn usable(key: &CardKey) -> Result<(), HandoverError> {
         return Err(HandoverError::KeyNotCanonical);
     }
     let Some(seat) = Seat::new(1) else { unreachable!("seat 1 always exists") };
-    let nowhere = HandRef([0; 16]);
-    hand_over(key, &Zeroizing::new([0; 32]), nowhere, seat, &[]).map(|_| ())
+    let dummy_hand = HandRef([0; 16]);
+    hand_over(key, &Zeroizing::new([0; 32]), dummy_hand, seat, &[]).map(|_| ())
 }
 
 /// Decrypts a seat's sealed cards, and returns them in the order dealt, each with its salt.
@@ -147,17 +147,17 @@ pub fn take_over(secret: &CardSecret, of: HandRef, seat: Seat, sealed: &[u8]) ->
     let enc = <X25519HkdfSha256 as Kem>::EncappedKey::from_bytes(enc).map_err(|_| HandoverError::NotOpened)?;
     let plain = hpke::single_shot_open::<ChaCha20Poly1305, HkdfSha256, X25519HkdfSha256>(
         &OpModeR::Base,
-        &secret.private()?,
+        &secret.private_key()?,
         &enc,
-        &info(of, seat),
+        &hpke_info(of, seat),
         ciphertext,
         b"",
     );
     let plain = Zeroizing::new(plain.map_err(|_| HandoverError::NotOpened)?);
-    plain.chunks_exact(CARD_BYTES).map(|bytes| revealed(bytes).ok_or(HandoverError::NoCards)).collect()
+    plain.chunks_exact(CARD_BYTES).map(|bytes| decode_card(bytes).ok_or(HandoverError::NoCards)).collect()
 }
 
-fn revealed(bytes: &[u8]) -> Option<Revealed> {
+fn decode_card(bytes: &[u8]) -> Option<Revealed> {
     let (&[position, card], salt) = bytes.split_first_chunk::<2>()?;
     let position = Some(position).filter(|&position| usize::from(position) < Card::COUNT)?;
     Some(Revealed { position, card: Card::from_index(card)?, salt: salt.try_into().ok()? })

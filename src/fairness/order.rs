@@ -5,7 +5,7 @@ use std::fmt;
 
 use zeroize::Zeroizing;
 
-use super::stream::{Stream, key};
+use super::stream::{KeyStream, derive_key};
 use crate::engine::{Card, Deck, Rank, Suit};
 
 /// The length of a seed, in bytes.
@@ -41,13 +41,13 @@ impl fmt::Debug for Seed {
 /// working from the last position down to the second. Random bytes are read from the start of a `ChaCha20` stream whose
 /// key is derived from the seed.
 pub fn order(seed: &Seed) -> Deck {
-    let mut stream = Stream::new(&key(seed.bytes(), ORDER_LABEL));
+    let mut stream = KeyStream::new(&derive_key(seed.bytes(), ORDER_LABEL));
     let mut cards = [Card::new(Rank::ACE, Suit::Clubs); Card::COUNT];
     for (place, card) in cards.iter_mut().zip(Card::all()) {
         *place = card;
     }
     for (choices, place) in (2..=52).zip(1..Card::COUNT).rev() {
-        cards.swap(place, usize::from(bounded(choices, || stream.byte())));
+        cards.swap(place, usize::from(bounded(choices, || stream.next_byte())));
     }
     let Some(deck) = Deck::new(cards) else { unreachable!("swaps cannot lose or duplicate a card") };
     deck

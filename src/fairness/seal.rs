@@ -219,11 +219,11 @@ pub fn open(key: &SealingKey, id: [u8; 16], number: u64, sealed: &[u8]) -> Resul
     let aad = associated_data(key.id, id, number);
     let plain = key.cipher().decrypt(nonce.into(), Payload { msg: ciphertext, aad: &aad });
     let plain = Zeroizing::new(plain.map_err(|_| SealError::Damaged)?);
-    read(&plain).ok_or(SealError::Damaged)
+    decode_plaintext(&plain).ok_or(SealError::Damaged)
 }
 
 /// Decodes the plaintext of a sealed deck. Returns `None` for bytes that [`seal`] would never produce.
-fn read(plain: &[u8]) -> Option<DeckSecret> {
+fn decode_plaintext(plain: &[u8]) -> Option<DeckSecret> {
     let (&kind, rest) = plain.split_first()?;
     let (&key_bytes, order) = rest.split_first_chunk::<SEED_BYTES>()?;
     match kind {

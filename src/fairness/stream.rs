@@ -8,7 +8,7 @@ use zeroize::Zeroizing;
 
 /// Derives a key from `secret` with HKDF-SHA-256, using no salt and `label` as the info. The key for one label reveals
 /// nothing about the key for another.
-pub(super) fn key(secret: &[u8], label: &[u8]) -> Zeroizing<[u8; 32]> {
+pub(super) fn derive_key(secret: &[u8], label: &[u8]) -> Zeroizing<[u8; 32]> {
     let mut key = Zeroizing::new([0; 32]);
     let expanded = Hkdf::<Sha256>::new(None, secret).expand(label, &mut *key);
     debug_assert!(expanded.is_ok(), "HKDF-SHA-256 gives up to 8160 bytes");
@@ -16,18 +16,18 @@ pub(super) fn key(secret: &[u8], label: &[u8]) -> Zeroizing<[u8; 32]> {
 }
 
 /// A `ChaCha20` keystream with a zero nonce and a 64-bit block counter that starts at 0.
-pub(super) struct Stream {
+pub(super) struct KeyStream {
     cipher: ChaCha20Rng,
     word: Zeroizing<[u8; 4]>,
     used: usize,
 }
 
-impl Stream {
-    pub(super) fn new(key: &[u8; 32]) -> Stream {
-        Stream { cipher: ChaCha20Rng::from_seed(*key), word: Zeroizing::new([0; 4]), used: 4 }
+impl KeyStream {
+    pub(super) fn new(key: &[u8; 32]) -> KeyStream {
+        KeyStream { cipher: ChaCha20Rng::from_seed(*key), word: Zeroizing::new([0; 4]), used: 4 }
     }
 
-    pub(super) fn byte(&mut self) -> u8 {
+    pub(super) fn next_byte(&mut self) -> u8 {
         if self.used == self.word.len() {
             // Always draw a whole word. After a partial draw, the generator decides what happens to the remaining
             // bytes, and that could change between versions.

@@ -23,12 +23,12 @@ use crate::store::{Act, Commit, Epoch, Store, StoreError};
 use crate::world::World;
 
 struct Echo {
-    answer: pb::ActResponse,
-    store: Option<Records>,
+    response: pb::ActResponse,
+    store: Option<RecordWriter>,
 }
 
 /// Writes dummy records to a store, each as the first record of a new hand.
-struct Records {
+struct RecordWriter {
     store: Arc<dyn Store>,
     epoch: Epoch,
     next: AtomicU64,
@@ -37,8 +37,8 @@ struct Records {
 /// The size of a typical action's record, in bytes.
 const RECORD_BYTES: usize = 220;
 
-impl Records {
-    async fn add(&self) -> Result<(), StoreError> {
+impl RecordWriter {
+    async fn commit_record(&self) -> Result<(), StoreError> {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         let mut id = [0; 16];
         id[..8].copy_from_slice(&number.to_be_bytes());
@@ -51,30 +51,30 @@ impl Records {
 #[tonic::async_trait]
 impl DealerService for Echo {
     async fn deal(&self, _: Request<pb::DealRequest>) -> Result<Response<pb::DealResponse>, Status> {
-        Err(only_act())
+        Err(unimplemented_method())
     }
 
     async fn act(&self, _: Request<pb::ActRequest>) -> Result<Response<pb::ActResponse>, Status> {
         if let Some(records) = &self.store {
-            records.add().await.map_err(DealerError::from)?;
+            records.commit_record().await.map_err(DealerError::from)?;
         }
-        Ok(Response::new(self.answer.clone()))
+        Ok(Response::new(self.response.clone()))
     }
 
     async fn settle(&self, _: Request<pb::SettleRequest>) -> Result<Response<pb::SettleResponse>, Status> {
-        Err(only_act())
+        Err(unimplemented_method())
     }
 
     async fn void_hand(&self, _: Request<pb::VoidHandRequest>) -> Result<Response<pb::VoidHandResponse>, Status> {
-        Err(only_act())
+        Err(unimplemented_method())
     }
 
     async fn get_hand(&self, _: Request<pb::GetHandRequest>) -> Result<Response<pb::GetHandResponse>, Status> {
-        Err(only_act())
+        Err(unimplemented_method())
     }
 }
 
-fn only_act() -> Status {
+fn unimplemented_method() -> Status {
     Status::unimplemented("the echo service implements only Act")
 }
 
@@ -92,17 +92,17 @@ pub async fn serve(
 ) -> anyhow::Result<()> {
     let records = match store {
         Some(store) => {
-            let house = PlayerId::new(HOUSE).ok_or_else(only_act)?;
+            let house = PlayerId::new(HOUSE).ok_or_else(unimplemented_method)?;
             let (epoch, _) = store.wallet(&house).await?;
             // A hand ID begins with a timestamp: milliseconds, followed by 16 more bits. Start the counter at the
             // current time, so that each ID is slightly later than the previous one.
             let now = store.now().map_or_else(|| world.now(), |now| now.0);
             let next = AtomicU64::new(u64::try_from(now / 1000)? << 16);
-            Some(Records { store, epoch, next })
+            Some(RecordWriter { store, epoch, next })
         }
         None => None,
     };
-    let echo = DealerServiceServer::new(Echo { answer: pb::ActResponse { hand: Some(hand) }, store: records });
+    let echo = DealerServiceServer::new(Echo { response: pb::ActResponse { hand: Some(hand) }, store: records });
     let routes = Routes::new(echo.max_decoding_message_size(MAX_REQUEST_BYTES)).prepare();
     Incoming::from(listener).serve(Transport::new(BudgetLayer::default().layer(routes)), stop).await;
     Ok(())

@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use Kind::{Export, Figures, Health, HealthWatch, List, Lobby, Read, Reflection, Report, Unary, Watch};
+use Kind::{Export, Health, HealthWatch, List, Lobby, Read, Reflection, ReportStream, SlowReport, Unary, Watch};
 
 use crate::identity::Role;
 use crate::identity::Role::{Auditor, Cashier, Operator, Platform, Player, TableManager};
 
-const EVERYBODY: &[Role] = &[Platform, Player, Cashier, Auditor, Operator, TableManager];
+const ALL_ROLES: &[Role] = &[Platform, Player, Cashier, Auditor, Operator, TableManager];
 const STAFF: &[Role] = &[Platform, Auditor, Operator, TableManager];
 const READERS: &[Role] = &[Platform, Player, Auditor, Operator, TableManager];
 const MANAGERS: &[Role] = &[Platform, TableManager];
@@ -19,7 +19,7 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("AuditService/ListDeckOpenings", List, &[Auditor]),
     ("AuditService/ListTableChanges", List, &[Auditor, Operator]),
     ("AuditService/OpenDeck", Unary, &[Auditor]),
-    ("AuditService/Reconcile", Report, &[Auditor, Operator]),
+    ("AuditService/Reconcile", ReportStream, &[Auditor, Operator]),
     ("DealerService/Act", Unary, &[Platform, Player]),
     ("DealerService/Deal", Unary, MANAGERS),
     ("DealerService/GetHand", Read, READERS),
@@ -32,18 +32,18 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("HistoryService/ExportHands", Export, READERS),
     ("HistoryService/GetHandHistory", Read, READERS),
     ("HistoryService/ListHands", List, READERS),
-    ("LogService/GetCheckpoint", Read, EVERYBODY),
+    ("LogService/GetCheckpoint", Read, ALL_ROLES),
     ("LogService/GetEvidence", List, READERS),
     ("LogService/WatchLog", Watch, STAFF),
-    ("ReportService/GetBooks", Figures, &[Platform, Cashier, Auditor, Operator, TableManager]),
-    ("ReportService/GetPairReport", Figures, STAFF),
-    ("ReportService/GetRakeReport", Figures, STAFF),
-    ("ReportService/ListQuickLosses", Figures, STAFF),
-    ("ReportService/ListResults", Figures, STAFF),
-    ("ReportService/ListSessions", Figures, READERS),
-    ("ReportService/ListSuspiciousPairs", Figures, STAFF),
+    ("ReportService/GetBooks", SlowReport, &[Platform, Cashier, Auditor, Operator, TableManager]),
+    ("ReportService/GetPairReport", SlowReport, STAFF),
+    ("ReportService/GetRakeReport", SlowReport, STAFF),
+    ("ReportService/ListQuickLosses", SlowReport, STAFF),
+    ("ReportService/ListResults", SlowReport, STAFF),
+    ("ReportService/ListSessions", SlowReport, READERS),
+    ("ReportService/ListSuspiciousPairs", SlowReport, STAFF),
     ("ReportService/RebuildReports", Unary, &[Operator]),
-    ("ServerService/GetServerInfo", Read, EVERYBODY),
+    ("ServerService/GetServerInfo", Read, ALL_ROLES),
     ("ServerService/ListDeckKeys", Unary, &[Operator]),
     ("StaffService/ListStaffRecords", List, STAFF),
     ("StaffService/PauseTournament", Unary, MANAGERS),
@@ -65,9 +65,9 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("TableService/UpdateTable", Unary, MANAGERS),
     ("WalletService/CollectRake", Unary, &[Operator]),
     ("WalletService/Deposit", Unary, &[Cashier]),
-    ("WalletService/GetWallet", Read, EVERYBODY),
-    ("WalletService/ListTransfers", List, EVERYBODY),
-    ("WalletService/ListWallets", List, EVERYBODY),
+    ("WalletService/GetWallet", Read, ALL_ROLES),
+    ("WalletService/ListTransfers", List, ALL_ROLES),
+    ("WalletService/ListWallets", List, ALL_ROLES),
     // Only an operator may withdraw from the house's wallet, and only a cashier from any other wallet.
     ("WalletService/Withdraw", Unary, &[Cashier, Operator]),
     ("WatchService/WatchHand", Watch, READERS),
@@ -76,7 +76,7 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
 
 /// The standard gRPC methods. Health checks are open, because load balancers have no token. Reflection reveals nothing
 /// beyond the proto files, so it needs no particular role.
-const STANDARD: &[(&str, Kind, Allowed)] = &[
+const STANDARD_METHODS: &[(&str, Kind, Allowed)] = &[
     ("grpc.health.v1.Health/Check", Health, Allowed::Anybody),
     ("grpc.health.v1.Health/Watch", HealthWatch, Allowed::Anybody),
     ("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Reflection, Allowed::Authenticated),
@@ -86,7 +86,7 @@ const STANDARD: &[(&str, Kind, Allowed)] = &[
 /// The roles that may call each method. Calls to unlisted methods are rejected. A player may not specify another player
 /// in a request.
 pub const ROLES: &[(&str, &[Role])] = &{
-    let (mut roles, mut row) = ([("", EVERYBODY); METHODS.len()], 0);
+    let (mut roles, mut row) = ([("", ALL_ROLES); METHODS.len()], 0);
     while row < METHODS.len() {
         roles[row] = (METHODS[row].0, METHODS[row].2);
         row += 1;
@@ -106,13 +106,13 @@ pub(super) enum Kind {
     /// A read of past data with a large response. It is aborted if the caller cancels the call.
     List,
     /// Like `List`, but for reports, which can take minutes.
-    Figures,
+    SlowReport,
     /// An endless stream of small messages.
     Watch,
     /// A finite stream of large messages.
     Export,
     /// A finite stream of small messages.
-    Report,
+    ReportStream,
     /// A health check.
     Health,
     /// An endless stream of health reports.
@@ -124,7 +124,7 @@ pub(super) enum Kind {
 impl Kind {
     /// Whether the response can have several messages.
     pub const fn is_stream(self) -> bool {
-        self.is_endless() || matches!(self, Export | Report)
+        self.is_endless() || matches!(self, Export | ReportStream)
     }
 
     /// Whether the response continues until one side closes the stream.
@@ -162,11 +162,11 @@ pub(super) struct Method {
 static BY_NAME: LazyLock<HashMap<String, (Kind, Allowed)>> = LazyLock::new(|| {
     let own =
         METHODS.iter().map(|&(name, kind, roles)| (format!("razz.dealer.v1.{name}"), (kind, Allowed::Roles(roles))));
-    own.chain(STANDARD.iter().map(|&(name, kind, allowed)| (name.to_owned(), (kind, allowed)))).collect()
+    own.chain(STANDARD_METHODS.iter().map(|&(name, kind, allowed)| (name.to_owned(), (kind, allowed)))).collect()
 });
 
 /// Looks up a method by its request path.
-pub(super) fn at(path: &str) -> Method {
+pub(super) fn lookup(path: &str) -> Method {
     match path.strip_prefix('/').and_then(|name| BY_NAME.get_key_value(name)) {
         Some((name, &(kind, allowed))) => Method { name: Some(name), kind, allowed },
         // A load balancer may try a newer health method. It needs no token to learn that the method does not exist.
@@ -177,14 +177,14 @@ pub(super) fn at(path: &str) -> Method {
     }
 }
 
-/// Like [`at`], but also finds the sandbox-only method `ScriptHand`. Table managers may not call that method, because
-/// scripting a hand reveals its hole cards.
-pub(super) fn in_sandbox(path: &str) -> Method {
+/// Like [`lookup`], but also finds the sandbox-only method `ScriptHand`. Table managers may not call that method,
+/// because scripting a hand reveals its hole cards.
+pub(super) fn lookup_in_sandbox(path: &str) -> Method {
     const SCRIPT_HAND: &str = "razz.dealer.v1.SandboxService/ScriptHand";
     if path.strip_prefix('/') == Some(SCRIPT_HAND) {
         Method { name: Some(SCRIPT_HAND), kind: Unary, allowed: Allowed::Roles(&[Platform]) }
     } else {
-        at(path)
+        lookup(path)
     }
 }
 
@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_has_the_methods_and_streams_of_the_descriptors() {
+    fn method_table_matches_proto_descriptors() {
         let mut pool = DescriptorPool::decode(crate::pb::FILE_DESCRIPTOR_SET).expect("descriptors");
         for files in [tonic_health::pb::FILE_DESCRIPTOR_SET, v1::FILE_DESCRIPTOR_SET, v1alpha::FILE_DESCRIPTOR_SET] {
             pool.decode_file_descriptor_set(files).expect("descriptors");

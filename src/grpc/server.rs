@@ -13,7 +13,7 @@ use tower::util::{MapResponseLayer, option_layer};
 
 use super::access::{AccessLayer, Callers, FreshKeysLayer, RevocationPoll};
 use super::layers::budget::BudgetLayer;
-use super::layers::contain::Contain;
+use super::layers::catch_panic::CatchPanic;
 use super::layers::limits::{Allowances, CallerLimits};
 use super::layers::protocols::Protocols;
 use super::layers::{connect, cors, observe};
@@ -180,7 +180,7 @@ pub(crate) async fn serve_calls(
         .layer(Protocols { web, json })
         .layer(option_layer(web.then(|| (layer_fn(cors::TextService), GrpcWebLayer::new()))))
         .layer(MapResponseLayer::new(|response: Response<_>| response.map(Body::new)))
-        .layer(observe::Observe)
+        .layer(observe::ObserveLayer)
         .layer(FreshKeysLayer(Arc::clone(&callers)))
         .layer(AccessLayer(Arc::clone(&callers)))
         .layer(BudgetLayer(limits))
@@ -188,8 +188,8 @@ pub(crate) async fn serve_calls(
         .layer_fn(connect::Transcode)
         .service(routes.prepare());
     tokio::select! {
-        () = incoming.serve(Transport::new(Contain(service)), stop) => Ok(()),
-        () = callers.keep_current() => Ok(()),
+        () = incoming.serve(Transport::new(CatchPanic(service)), stop) => Ok(()),
+        () = callers.watch_keys() => Ok(()),
         () = revocations.run() => Ok(()),
     }
 }

@@ -21,7 +21,7 @@ use super::net::tls::{Tls, TlsFiles};
 use crate::world::panics;
 
 /// The request handler of a site.
-type Pages = Arc<dyn Fn(Request<Body>) -> BoxFuture<Response<Body>> + Send + Sync>;
+type PageHandler = Arc<dyn Fn(Request<Body>) -> BoxFuture<Response<Body>> + Send + Sync>;
 
 /// A listener for browsers.
 pub(crate) struct Site {
@@ -41,9 +41,9 @@ impl Site {
     }
 
     /// Serves pages until `stop` completes, then closes the event streams and finishes the other responses.
-    pub async fn serve(self, pages: Pages, stop: BoxFuture<()>) {
+    pub async fn serve(self, pages: PageHandler, stop: BoxFuture<()>) {
         let service = tower::service_fn(move |request: Request<tonic::body::Body>| {
-            let response = answer(Arc::clone(&pages), request.map(Body::new));
+            let response = handle_request(Arc::clone(&pages), request.map(Body::new));
             async move { Ok::<_, Infallible>(response.await.map(tonic::body::Body::new)) }
         });
         // There is no per-address limit, because all visitors may share one proxy. If the site is full, the address
@@ -54,25 +54,29 @@ impl Site {
     }
 }
 
-async fn answer(pages: Pages, mut request: Request<Body>) -> Response<Body> {
+async fn handle_request(pages: PageHandler, mut request: Request<Body>) -> Response<Body> {
     let Peer { ticket, budget, closing, .. } = request.extensions_mut().remove::<Peer>().unwrap_or_default();
     if ticket.is_some_and(|ticket| ticket.admit_by_address().is_err()) {
-        let mut response = refusal(StatusCode::SERVICE_UNAVAILABLE, "There are too many visitors. Try again later.\n");
+        let mut response =
+            error_response(StatusCode::SERVICE_UNAVAILABLE, "There are too many visitors. Try again later.\n");
         if request.version() < Version::HTTP_2 {
             response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
         }
         return response;
     }
     let Some(response) = panics::contain(async move { pages(request).await }).await else {
-        return refusal(StatusCode::INTERNAL_SERVER_ERROR, "Internal error. See the server's log for details.\n");
+        return error_response(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            "Internal error. See the server's log for details.\n",
+        );
     };
     let kind = response.headers().get(CONTENT_TYPE);
     let is_endless = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/event-stream"));
-    let end = is_endless.then(|| -> BoxFuture<()> { Box::pin(closing.begun()) });
-    response.map(|body| Body::new(Guarded { body, budget, end }))
+    let end = is_endless.then(|| -> BoxFuture<()> { Box::pin(closing.wait()) });
+    response.map(|body| Body::new(PageBody { body, budget, end }))
 }
 
-fn refusal(status: StatusCode, text: &'static str) -> Response<Body> {
+fn error_response(status: StatusCode, text: &'static str) -> Response<Body> {
     let mut response = Response::new(Body::from(text));
     *response.status_mut() = status;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
@@ -80,7 +84,7 @@ fn refusal(status: StatusCode, text: &'static str) -> Response<Body> {
 }
 
 /// A response body that the client must read in time. A panic in the body fails only this response.
-struct Guarded {
+struct PageBody {
     body: Body,
     budget: Arc<Budget>,
     /// Ends the body when the connection closes. Set only for event streams, which the browser resumes, because a
@@ -88,7 +92,7 @@ struct Guarded {
     end: Option<BoxFuture<()>>,
 }
 
-impl HttpBody for Guarded {
+impl HttpBody for PageBody {
     type Data = Bytes;
     type Error = axum::Error;
 
@@ -120,13 +124,14 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_panic_fails_only_its_response() {
-        let pages: Pages = Arc::new(|request: Request<Body>| -> BoxFuture<Response<Body>> {
+    async fn page_panic_fails_only_that_response() {
+        let pages: PageHandler = Arc::new(|request: Request<Body>| -> BoxFuture<Response<Body>> {
             assert!(request.uri() == "/stream", "a planted panic");
             let chunks = poll_fn(|_| -> Poll<Option<Result<Bytes, Infallible>>> { panic!("a planted panic") });
             Box::pin(std::future::ready(Response::new(Body::from_stream(chunks))))
         });
-        let get = |path: &str| answer(Arc::clone(&pages), Request::get(path).body(Body::empty()).expect("a request"));
+        let get =
+            |path: &str| handle_request(Arc::clone(&pages), Request::get(path).body(Body::empty()).expect("a request"));
         assert_eq!(get("/page").await.status(), StatusCode::INTERNAL_SERVER_ERROR);
         assert!(get("/stream").await.into_body().collect().await.is_err());
     }

@@ -20,15 +20,15 @@ pub(crate) fn header_with_currency() -> String {
 
 /// Returns the rows for one hand. In a voided hand, all amounts paid and won are zero.
 pub fn write(ended: &EndedHand) -> String {
-    lines(ended, "")
+    write_rows(ended, "")
 }
 
 /// Like [`write()`], but adds a final column for the currency, which is empty for the default currency.
 pub(crate) fn write_with_currency(ended: &EndedHand) -> String {
-    lines(ended, &format!(",{}", for_csv(ended.hand.opening().currency.as_str())))
+    write_rows(ended, &format!(",{}", for_csv(ended.hand.opening().currency.as_str())))
 }
 
-fn lines(ended: &EndedHand, last_column: &str) -> String {
+fn write_rows(ended: &EndedHand, last_column: &str) -> String {
     let EndedHand { id, table, hand, .. } = ended;
     let (number, start, end) = (hand.number(), rfc3339(ended.began_at), rfc3339(ended.ended_at));
     let status = if ended.is_voided() { "voided" } else { "settled" };

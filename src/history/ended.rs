@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{GameEvent, KnownCards, Named};
+use super::{GameEvent, KnownCards, PlayerLabel};
 use crate::engine::{Hand, Outcome, PlayerId, Seat, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
@@ -47,7 +47,7 @@ impl EndedHand {
     }
 
     /// The players' IDs and display names, in seat order.
-    pub(crate) fn names(&self) -> impl Iterator<Item = Named<'_>> + Clone {
-        self.hand.opening().dealt_in.iter().map(Named::from)
+    pub(crate) fn names(&self) -> impl Iterator<Item = PlayerLabel<'_>> + Clone {
+        self.hand.opening().dealt_in.iter().map(PlayerLabel::from)
     }
 }

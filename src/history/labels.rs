@@ -1,16 +1,16 @@
 //! Labels for players in human-readable output. IDs are unique, but display names are not.
 
 use crate::engine::{DealtIn, PlayerName};
-use crate::text::{columns, isolate};
+use crate::text::{display_width, isolate_rtl};
 
 /// A player's ID and display name. The name is empty if there is none.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Named<'a> {
+pub(crate) struct PlayerLabel<'a> {
     pub id: &'a str,
     pub name: &'a str,
 }
 
-impl<'a> Named<'a> {
+impl<'a> PlayerLabel<'a> {
     /// The display name, or `None` if it is empty or equal to the ID.
     pub fn name(self) -> Option<&'a str> {
         Some(self.name).filter(|name| !name.is_empty() && *name != self.id)
@@ -22,31 +22,32 @@ impl<'a> Named<'a> {
         self.name().map_or_else(|| self.id.to_owned(), |name| format!("{name} ({})", self.id))
     }
 
-    /// Like [`Named::with_id`], but isolates right-to-left names for a terminal. The result is not escaped.
+    /// Like [`PlayerLabel::with_id`], but isolates right-to-left names for a terminal. The result is not escaped.
     pub fn isolated_with_id(self) -> String {
-        self.name().map_or_else(|| self.id.to_owned(), |name| format!("{} ({})", isolate(name), self.id))
+        self.name().map_or_else(|| self.id.to_owned(), |name| format!("{} ({})", isolate_rtl(name), self.id))
     }
 
-    /// Returns the name alone if it cannot be confused with another of `players`, and otherwise [`Named::with_id`].
-    pub fn label<'b>(self, players: impl IntoIterator<Item = Named<'b>>) -> String {
+    /// Returns the name alone if it cannot be confused with another of `players`, and otherwise
+    /// [`PlayerLabel::with_id`].
+    pub fn label<'b>(self, players: impl IntoIterator<Item = PlayerLabel<'b>>) -> String {
         let Some(name) = self.name() else { return self.id.to_owned() };
-        let own = visible(name);
+        let own = normalise(name);
         let mut others = players.into_iter().filter(|other| other.id != self.id);
-        let is_alike = |other: Named<'_>| [other.id, other.name, &other.with_id()].map(visible).contains(&own);
+        let is_alike = |other: PlayerLabel<'_>| [other.id, other.name, &other.with_id()].map(normalise).contains(&own);
         if own.is_empty() || others.any(is_alike) { self.with_id() } else { name.to_owned() }
     }
 }
 
-impl<'a> From<&'a DealtIn> for Named<'a> {
-    fn from(dealt: &'a DealtIn) -> Named<'a> {
-        Named { id: dealt.player.as_str(), name: dealt.name.as_ref().map_or("", PlayerName::as_str) }
+impl<'a> From<&'a DealtIn> for PlayerLabel<'a> {
+    fn from(dealt: &'a DealtIn) -> PlayerLabel<'a> {
+        PlayerLabel { id: dealt.player.as_str(), name: dealt.name.as_ref().map_or("", PlayerName::as_str) }
     }
 }
 
 /// Normalises text for comparison by removing differences that are easy to overlook: case, whitespace and zero-width
 /// characters.
-fn visible(text: &str) -> String {
-    let is_visible = |letter: &char| !letter.is_whitespace() && columns(letter.encode_utf8(&mut [0; 4])) > 0;
+fn normalise(text: &str) -> String {
+    let is_visible = |letter: &char| !letter.is_whitespace() && display_width(letter.encode_utf8(&mut [0; 4])) > 0;
     text.chars().filter(is_visible).flat_map(char::to_lowercase).collect()
 }
 
@@ -55,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_gets_its_id_if_it_could_be_somebody_else() {
+    fn ambiguous_display_name_is_labelled_with_player_id() {
         let cases = [
             (["", "", ""], ["a", "b", "c"]),
             (["Jürgen", "Big C", "c"], ["Jürgen", "Big C", "c"]),
@@ -65,7 +66,7 @@ mod tests {
             (["Ann", "an\u{200b}n", "\u{200b}"], ["Ann (a)", "an\u{200b}n (b)", "\u{200b} (c)"]),
         ];
         for (names, expected) in cases {
-            let players = [0, 1, 2].map(|index| Named { id: ["a", "b", "c"][index], name: names[index] });
+            let players = [0, 1, 2].map(|index| PlayerLabel { id: ["a", "b", "c"][index], name: names[index] });
             assert_eq!(players.map(|player| player.label(players)), expected);
         }
     }

@@ -1,6 +1,7 @@
 //! Describes hands and tables as sequences of events, and exports hand histories in the formats of other software.
 
 pub mod csv;
+mod describe;
 mod ended;
 mod known;
 mod labels;
@@ -9,11 +10,10 @@ pub mod pokerstars;
 mod story;
 mod table;
 mod times;
-mod words;
 
 pub use ended::EndedHand;
 pub use known::KnownCards;
-pub(crate) use labels::Named;
+pub(crate) use labels::PlayerLabel;
 pub use story::{CardDealt, GameEvent, Missing, PotPart, What, of_hand, of_records};
 pub use table::of_table;
 pub(crate) use table::of_table_after;

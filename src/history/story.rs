@@ -159,16 +159,16 @@ pub enum What {
 /// # Errors
 /// If an event is impossible in the hand's current state. The caller must then discard `hand`.
 pub fn of_hand(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<GameEvent>, Impossible> {
-    let mut story = Story { at, told: Vec::with_capacity(events.len()), dealing: None, missing: None };
+    let mut story = EventCollector { at, events: Vec::with_capacity(events.len()), dealing: None, missing: None };
     for event in events {
         // Some facts are known only before the event, others only after it.
         let (due, street) = (hand.due(), hand.street());
         let wager = |seat| hand.player(seat).map_or(Chips::ZERO, |player| player.wager);
         let before = seat_of(event).map_or(Chips::ZERO, wager);
         hand.apply(event)?;
-        story.tell(hand, event, &Before { due, street, wager: before });
+        story.add_event(hand, event, &StateBefore { due, street, wager: before });
     }
-    Ok(story.told)
+    Ok(story.events)
 }
 
 /// Replays the records of a hand, and returns its resulting state and all its game events.
@@ -179,76 +179,76 @@ pub fn of_records(id: HandId, records: &[Sealed]) -> Result<(PlayedHand, Vec<Gam
     let (first, rest) = records.split_first().ok_or_else(|| Wrong::new(Seq(1), &"it is missing"))?;
     let (mut played, record) = PlayedHand::begin(id, first)?;
     let (mut hand, mut story) = (Hand::default(), Vec::new());
-    let mut tell = |seq: Seq, record: &HandRecord| {
-        let told = of_hand(&mut hand, record.origin.at, &record.events).map_err(|why| Wrong::new(seq, &why))?;
-        story.extend(told);
+    let mut add_record = |seq: Seq, record: &HandRecord| {
+        let events = of_hand(&mut hand, record.origin.at, &record.events).map_err(|why| Wrong::new(seq, &why))?;
+        story.extend(events);
         Ok(())
     };
-    tell(first.seq, &record)?;
+    add_record(first.seq, &record)?;
     for sealed in rest {
-        tell(sealed.seq, &played.take(sealed)?)?;
+        add_record(sealed.seq, &played.take(sealed)?)?;
     }
     Ok((played, story))
 }
 
 /// The parts of a hand's state that must be captured before an event is applied.
-struct Before {
+struct StateBefore {
     due: Due,
     street: Street,
     wager: Chips,
 }
 
-struct Story {
+struct EventCollector {
     at: Micros,
-    told: Vec<GameEvent>,
+    events: Vec<GameEvent>,
     /// The street being dealt, and the index of its first `CardsDealt` event.
     dealing: Option<(Street, usize)>,
     /// Set if the dealer takes the next action on a player's behalf, with the reason.
     missing: Option<Missing>,
 }
 
-impl Story {
-    fn add(&mut self, hand: &Hand, seat: Option<Seat>, what: What) {
+impl EventCollector {
+    fn push(&mut self, hand: &Hand, seat: Option<Seat>, what: What) {
         let dealt = seat.and_then(|seat| hand.opening().dealt_in.iter().find(|dealt| dealt.seat == seat));
         let (about, name) = dealt.map(|dealt| ((dealt.seat, dealt.player.clone()), dealt.name.clone())).unzip();
-        self.told.push(GameEvent { at: self.at, about, name: name.flatten(), what });
+        self.events.push(GameEvent { at: self.at, about, name: name.flatten(), what });
     }
 
-    fn tell(&mut self, hand: &Hand, event: &Event, before: &Before) {
+    fn add_event(&mut self, hand: &Hand, event: &Event, before: &StateBefore) {
         let seat = seat_of(event);
         match event {
             Event::HandOpened(opening) => {
-                self.add(hand, None, What::HandStarted(opening.number, opening.settings.stakes));
+                self.push(hand, None, What::HandStarted(opening.number, opening.settings.stakes));
             }
             Event::AntePosted { amount, .. } => {
                 // At a table without an ante, the amount is zero and no event is added.
                 if !amount.is_zero() {
                     let all_in =
                         seat.and_then(|seat| hand.player(seat)).is_some_and(|player| player.brought == *amount);
-                    self.add(hand, seat, What::AntePaid { chips: *amount, all_in });
+                    self.push(hand, seat, What::AntePaid { chips: *amount, all_in });
                 }
             }
-            Event::CardDealt { position, card, .. } => self.deal(hand, seat, before.street, *position, *card),
+            Event::CardDealt { position, card, .. } => self.add_card(hand, seat, before.street, *position, *card),
             Event::CommonCardDealt { position, card } => {
-                self.deal(hand, None, before.street, *position, Some(*card));
+                self.add_card(hand, None, before.street, *position, Some(*card));
             }
             Event::TimedOut { away, .. } => {
                 self.missing = Some(if *away { Missing::Away } else { Missing::TimedOut });
             }
-            Event::TimeBankUsed { millis, .. } => self.add(hand, seat, What::TimeBankUsed(*millis)),
-            Event::ClockRestarted { .. } => self.add(hand, seat, What::ClockRestarted),
+            Event::TimeBankUsed { millis, .. } => self.push(hand, seat, What::TimeBankUsed(*millis)),
+            Event::ClockRestarted { .. } => self.push(hand, seat, What::ClockRestarted),
             Event::DeckCut { .. } => {
                 let made = hand.cuts().map(|(seat, _)| seat).collect();
-                self.add(hand, None, What::DeckCut { made, missing: hand.missing_cuts() });
+                self.push(hand, None, What::DeckCut { made, missing: hand.missing_cuts() });
             }
             Event::ShowOffered { .. } | Event::CutMade { .. } => {}
             Event::HandShown { cards, .. } => {
                 if matches!(before.due, Due::Choice(_)) {
-                    self.act(hand, seat, (Action::Show, Chips::ZERO, false), before);
+                    self.add_action(hand, seat, (Action::Show, Chips::ZERO, false), before);
                 }
                 let low = seat.filter(|&seat| hand.open_cards(seat).len() >= 5).and_then(|seat| hand.shown_low(seat));
                 let cards = cards.iter().map(|&(position, card)| CardDealt { position, card: Some(card) });
-                self.add(hand, seat, What::HandShown(cards.collect(), low));
+                self.push(hand, seat, What::HandShown(cards.collect(), low));
             }
             Event::PotAwarded(award) => {
                 let pot = match (hand.pots().len(), award.pot) {
@@ -257,45 +257,47 @@ impl Story {
                     (_, side) => PotPart::Side(side),
                 };
                 for &(winner, chips) in &award.shares {
-                    self.add(hand, Some(winner), What::PotWon { chips, pot, low: hand.shown_low(winner) });
+                    self.push(hand, Some(winner), What::PotWon { chips, pot, low: hand.shown_low(winner) });
                 }
             }
-            Event::HandSettled { rake, .. } => self.add(hand, None, What::HandSettled(*rake)),
-            Event::HandVoided { reason } => self.add(hand, None, What::HandVoided(reason.to_string())),
-            Event::ExcessReturned { amount, .. } => self.add(hand, seat, What::BetReturned(*amount)),
-            Event::Folded { .. } => self.act(hand, seat, (Action::Fold, before.wager, false), before),
-            Event::Checked { .. } => self.act(hand, seat, (Action::Check, before.wager, false), before),
-            Event::HandMucked { .. } => self.act(hand, seat, (Action::Muck, Chips::ZERO, false), before),
-            Event::Called { to, all_in, .. } => self.act(hand, seat, (Action::Call, *to, *all_in), before),
-            Event::BroughtIn { to, all_in, .. } => self.act(hand, seat, (Action::BringIn, *to, *all_in), before),
-            Event::Completed { to, all_in, .. } => self.act(hand, seat, (Action::Complete, *to, *all_in), before),
-            Event::BetMade { to, all_in, .. } => self.act(hand, seat, (Action::Bet, *to, *all_in), before),
-            Event::Raised { to, all_in, .. } => self.act(hand, seat, (Action::Raise, *to, *all_in), before),
+            Event::HandSettled { rake, .. } => self.push(hand, None, What::HandSettled(*rake)),
+            Event::HandVoided { reason } => self.push(hand, None, What::HandVoided(reason.to_string())),
+            Event::ExcessReturned { amount, .. } => self.push(hand, seat, What::BetReturned(*amount)),
+            Event::Folded { .. } => self.add_action(hand, seat, (Action::Fold, before.wager, false), before),
+            Event::Checked { .. } => self.add_action(hand, seat, (Action::Check, before.wager, false), before),
+            Event::HandMucked { .. } => self.add_action(hand, seat, (Action::Muck, Chips::ZERO, false), before),
+            Event::Called { to, all_in, .. } => self.add_action(hand, seat, (Action::Call, *to, *all_in), before),
+            Event::BroughtIn { to, all_in, .. } => self.add_action(hand, seat, (Action::BringIn, *to, *all_in), before),
+            Event::Completed { to, all_in, .. } => {
+                self.add_action(hand, seat, (Action::Complete, *to, *all_in), before);
+            }
+            Event::BetMade { to, all_in, .. } => self.add_action(hand, seat, (Action::Bet, *to, *all_in), before),
+            Event::Raised { to, all_in, .. } => self.add_action(hand, seat, (Action::Raise, *to, *all_in), before),
         }
     }
 
-    fn act(&mut self, hand: &Hand, seat: Option<Seat>, done: (Action, Chips, bool), before: &Before) {
+    fn add_action(&mut self, hand: &Hand, seat: Option<Seat>, done: (Action, Chips, bool), before: &StateBefore) {
         let (action, total_bet, all_in) = done;
         let missing = self.missing.take();
         let chips = total_bet.less(before.wager);
-        self.add(hand, seat, What::Acted { action, chips, total_bet, all_in, missing });
+        self.push(hand, seat, What::Acted { action, chips, total_bet, all_in, missing });
     }
 
     /// Adds a dealt card. All cards that a player receives on one street are merged into one event.
-    fn deal(&mut self, hand: &Hand, seat: Option<Seat>, street: Street, position: u8, card: Option<Card>) {
+    fn add_card(&mut self, hand: &Hand, seat: Option<Seat>, street: Street, position: u8, card: Option<Card>) {
         let from = match self.dealing {
             Some((dealing, from)) if dealing == street => from,
             _ => {
-                self.add(hand, None, What::StreetDealt(street));
-                self.dealing = Some((street, self.told.len()));
-                self.told.len()
+                self.push(hand, None, What::StreetDealt(street));
+                self.dealing = Some((street, self.events.len()));
+                self.events.len()
             }
         };
         let dealt = CardDealt { position, card };
         let same_seat = |event: &&mut GameEvent| event.about.as_ref().map(|about| about.0) == seat;
-        match self.told.iter_mut().skip(from).find(same_seat) {
+        match self.events.iter_mut().skip(from).find(same_seat) {
             Some(GameEvent { what: What::CardsDealt(cards), .. }) => cards.push(dealt),
-            _ => self.add(hand, seat, What::CardsDealt(vec![dealt])),
+            _ => self.push(hand, seat, What::CardsDealt(vec![dealt])),
         }
     }
 }

@@ -8,7 +8,7 @@ use hyper_util::client::legacy::connect::proxy::Tunnel;
 use hyper_util::client::proxy::matcher::{Intercept, Matcher};
 use url::{Position, Url};
 
-const VARIABLES: [&str; 4] = ["HTTPS_PROXY", "https_proxy", "ALL_PROXY", "all_proxy"];
+const PROXY_VARIABLES: [&str; 4] = ["HTTPS_PROXY", "https_proxy", "ALL_PROXY", "all_proxy"];
 
 const BAD_URL: &str = "--https-proxy: expected http://HOST:PORT or https://HOST:PORT, optionally with USER:PASSWORD@ \
     before the host. In a user name or password, write %2F for /, %3F for ?, %23 for # and %25 for %";
@@ -25,7 +25,7 @@ impl Proxy {
     /// Parses the proxy settings. Returns `None` if `url` is empty. Errors never include any part of the URL.
     pub fn new(url: &str, exempt: &[String]) -> Result<Option<Proxy>, &'static str> {
         let exempt: Vec<&str> = exempt.iter().map(|host| host.trim().trim_start_matches("*.")).collect();
-        if !exempt.iter().copied().all(is_exemption) {
+        if !exempt.iter().copied().all(is_valid_exemption) {
             return Err(BAD_HOST);
         }
         if url.is_empty() {
@@ -42,7 +42,7 @@ impl Proxy {
         Ok(Some(Proxy { server, matcher: Arc::new(for_all().no(exempt).build()) }))
     }
 
-    pub(super) fn is_for(&self, target: &Uri) -> bool {
+    pub(super) fn applies_to(&self, target: &Uri) -> bool {
         self.matcher.intercept(target).is_some()
     }
 
@@ -57,17 +57,17 @@ impl Proxy {
 }
 
 /// Returns a hint about the proxy settings, to append to the error of a failed request to `target`.
-pub(super) fn hint(proxy: Option<&Proxy>, target: &Uri) -> Option<String> {
+pub(super) fn error_hint(proxy: Option<&Proxy>, target: &Uri) -> Option<String> {
     if let Some(proxy) = proxy {
-        return proxy.is_for(target).then(|| format!("The request used --https-proxy {}", proxy.server.uri()));
+        return proxy.applies_to(target).then(|| format!("The request used --https-proxy {}", proxy.server.uri()));
     }
-    let set = VARIABLES.iter().find(|name| std::env::var_os(name).is_some_and(|value| !value.is_empty()))?;
+    let set = PROXY_VARIABLES.iter().find(|name| std::env::var_os(name).is_some_and(|value| !value.is_empty()))?;
     let hint = format!("{set} is set, but is not used: specify the proxy with --https-proxy (RAZZ_HTTPS_PROXY)");
     (target.scheme_str() == Some("https")).then_some(hint)
 }
 
 /// Whether `text` is a valid `--no-proxy` entry. The matcher would treat an invalid one as a domain that never matches.
-fn is_exemption(text: &str) -> bool {
+fn is_valid_exemption(text: &str) -> bool {
     let (address, bits) = text.split_once('/').unwrap_or((text, "0"));
     match (address.parse::<IpAddr>(), bits.parse::<u8>()) {
         (Ok(address), Ok(bits)) => bits <= if address.is_ipv4() { 32 } else { 128 },

@@ -32,7 +32,7 @@ impl ClaimRules {
     }
 
     /// Formats the names of the role claims for an error message.
-    pub(super) fn role_claims(&self) -> String {
+    pub(super) fn describe_role_claims(&self) -> String {
         format!("`{}`", self.role_claims.join("` or `"))
     }
 
@@ -43,7 +43,8 @@ impl ClaimRules {
     /// Returns this service's roles in a token, or `None` if the token has none of the role claims. Unknown roles are
     /// ignored, because other services may use the same token.
     pub(super) fn roles(&self, claims: &Map<String, Value>, audience: &str) -> Option<Vec<Role>> {
-        let lists: Vec<_> = self.role_claims.iter().filter_map(|claim| names(find(claims, claim)?)).collect();
+        let lists: Vec<_> =
+            self.role_claims.iter().filter_map(|claim| parse_names(find_claim(claims, claim)?)).collect();
         let mut roles = Vec::new();
         for name in lists.iter().flatten() {
             // Cognito prefixes a scope with the name of its API, as in `razz-dealer/platform`.
@@ -56,13 +57,13 @@ impl ClaimRules {
 }
 
 /// Looks up a claim by exact name, or else by dotted path. Names on the path may contain dots, and the longest wins.
-fn find<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
-    let below = |(dot, _)| find(object.get(&path[..dot])?.as_object()?, &path[dot + 1..]);
+fn find_claim<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
+    let below = |(dot, _)| find_claim(object.get(&path[..dot])?.as_object()?, &path[dot + 1..]);
     object.get(path).or_else(|| path.rmatch_indices('.').find_map(below))
 }
 
 /// Returns the names in a JSON array, or in a space-separated string such as `scope`.
-fn names(value: &Value) -> Option<Vec<&str>> {
+fn parse_names(value: &Value) -> Option<Vec<&str>> {
     match value {
         Value::Array(list) => Some(list.iter().filter_map(Value::as_str).collect()),
         Value::String(text) => Some(text.split(' ').collect()),

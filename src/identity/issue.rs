@@ -10,12 +10,12 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
-use super::signatures::use_ring;
+use super::signatures::install_ring_provider;
 use super::{Caller, TokenRules};
 use crate::engine::Micros;
 
 /// The bytes that precede the secret in the PKCS #8 encoding of an Ed25519 key.
-const PREFIX: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
+const PKCS8_PREFIX: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
 /// An Ed25519 key that signs tokens.
 pub struct SigningKey {
@@ -27,15 +27,15 @@ pub struct SigningKey {
 impl SigningKey {
     /// Creates a key from random bytes.
     pub fn new(random: &Zeroizing<[u8; 32]>) -> Option<SigningKey> {
-        SigningKey::of_pkcs8(&[&PREFIX[..], &random[..]].concat())
+        SigningKey::from_pkcs8(&[&PKCS8_PREFIX[..], &random[..]].concat())
     }
 
     /// Parses a PEM file, as written by `openssl genpkey -algorithm ed25519`. Returns `None` if it holds no such key.
     pub fn read(pem: &[u8]) -> Option<SigningKey> {
-        SigningKey::of_pkcs8(PrivatePkcs8KeyDer::from_pem_slice(pem).ok()?.secret_pkcs8_der())
+        SigningKey::from_pkcs8(PrivatePkcs8KeyDer::from_pem_slice(pem).ok()?.secret_pkcs8_der())
     }
 
-    fn of_pkcs8(private: &[u8]) -> Option<SigningKey> {
+    fn from_pkcs8(private: &[u8]) -> Option<SigningKey> {
         let pair = Ed25519KeyPair::from_pkcs8_maybe_unchecked(private).ok()?;
         Some(SigningKey { private: private.to_vec().into(), public: pair.public_key().as_ref().to_vec() })
     }
@@ -48,16 +48,17 @@ impl SigningKey {
 
     /// Returns the key ID, which is the key's thumbprint (RFC 7638).
     pub fn id(&self) -> String {
-        let digest = Sha256::digest(format!(r#"{{"crv":"Ed25519","kty":"OKP","x":"{}"}}"#, self.x()));
+        let digest = Sha256::digest(format!(r#"{{"crv":"Ed25519","kty":"OKP","x":"{}"}}"#, self.public_base64()));
         URL_SAFE_NO_PAD.encode(digest)
     }
 
     /// Returns the public key as an entry for a JSON Web Key Set.
     pub fn public(&self) -> Value {
-        json!({ "kty": "OKP", "crv": "Ed25519", "alg": "EdDSA", "use": "sig", "kid": self.id(), "x": self.x() })
+        let x = self.public_base64();
+        json!({ "kty": "OKP", "crv": "Ed25519", "alg": "EdDSA", "use": "sig", "kid": self.id(), "x": x })
     }
 
-    fn x(&self) -> String {
+    fn public_base64(&self) -> String {
         URL_SAFE_NO_PAD.encode(&self.public)
     }
 
@@ -66,7 +67,7 @@ impl SigningKey {
     /// # Errors
     /// If signing fails.
     pub fn issue(&self, caller: &Caller, rules: &TokenRules, now: Micros) -> jsonwebtoken::errors::Result<String> {
-        use_ring();
+        install_ring_provider();
         let seconds = |Micros(at): Micros| at.div_euclid(1_000_000);
         let mut claims = json!({
             "sub": caller.name,

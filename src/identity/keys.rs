@@ -9,7 +9,7 @@ use jsonwebtoken::{Algorithm, DecodingKey, decode_header};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::signatures::use_ring;
+use super::signatures::install_ring_provider;
 
 /// The accepted sizes of RSA keys, in bytes.
 const RSA_BYTES: RangeInclusive<usize> = 256..=1024;
@@ -46,11 +46,11 @@ pub(super) struct TokenKey {
 #[derive(Debug)]
 struct SkippedKey {
     id: Option<String>,
-    why: Unusable,
+    why: SkipReason,
 }
 
 #[derive(Clone, Copy, Debug, thiserror::Error)]
-enum Unusable {
+enum SkipReason {
     #[error("the key is not for signatures")]
     OtherUse,
     #[error("the key is not for EdDSA (Ed25519), ES256 or RS256")]
@@ -83,24 +83,24 @@ impl TokenKeys {
     /// # Errors
     /// If the set cannot be parsed or has no usable key.
     pub fn read(text: &[u8]) -> Result<TokenKeys, KeysError> {
-        let keys = TokenKeys::read_any(text)?;
+        let keys = TokenKeys::parse_all(text)?;
         if !keys.usable.is_empty() {
             return Ok(keys);
         }
-        let bad = keys.skipped.into_iter().find(|key| matches!(key.why, Unusable::RsaSize | Unusable::Broken));
+        let bad = keys.skipped.into_iter().find(|key| matches!(key.why, SkipReason::RsaSize | SkipReason::Broken));
         Err(bad.map_or(KeysError::NoKey, |key| KeysError::BadKey(key.id.unwrap_or_default())))
     }
 
     /// Like `read`, but the error says what is wrong with each key.
     pub(crate) fn read_usable(text: &[u8]) -> anyhow::Result<TokenKeys> {
-        let keys = TokenKeys::read_any(text).map_err(|error| anyhow::anyhow!("{error}"))?;
+        let keys = TokenKeys::parse_all(text).map_err(|error| anyhow::anyhow!("{error}"))?;
         let skipped: Vec<_> = keys.skipped().map(|key| format!("; skipped {key}")).collect();
         anyhow::ensure!(!keys.usable.is_empty(), "{}{}", KeysError::NoKey, skipped.concat());
         Ok(keys)
     }
 
-    fn read_any(text: &[u8]) -> Result<TokenKeys, KeysError> {
-        use_ring();
+    fn parse_all(text: &[u8]) -> Result<TokenKeys, KeysError> {
+        install_ring_provider();
         let set: KeySet = serde_json::from_slice(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text))?;
         let mut keys = TokenKeys::default();
         for jwk in &set.keys {
@@ -119,7 +119,7 @@ impl TokenKeys {
     }
 
     /// Whether the token specifies a key ID that is not in the set.
-    pub(crate) fn lacks_key_of(&self, token: &str) -> bool {
+    pub(crate) fn is_missing_key_for(&self, token: &str) -> bool {
         let Some(wanted) = decode_header(token).ok().and_then(|header| header.kid) else { return false };
         let ids = self.usable.iter().map(|key| &key.id).chain(self.skipped.iter().map(|key| &key.id));
         ids.flatten().all(|id| *id != wanted)
@@ -133,46 +133,46 @@ impl TokenKeys {
 }
 
 /// Parses a JWK. Each key is bound to one algorithm, so that a token cannot choose a weaker one.
-fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), Unusable> {
+fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), SkipReason> {
     let allows = |member: &str, value: &str| jwk[member].is_null() || jwk[member] == value;
     let signs = |operations: &Vec<Value>| operations.iter().any(|name| name == "verify" || name == "sign");
     if !allows("use", "sig") || !jwk["key_ops"].as_array().is_none_or(signs) {
-        return Err(Unusable::OtherUse);
+        return Err(SkipReason::OtherUse);
     }
     match (jwk["kty"].as_str(), jwk["crv"].as_str()) {
         (Some("OKP"), Some("Ed25519")) if allows("alg", "EdDSA") => {
-            Ok((Algorithm::EdDSA, DecodingKey::from_ed_der(&coordinate(&jwk["x"])?)))
+            Ok((Algorithm::EdDSA, DecodingKey::from_ed_der(&decode_coordinate(&jwk["x"])?)))
         }
         (Some("EC"), Some("P-256")) if allows("alg", "ES256") => {
             // An uncompressed point begins with the byte 4.
-            let point = [&[4][..], &coordinate(&jwk["x"])?, &coordinate(&jwk["y"])?].concat();
+            let point = [&[4][..], &decode_coordinate(&jwk["x"])?, &decode_coordinate(&jwk["y"])?].concat();
             Ok((Algorithm::ES256, DecodingKey::from_ec_der(&point)))
         }
         (Some("RSA"), _) if allows("alg", "RS256") => {
-            let (modulus, exponent) = (number(&jwk["n"])?, number(&jwk["e"])?);
+            let (modulus, exponent) = (decode_integer(&jwk["n"])?, decode_integer(&jwk["e"])?);
             if !RSA_BYTES.contains(&modulus.len()) {
-                return Err(Unusable::RsaSize);
+                return Err(SkipReason::RsaSize);
             }
             if matches!(exponent[..], [] | [1]) {
-                return Err(Unusable::Broken);
+                return Err(SkipReason::Broken);
             }
             Ok((Algorithm::RS256, DecodingKey::from_rsa_raw_components(&modulus, &exponent)))
         }
-        _ => Err(Unusable::OtherKind),
+        _ => Err(SkipReason::OtherKind),
     }
 }
 
-fn bytes(member: &Value) -> Result<Vec<u8>, Unusable> {
-    let text = member.as_str().ok_or(Unusable::Broken)?;
-    URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).map_err(|_| Unusable::Broken)
+fn decode_bytes(member: &Value) -> Result<Vec<u8>, SkipReason> {
+    let text = member.as_str().ok_or(SkipReason::Broken)?;
+    URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).map_err(|_| SkipReason::Broken)
 }
 
-fn coordinate(member: &Value) -> Result<[u8; 32], Unusable> {
-    bytes(member)?.try_into().map_err(|_| Unusable::Broken)
+fn decode_coordinate(member: &Value) -> Result<[u8; 32], SkipReason> {
+    decode_bytes(member)?.try_into().map_err(|_| SkipReason::Broken)
 }
 
 /// Decodes an integer and strips the leading zeros that some providers add. They must not count towards the key size,
 /// and `ring` rejects them.
-fn number(member: &Value) -> Result<Vec<u8>, Unusable> {
-    Ok(bytes(member)?.into_iter().skip_while(|byte| *byte == 0).collect())
+fn decode_integer(member: &Value) -> Result<Vec<u8>, SkipReason> {
+    Ok(decode_bytes(member)?.into_iter().skip_while(|byte| *byte == 0).collect())
 }

@@ -7,7 +7,7 @@ use super::Caller;
 use crate::engine::Micros;
 
 /// The caller and issue time of a verified token or certificate.
-pub(crate) struct Verified {
+pub(crate) struct VerifiedCaller {
     pub caller: Arc<Caller>,
     /// When the token was issued. `None` for a certificate, and for a token without `iat`.
     pub issued: Option<Micros>,
@@ -44,7 +44,7 @@ impl Revocations {
         }
     }
 
-    pub fn check(&self, Verified { caller, issued }: &Verified) -> Result<(), Revoked> {
+    pub fn check(&self, VerifiedCaller { caller, issued }: &VerifiedCaller) -> Result<(), Revoked> {
         let second = |Micros(at): Micros| at.div_euclid(1_000_000);
         match (self.0.get(&caller.name), *issued) {
             (Some(revocation), Some(issued)) if second(issued) <= second(revocation.at) => Err(Revoked::Dated),

@@ -20,7 +20,7 @@ static RING: CryptoProvider = CryptoProvider {
 };
 
 /// Installs `ring` as the JWT crypto provider. Must be called before a token is signed or verified.
-pub(super) fn use_ring() {
+pub(super) fn install_ring_provider() {
     // An error means that a provider is already installed.
     let _ = RING.install_default();
 }

@@ -7,11 +7,11 @@ use jsonwebtoken::{Validation, decode, decode_header};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::{Caller, ClaimRules, NotACaller, Role, TokenKeys, Verified};
+use super::{Caller, ClaimRules, NotACaller, Role, TokenKeys, VerifiedCaller};
 use crate::engine::Micros;
 
 /// How far the token issuer's clock may be ahead of ours, in seconds.
-const CLOCK_GAP: f64 = 60.0;
+const MAX_CLOCK_SKEW: f64 = 60.0;
 
 /// The audience and issuer that a token must have.
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ pub enum Unverified {
 
 /// Why a token was rejected. Extends `Unverified` with the reasons that depend on [`ClaimRules`].
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(crate) enum Rejected {
+pub(crate) enum TokenError {
     #[error(transparent)]
     Unverified(#[from] Unverified),
     #[error("the token needs the claims `sub`, `exp`, `aud` and {0}, with roles such as [\"platform\"]")]
@@ -80,8 +80,8 @@ impl TokenRules {
     pub fn verify(&self, keys: &TokenKeys, token: &str, now: Micros) -> Result<Caller, Unverified> {
         let verified = self.verify_with(&ClaimRules::default(), keys, token, now);
         verified.map(|verified| Arc::unwrap_or_clone(verified.caller)).map_err(|why| match why {
-            Rejected::Unverified(why) => why,
-            Rejected::Incomplete(_) | Rejected::WrongClient => Unverified::Incomplete,
+            TokenError::Unverified(why) => why,
+            TokenError::Incomplete(_) | TokenError::WrongClient => Unverified::Incomplete,
         })
     }
 
@@ -92,9 +92,9 @@ impl TokenRules {
         keys: &TokenKeys,
         token: &str,
         now: Micros,
-    ) -> Result<Verified, Rejected> {
-        let incomplete = || Rejected::Incomplete(rules.role_claims());
-        let claims = match self.signed_claims(keys, token) {
+    ) -> Result<VerifiedCaller, TokenError> {
+        let incomplete = || TokenError::Incomplete(rules.describe_role_claims());
+        let claims = match self.verify_claims(keys, token) {
             Err(Unverified::Incomplete) => return Err(incomplete()),
             claims => claims?,
         };
@@ -102,18 +102,18 @@ impl TokenRules {
         if claims.others.get("aud").is_none_or(Value::is_null) {
             let client = claims.others.get("client_id").and_then(Value::as_str).ok_or_else(incomplete)?;
             if !rules.accepts_client(client) {
-                return Err(Rejected::WrongClient);
+                return Err(TokenError::WrongClient);
             }
         }
         let granted = rules.roles(&claims.others, &self.audience).ok_or_else(incomplete)?;
-        Ok(Verified { caller: Arc::new(claims.caller(granted, now)?), issued: claims.issued() })
+        Ok(VerifiedCaller { caller: Arc::new(claims.to_caller(granted, now)?), issued: claims.issued_at() })
     }
 
     /// Verifies the signature, the issuer and the audience (if the token has one), and returns the claims.
-    fn signed_claims(&self, keys: &TokenKeys, token: &str) -> Result<Claims, Unverified> {
+    fn verify_claims(&self, keys: &TokenKeys, token: &str) -> Result<Claims, Unverified> {
         let header = decode_header(token).map_err(|_| Unverified::Unreadable)?;
         let mut validation = Validation::new(header.alg);
-        // `Claims::caller` checks the times later, against the supplied time instead of the system clock.
+        // `Claims::to_caller` checks the times later, against the supplied time instead of the system clock.
         (validation.validate_exp, validation.validate_nbf) = (false, false);
         validation.set_audience(&[&self.audience]);
         validation.set_required_spec_claims(&["exp", "sub"]);
@@ -123,14 +123,14 @@ impl TokenRules {
         }
         let mut attempts = keys.for_token(header.alg, header.kid.as_deref()).map(|key| {
             let decoded = decode::<Claims>(token, &key.key, &validation);
-            decoded.map(|token| token.claims).map_err(|error| self.reason(error.kind()))
+            decoded.map(|token| token.claims).map_err(|error| self.classify_error(error.kind()))
         });
         let wrong_signature = Err(Unverified::WrongSignature);
         let claims = attempts.find(|tried| !matches!(tried, Err(Unverified::WrongSignature)));
         claims.unwrap_or(wrong_signature)
     }
 
-    fn reason(&self, error: &ErrorKind) -> Unverified {
+    fn classify_error(&self, error: &ErrorKind) -> Unverified {
         match error {
             ErrorKind::InvalidSignature => Unverified::WrongSignature,
             ErrorKind::InvalidAudience => Unverified::WrongAudience(self.audience.clone()),
@@ -149,24 +149,24 @@ impl TokenRules {
 impl Claims {
     /// Returns the `iat` claim, unless it is after the expiry. Such a value is probably in milliseconds, and no
     /// revocation would ever cover it.
-    fn issued(&self) -> Option<Micros> {
-        self.others.get("iat")?.as_f64().filter(|issued| *issued <= self.exp).map(micros)
+    fn issued_at(&self) -> Option<Micros> {
+        self.others.get("iat")?.as_f64().filter(|issued| *issued <= self.exp).map(seconds_to_micros)
     }
 
-    fn caller(&self, roles: Vec<Role>, Micros(now): Micros) -> Result<Caller, Unverified> {
+    fn to_caller(&self, roles: Vec<Role>, Micros(now): Micros) -> Result<Caller, Unverified> {
         #[expect(clippy::cast_precision_loss, reason = "the conversion is exact for the next 200 years")]
         let now = now as f64 / 1e6;
         if self.exp <= now {
             return Err(Unverified::Expired);
         }
-        if self.nbf.is_some_and(|begin| begin > now + CLOCK_GAP) {
+        if self.nbf.is_some_and(|begin| begin > now + MAX_CLOCK_SKEW) {
             return Err(Unverified::TooEarly);
         }
-        Ok(Caller::new(&self.sub, roles, Some(micros(self.exp)))?)
+        Ok(Caller::new(&self.sub, roles, Some(seconds_to_micros(self.exp)))?)
     }
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "a conversion from f64 saturates")]
-fn micros(seconds: f64) -> Micros {
+fn seconds_to_micros(seconds: f64) -> Micros {
     Micros((seconds * 1e6) as i64)
 }

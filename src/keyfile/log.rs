@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, anyhow, bail, ensure};
 use zeroize::Zeroizing;
 
-use super::{KeyFileError, read, write_new};
+use super::{KeyFileError, read, write_new_file};
 use crate::evidence::{Signer, Verifier, saved};
 use crate::world::World;
 
@@ -26,7 +26,7 @@ pub(crate) fn generate(name: &str, world: &World) -> anyhow::Result<Signer> {
 /// Writes the key to a new file and syncs it to disk. An existing file is never changed.
 pub(crate) fn create(path: &Path, key: &Signer) -> anyhow::Result<()> {
     let text = Zeroizing::new([&key.to_secret_text(), "\n"].concat());
-    match write_new(path, text.as_bytes()) {
+    match write_new_file(path, text.as_bytes()) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
             bail!("key file {} already exists, and was not changed", path.display())
         }
@@ -50,7 +50,8 @@ pub(crate) fn load(path: &Path) -> anyhow::Result<Option<Vec<Signer>>> {
 }
 
 fn parse(bytes: &[u8]) -> anyhow::Result<Vec<Signer>> {
-    let keys: Vec<Signer> = saved::text(bytes).split_whitespace().map(parse_key).collect::<Result<_, _>>()?;
+    let keys: Vec<Signer> =
+        saved::decode_leniently(bytes).split_whitespace().map(parse_key).collect::<Result<_, _>>()?;
     ensure!(!keys.is_empty(), "the file contains no key");
     Ok(keys)
 }

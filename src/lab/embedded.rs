@@ -19,14 +19,14 @@ use crate::store::sqlite::SqliteStore;
 use crate::world::World;
 
 /// A temporary folder that is deleted on drop.
-struct Temporary(PathBuf);
+struct TempFolder(PathBuf);
 
-impl Drop for Temporary {
+impl Drop for TempFolder {
     /// Deletes the folder, with retries. If a signal ends the command while the database is being opened, the database
     /// thread may add a file during the deletion, which then fails because the folder is not empty.
     fn drop(&mut self) {
-        let is_left = |_: &u32| std::fs::remove_dir_all(&self.0).is_err_and(|error| error.kind() != NotFound);
-        if (0..100).take_while(is_left).inspect(|_| thread::sleep(Duration::from_millis(2))).count() == 100 {
+        let deletion_failed = |_: &u32| std::fs::remove_dir_all(&self.0).is_err_and(|error| error.kind() != NotFound);
+        if (0..100).take_while(deletion_failed).inspect(|_| thread::sleep(Duration::from_millis(2))).count() == 100 {
             tracing::warn!(folder = %self.0.display(), "a temporary folder could not be deleted");
         }
     }
@@ -34,7 +34,7 @@ impl Drop for Temporary {
 
 /// Creates an empty store that leaves no files behind, even if the process is killed.
 pub(crate) async fn temporary_store() -> anyhow::Result<SqliteStore> {
-    let folder = Temporary(tempfile::Builder::new().prefix("razz-dealer-").tempdir()?.keep());
+    let folder = TempFolder(tempfile::Builder::new().prefix("razz-dealer-").tempdir()?.keep());
     let store = SqliteStore::open(&folder.0.join("razz-dealer.db")).await?;
     // The store keeps its files open and can use them after they are deleted. The operating system frees their
     // space when the process ends.
@@ -44,9 +44,9 @@ pub(crate) async fn temporary_store() -> anyhow::Result<SqliteStore> {
 
 /// Whether a service updates the reports in the background, as `serve` does.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Reports {
+enum ReportUpdates {
     OnDemand,
-    Updated,
+    InBackground,
 }
 
 /// A running service.
@@ -71,7 +71,7 @@ impl Embedded {
     /// # Errors
     /// If the database cannot be created, the random source fails, or no port is free.
     pub async fn start_with_limits(world: World, decks: Decks, limits: Limits) -> anyhow::Result<Embedded> {
-        Embedded::serve(Arc::new(temporary_store().await?), world, decks, limits, Reports::OnDemand).await
+        Embedded::serve(Arc::new(temporary_store().await?), world, decks, limits, ReportUpdates::OnDemand).await
     }
 
     /// Starts a service on an existing store. Its decks are encrypted with a new key, which is lost when the service
@@ -80,13 +80,13 @@ impl Embedded {
     /// # Errors
     /// If the random source fails or no port is free.
     pub async fn start_with_store(store: Arc<dyn Store>, world: World, decks: Decks) -> anyhow::Result<Embedded> {
-        Embedded::serve(store, world, decks, Limits::default(), Reports::OnDemand).await
+        Embedded::serve(store, world, decks, Limits::default(), ReportUpdates::OnDemand).await
     }
 
     /// Like [`Embedded::start_with_store`], but keeps the reports up to date. Unlike `serve`, this service must not
     /// take over tables, because it would encrypt their decks with a key that is lost when it stops.
     pub(crate) async fn start_with_reports(store: Arc<dyn Store>, world: World) -> anyhow::Result<Embedded> {
-        Embedded::serve(store, world, Decks::OsEntropy, Limits::default(), Reports::Updated).await
+        Embedded::serve(store, world, Decks::OsEntropy, Limits::default(), ReportUpdates::InBackground).await
     }
 
     async fn serve(
@@ -94,7 +94,7 @@ impl Embedded {
         world: World,
         decks: Decks,
         limits: Limits,
-        reports: Reports,
+        reports: ReportUpdates,
     ) -> anyhow::Result<Embedded> {
         let key = SealingKey::new(world.random()?);
         let dealer = Arc::new(Dealer::with_limits(Arc::clone(&store), world, key, decks, limits));
@@ -108,7 +108,7 @@ impl Embedded {
             };
             tokio::select! {
                 served = grpc::serve(listener, Arc::clone(&dealer), stopped) => served,
-                () = dealer.update_reports(), if reports == Reports::Updated => Ok(()),
+                () = dealer.update_reports(), if reports == ReportUpdates::InBackground => Ok(()),
             }
         });
         Ok(Embedded { addr, store, stop, server })

@@ -19,7 +19,7 @@ pub struct Dice {
 impl Dice {
     /// Creates a generator. Each pair of seed and number has its own sequence.
     pub fn new(seed: u64, number: u64) -> Dice {
-        Dice::labelled(*b"razz sim dice 01", seed, number)
+        Dice::with_label(*b"razz sim dice 01", seed, number)
     }
 
     /// Creates a generator whose first numbers come from `script`, so that a fuzzer can control them.
@@ -27,7 +27,7 @@ impl Dice {
         Dice { script: Vec::from(script).into_iter(), ..Dice::new(0, 0) }
     }
 
-    fn labelled(label: [u8; 16], seed: u64, number: u64) -> Dice {
+    fn with_label(label: [u8; 16], seed: u64, number: u64) -> Dice {
         let mut key = [0; 32];
         key[..8].copy_from_slice(&seed.to_le_bytes());
         key[8..16].copy_from_slice(&number.to_le_bytes());
@@ -77,7 +77,7 @@ impl Dice {
 /// knows the seed knows every card.
 pub fn deck(seed: u64, number: u64) -> Deck {
     let mut order = std::array::from_fn(|index| index);
-    Dice::labelled(*b"razz sim deck 01", seed, number).shuffle::<usize>(&mut order);
+    Dice::with_label(*b"razz sim deck 01", seed, number).shuffle::<usize>(&mut order);
     let all: Vec<Card> = Card::all().collect();
     match Deck::new(order.map(|index| all[index])) {
         Some(deck) => deck,
@@ -89,26 +89,26 @@ pub fn deck(seed: u64, number: u64) -> Deck {
 pub struct Bots {
     dice: Dice,
     /// The probability that a player folds instead of calling, in percent.
-    caution: u64,
+    extra_fold_percent: u64,
 }
 
 impl Bots {
     /// Creates the players.
     pub fn new(seed: u64) -> Bots {
-        Bots { dice: Dice::labelled(*b"razz sim bots 01", seed, 0), caution: 0 }
+        Bots { dice: Dice::with_label(*b"razz sim bots 01", seed, 0), extra_fold_percent: 0 }
     }
 
     /// Like [`Bots::new`], but for players who do not see their own down cards. These bots fold more often, so that a
     /// hand has about as many actions as it would with real players.
     pub fn cautious(seed: u64) -> Bots {
-        Bots { caution: 48, ..Bots::new(seed) }
+        Bots { extra_fold_percent: 48, ..Bots::new(seed) }
     }
 
     /// Chooses an action for the player to act, or returns `None` if it is no player's turn. `view` should be that
     /// player's view. If it has no down cards, the player acts without knowing them.
     pub fn choose(&mut self, view: &View) -> Option<(Seat, Action)> {
         let seat = view.legal.seat?;
-        let action = match increase(&view.legal) {
+        let action = match raising_action(&view.legal) {
             _ if view.legal.offer(Action::Muck).is_some() => {
                 if self.dice.chance(25) {
                     Action::Show
@@ -116,16 +116,16 @@ impl Bots {
                     Action::Muck
                 }
             }
-            raise => self.bet(view, seat, raise),
+            raise => self.choose_betting_action(view, seat, raise),
         };
-        let folds = action == Action::Call && self.caution > 0 && self.dice.chance(self.caution);
+        let folds = action == Action::Call && self.extra_fold_percent > 0 && self.dice.chance(self.extra_fold_percent);
         let action = if folds { Action::Fold } else { action };
         // If the chosen action is not legal, fall back to the first legal action.
         view.legal.offer(action).or_else(|| view.legal.offers().next()).map(|offer| (seat, offer.action))
     }
 
-    fn bet(&mut self, view: &View, seat: Seat, raise: Option<Action>) -> Action {
-        let (raise_percent, fold_percent) = tendency(view, seat);
+    fn choose_betting_action(&mut self, view: &View, seat: Seat, raise: Option<Action>) -> Action {
+        let (raise_percent, fold_percent) = raise_and_fold_percent(view, seat);
         let drawn = self.dice.below(100);
         let passive = [Action::Check, Action::BringIn, Action::Call];
         let stay = passive.into_iter().find(|&action| view.legal.offer(action).is_some()).unwrap_or(Action::Fold);
@@ -144,13 +144,13 @@ impl Bots {
 }
 
 /// Returns the legal action that increases the bet (complete, bet or raise), if any.
-fn increase(legal: &Legal) -> Option<Action> {
+fn raising_action(legal: &Legal) -> Option<Action> {
     [Action::Complete, Action::Bet, Action::Raise].into_iter().find(|&action| legal.offer(action).is_some())
 }
 
 /// Returns the probabilities, in percent, that the player raises and that they fold. Cards that do not help to make an
 /// eight low make a fold more likely. Having the best board makes a raise more likely.
-fn tendency(view: &View, seat: Seat) -> (u64, u64) {
+fn raise_and_fold_percent(view: &View, seat: Seat) -> (u64, u64) {
     let Some(me) = view.seats.iter().find(|other| other.seat == seat) else { return (0, 0) };
     let known: CardSet = me.board.iter().chain(&me.down).copied().collect();
     let helpful = (known.ranks() & 0xff).count_ones();

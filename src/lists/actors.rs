@@ -1,7 +1,7 @@
 //! Describes the actor behind an event in words. The caller must escape the result for its output format.
 
 use crate::pb::{self, ActorType};
-use crate::text::isolate;
+use crate::text::isolate_rtl;
 
 /// Describes an actor, as in `player ann` or `caller "support"`. A caller's name is quoted so that it cannot be
 /// mistaken for another actor.
@@ -9,7 +9,7 @@ pub(crate) fn describe(actor: &pb::Actor) -> String {
     let who = match actor.r#type() {
         ActorType::Player => format!("player {}", actor.name),
         ActorType::Caller if actor.name.is_empty() => "an unnamed caller".to_owned(),
-        ActorType::Caller => format!("caller \"{}\"", isolate(&actor.name.replace('"', "\"\""))),
+        ActorType::Caller => format!("caller \"{}\"", isolate_rtl(&actor.name.replace('"', "\"\""))),
         ActorType::Dealer if actor.indirect => return "the dealer, cause not found".to_owned(),
         ActorType::Dealer => "the dealer".to_owned(),
         ActorType::Unspecified => "an unknown actor".to_owned(),
@@ -18,7 +18,7 @@ pub(crate) fn describe(actor: &pb::Actor) -> String {
 }
 
 /// Describes all actors of an event, or returns `None` if it has none.
-pub(crate) fn of_event(event: &pb::GameEvent) -> Option<String> {
+pub(crate) fn describe_event_actors(event: &pb::GameEvent) -> Option<String> {
     let all: Vec<_> = event.actor.iter().chain(&event.cut_actors).map(describe).collect();
     (!all.is_empty()).then(|| all.join(", "))
 }

@@ -24,12 +24,12 @@ pub(crate) struct Column<R> {
 }
 
 /// Defines a column that appears in all formats.
-pub(crate) const fn shown<R>(key: &'static str, heading: &'static str, cell: fn(&R) -> Cell) -> Column<R> {
+pub(crate) const fn visible_column<R>(key: &'static str, heading: &'static str, cell: fn(&R) -> Cell) -> Column<R> {
     Column { key, heading: Some(heading), cell }
 }
 
 /// Defines a column that appears only in CSV and JSON.
-pub(crate) const fn detail<R>(key: &'static str, cell: fn(&R) -> Cell) -> Column<R> {
+pub(crate) const fn export_column<R>(key: &'static str, cell: fn(&R) -> Cell) -> Column<R> {
     Column { key, heading: None, cell }
 }
 

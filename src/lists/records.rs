@@ -1,120 +1,120 @@
 //! The columns for lists of recorded data, such as tables, hands, wallets and transfers.
 
 use super::Cell::{self, Absent, Currency, Ids, Integer, TableName};
-use super::{Column, actors, detail, shown};
+use super::{Column, actors, export_column, visible_column};
 use crate::pb;
 
 pub(crate) const TABLES: &[Column<(pb::TableSettings, pb::TableSummary)>] = &[
-    shown("table_id", "Id", |(_, table)| Cell::text(&table.table_id)),
-    shown("table_name", "Name", |(settings, _)| Cell::text(&settings.display_name)),
-    shown("status", "Status", |(_, table)| Cell::text(table_status(table))),
-    shown("currency", "Currency", |(settings, _)| Currency(settings.currency.clone())),
+    visible_column("table_id", "Id", |(_, table)| Cell::text(&table.table_id)),
+    visible_column("table_name", "Name", |(settings, _)| Cell::text(&settings.display_name)),
+    visible_column("status", "Status", |(_, table)| Cell::text(table_status_name(table))),
+    visible_column("currency", "Currency", |(settings, _)| Currency(settings.currency.clone())),
     // Omit a tournament's stakes. The list has only those of the first level, which could be mistaken for the current
     // stakes.
-    shown("small_bet", "Small bet", |(settings, _)| {
-        small_bet(settings.stakes.filter(|_| settings.tournament.is_none()))
+    visible_column("small_bet", "Small bet", |(settings, _)| {
+        small_bet_cell(settings.stakes.filter(|_| settings.tournament.is_none()))
     }),
-    shown("seat_count", "Seats", |(settings, _)| Integer(settings.seat_count.into())),
-    shown("player_ids", "Players", |(_, table)| Ids(table.player_ids.clone())),
+    visible_column("seat_count", "Seats", |(settings, _)| Integer(settings.seat_count.into())),
+    visible_column("player_ids", "Players", |(_, table)| Ids(table.player_ids.clone())),
 ];
 
 pub(crate) const HANDS: &[Column<pb::HandSummary>] = &[
-    shown("hand_id", "Id", |hand| Cell::text(&hand.hand_id)),
-    shown("start_time", "Began", |hand| Cell::time(hand.start_time)),
-    detail("end_time", |hand| Cell::time(hand.end_time)),
-    detail("table_id", |hand| Cell::text(&hand.table_id)),
-    shown("table_name", "Table", |hand| TableName(hand.table_id.clone())),
-    shown("hand_number", "Hand", |hand| Integer(hand.hand_number.into())),
-    shown("status", "Status", |hand| Cell::text(hand_status(hand.status()))),
-    shown("currency", "Currency", |hand| Currency(hand.currency.clone())),
-    detail("small_bet", |hand| small_bet(hand.stakes)),
-    shown("total_pot", "Pot", |hand| Integer(hand.total_pot)),
-    shown("rake", "Rake", |hand| Integer(hand.rake)),
-    detail("player_ids", |hand| players(hand, |_| true)),
-    shown("winner_ids", "Winners", |hand| players(hand, |player| player.won > 0)),
-    detail("result", |hand| Cell::text(&hand.result)),
+    visible_column("hand_id", "Id", |hand| Cell::text(&hand.hand_id)),
+    visible_column("start_time", "Began", |hand| Cell::time(hand.start_time)),
+    export_column("end_time", |hand| Cell::time(hand.end_time)),
+    export_column("table_id", |hand| Cell::text(&hand.table_id)),
+    visible_column("table_name", "Table", |hand| TableName(hand.table_id.clone())),
+    visible_column("hand_number", "Hand", |hand| Integer(hand.hand_number.into())),
+    visible_column("status", "Status", |hand| Cell::text(hand_status_name(hand.status()))),
+    visible_column("currency", "Currency", |hand| Currency(hand.currency.clone())),
+    export_column("small_bet", |hand| small_bet_cell(hand.stakes)),
+    visible_column("total_pot", "Pot", |hand| Integer(hand.total_pot)),
+    visible_column("rake", "Rake", |hand| Integer(hand.rake)),
+    export_column("player_ids", |hand| player_ids_cell(hand, |_| true)),
+    visible_column("winner_ids", "Winners", |hand| player_ids_cell(hand, |player| player.won > 0)),
+    export_column("result", |hand| Cell::text(&hand.result)),
 ];
 
 pub(crate) const WALLETS: &[Column<pb::Wallet>] = &[
-    shown("player_id", "Player", |wallet| Cell::text(&wallet.player_id)),
-    shown("currency", "Currency", |wallet| Currency(wallet.currency.clone())),
-    shown("balance", "Balance", |wallet| Integer(wallet.balance)),
-    shown("transfer_count", "Transfers", |wallet| Integer(wallet.seq.into())),
+    visible_column("player_id", "Player", |wallet| Cell::text(&wallet.player_id)),
+    visible_column("currency", "Currency", |wallet| Currency(wallet.currency.clone())),
+    visible_column("balance", "Balance", |wallet| Integer(wallet.balance)),
+    visible_column("transfer_count", "Transfers", |wallet| Integer(wallet.seq.into())),
 ];
 
 /// Returns the columns of staff records. The case columns are opt-in, because the released CSV format lacks them.
-pub(crate) fn staff_records(with_cases: bool) -> &'static [Column<pb::StaffRecord>] {
+pub(crate) fn staff_record_columns(with_cases: bool) -> &'static [Column<pb::StaffRecord>] {
     if with_cases { STAFF_RECORDS } else { &STAFF_RECORDS[..STAFF_RECORDS.len() - 2] }
 }
 
 const STAFF_RECORDS: &[Column<pb::StaffRecord>] = &[
-    shown("number", "Number", |record| Cell::Integer(record.number)),
-    shown("time", "Time", |record| Cell::time(record.time)),
-    shown("kind", "Kind", |record| {
+    visible_column("number", "Number", |record| Cell::Integer(record.number)),
+    visible_column("time", "Time", |record| Cell::time(record.time)),
+    visible_column("kind", "Kind", |record| {
         Cell::Text(record.kind().as_str_name().trim_start_matches("STAFF_RECORD_KIND_").to_lowercase())
     }),
-    shown("subject", "Subject", |record| Cell::text(&record.subject)),
-    shown("withdrawals", "Withdrawals", |record| match record.kind() {
+    visible_column("subject", "Subject", |record| Cell::text(&record.subject)),
+    visible_column("withdrawals", "Withdrawals", |record| match record.kind() {
         pb::StaffRecordKind::PlayerSuspended => {
             Cell::text(if record.block_withdrawals { "blocked" } else { "allowed" })
         }
         _ => Cell::Absent,
     }),
-    shown("caller_name", "By", |record| Cell::text(&record.caller_name)),
-    shown("reason", "Reason", |record| Cell::text(&record.reason)),
-    detail("request_id", |record| Cell::text(&record.request_id)),
-    shown("case_id", "Case", |record| Cell::text(&record.case_id)),
-    shown("case_status", "Case status", |record| match record.case_status() {
+    visible_column("caller_name", "By", |record| Cell::text(&record.caller_name)),
+    visible_column("reason", "Reason", |record| Cell::text(&record.reason)),
+    export_column("request_id", |record| Cell::text(&record.request_id)),
+    visible_column("case_id", "Case", |record| Cell::text(&record.case_id)),
+    visible_column("case_status", "Case status", |record| match record.case_status() {
         pb::CaseStatus::Unspecified => Cell::Absent,
         status => Cell::Text(status.as_str_name().trim_start_matches("CASE_STATUS_").to_lowercase()),
     }),
 ];
 
 pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = &[
-    shown("player_id", "Player", |transfer| Cell::text(&transfer.player_id)),
-    shown("currency", "Currency", |transfer| Currency(transfer.currency.clone())),
-    detail("seq", |transfer| Integer(transfer.seq.into())),
-    shown("time", "Time", |transfer| Cell::time(transfer.time)),
-    shown("type", "Type", |transfer| {
+    visible_column("player_id", "Player", |transfer| Cell::text(&transfer.player_id)),
+    visible_column("currency", "Currency", |transfer| Currency(transfer.currency.clone())),
+    export_column("seq", |transfer| Integer(transfer.seq.into())),
+    visible_column("time", "Time", |transfer| Cell::time(transfer.time)),
+    visible_column("type", "Type", |transfer| {
         Cell::Text(transfer.r#type().as_str_name().trim_start_matches("TRANSFER_TYPE_").to_lowercase())
     }),
-    shown("amount", "Amount", |transfer| Integer(transfer.amount)),
-    shown("balance", "Balance", |transfer| Integer(transfer.balance)),
-    detail("table_id", |transfer| Cell::text(&transfer.table_id)),
-    shown("table_name", "Table", |transfer| TableName(transfer.table_id.clone())),
-    shown("reference", "Reference", |transfer| Cell::text(&transfer.reference)),
-    detail("request_id", |transfer| Cell::text(&transfer.request_id)),
-    detail("actor_type", |transfer| transfer.actor.as_ref().map_or(Absent, actor_type)),
-    detail("actor_name", |transfer| transfer.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
-    shown("by", "By", |transfer| transfer.actor.as_ref().map(actors::describe).map_or(Absent, Cell::Text)),
+    visible_column("amount", "Amount", |transfer| Integer(transfer.amount)),
+    visible_column("balance", "Balance", |transfer| Integer(transfer.balance)),
+    export_column("table_id", |transfer| Cell::text(&transfer.table_id)),
+    visible_column("table_name", "Table", |transfer| TableName(transfer.table_id.clone())),
+    visible_column("reference", "Reference", |transfer| Cell::text(&transfer.reference)),
+    export_column("request_id", |transfer| Cell::text(&transfer.request_id)),
+    export_column("actor_type", |transfer| transfer.actor.as_ref().map_or(Absent, actor_type_cell)),
+    export_column("actor_name", |transfer| transfer.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
+    visible_column("by", "By", |transfer| transfer.actor.as_ref().map(actors::describe).map_or(Absent, Cell::Text)),
 ];
 
 /// The released columns of the console's `transfers.csv`, which end with `reference`.
 pub(crate) const TRANSFERS_WITHOUT_ACTORS: &[Column<pb::Transfer>] = TRANSFERS.split_at(10).0;
 
 pub(crate) const TABLE_CHANGES: &[Column<pb::TableChange>] = &[
-    detail("seq", |change| Integer(change.seq.into())),
-    shown("time", "Time", |change| Cell::time(change.time)),
-    shown("type", "Change", |change| Cell::Text(change_type(change))),
-    shown("player_id", "Player", |change| Cell::text(&change.player_id)),
-    shown("chips", "Chips", |change| Integer(change.chips)),
-    detail("request_id", |change| Cell::text(&change.request_id)),
-    detail("actor_type", |change| change.actor.as_ref().map_or(Absent, actor_type)),
-    detail("actor_name", |change| change.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
-    shown("by", "By", |change| change.actor.as_ref().map(actors::describe).map_or(Absent, Cell::Text)),
-    shown("details", "Details", |change| Cell::Text(change_details(change))),
+    export_column("seq", |change| Integer(change.seq.into())),
+    visible_column("time", "Time", |change| Cell::time(change.time)),
+    visible_column("type", "Change", |change| Cell::Text(change_type(change))),
+    visible_column("player_id", "Player", |change| Cell::text(&change.player_id)),
+    visible_column("chips", "Chips", |change| Integer(change.chips)),
+    export_column("request_id", |change| Cell::text(&change.request_id)),
+    export_column("actor_type", |change| change.actor.as_ref().map_or(Absent, actor_type_cell)),
+    export_column("actor_name", |change| change.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
+    visible_column("by", "By", |change| change.actor.as_ref().map(actors::describe).map_or(Absent, Cell::Text)),
+    visible_column("details", "Details", |change| Cell::Text(change_details(change))),
 ];
 
 pub(crate) const DECK_OPENINGS: &[Column<pb::DeckOpening>] = &[
-    detail("time", |opening| Cell::time(opening.time)),
-    detail("hand_id", |opening| Cell::text(&opening.hand_id)),
-    detail("table_id", |opening| Cell::text(&opening.table_id)),
-    detail("table_name", |opening| TableName(opening.table_id.clone())),
-    detail("hand_number", |opening| Integer(opening.hand_number.into())),
-    detail("opened_by", |opening| Cell::text(&opening.opened_by)),
-    detail("caller_name", |opening| Cell::text(&opening.caller_name)),
-    detail("reason", |opening| Cell::text(&opening.reason)),
-    detail("quiet", |opening| Cell::Text(opening.quiet.to_string())),
+    export_column("time", |opening| Cell::time(opening.time)),
+    export_column("hand_id", |opening| Cell::text(&opening.hand_id)),
+    export_column("table_id", |opening| Cell::text(&opening.table_id)),
+    export_column("table_name", |opening| TableName(opening.table_id.clone())),
+    export_column("hand_number", |opening| Integer(opening.hand_number.into())),
+    export_column("opened_by", |opening| Cell::text(&opening.opened_by)),
+    export_column("caller_name", |opening| Cell::text(&opening.caller_name)),
+    export_column("reason", |opening| Cell::text(&opening.reason)),
+    export_column("quiet", |opening| Cell::Text(opening.quiet.to_string())),
 ];
 
 pub(crate) fn change_type(change: &pb::TableChange) -> String {
@@ -132,11 +132,11 @@ pub(crate) fn change_details(change: &pb::TableChange) -> String {
     details.join("; ")
 }
 
-fn actor_type(actor: &pb::Actor) -> Cell {
+fn actor_type_cell(actor: &pb::Actor) -> Cell {
     Cell::Text(actor.r#type().as_str_name().trim_start_matches("ACTOR_TYPE_").to_lowercase())
 }
 
-fn table_status(table: &pb::TableSummary) -> &'static str {
+fn table_status_name(table: &pb::TableSummary) -> &'static str {
     match table.status() {
         pb::TableStatus::Open if table.closing => "closing",
         pb::TableStatus::Open => "open",
@@ -145,11 +145,11 @@ fn table_status(table: &pb::TableSummary) -> &'static str {
     }
 }
 
-fn small_bet(stakes: Option<pb::Stakes>) -> Cell {
+fn small_bet_cell(stakes: Option<pb::Stakes>) -> Cell {
     stakes.map_or(Absent, |stakes| Integer(stakes.small_bet))
 }
 
-fn hand_status(status: pb::HandStatus) -> &'static str {
+fn hand_status_name(status: pb::HandStatus) -> &'static str {
     match status {
         pb::HandStatus::Playing => "playing",
         pb::HandStatus::PlayedOut => "played_out",
@@ -159,6 +159,6 @@ fn hand_status(status: pb::HandStatus) -> &'static str {
     }
 }
 
-fn players(hand: &pb::HandSummary, is_wanted: fn(&pb::HandSummaryPlayer) -> bool) -> Cell {
+fn player_ids_cell(hand: &pb::HandSummary, is_wanted: fn(&pb::HandSummaryPlayer) -> bool) -> Cell {
     Ids(hand.players.iter().filter(|player| is_wanted(player)).map(|player| player.player_id.clone()).collect())
 }

@@ -8,8 +8,8 @@ mod settings;
 
 pub use codes::Coded;
 pub(crate) use codes::coded;
+pub(crate) use settings::{duration_from_micros, timestamp};
 pub use settings::{house_rules, read_stakes, stakes, table_settings};
-pub(crate) use settings::{micros, timestamp};
 
 tonic::include_proto!("razz.dealer.v1");
 

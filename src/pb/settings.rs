@@ -5,7 +5,7 @@ use crate::engine::{self, Chips, Micros};
 
 impl TableSettings {
     /// Converts a position in the tournament schedule to the level number that players see, which skips breaks.
-    pub(crate) fn level_of_play(&self, number: i32) -> i32 {
+    pub(crate) fn display_level(&self, number: i32) -> i32 {
         let levels = self.tournament.iter().flat_map(|tournament| &tournament.levels);
         number - levels.zip(0..number).map(|(level, _)| i32::from(level.stakes.is_none())).sum::<i32>()
     }
@@ -15,11 +15,11 @@ impl Hand {
     /// Describes the hand's tournament level, as in `level 2`. A hand stores only its position in the schedule. If the
     /// schedule is unknown or has different stakes at that position, the text gives the position and says that it
     /// counts breaks.
-    pub(crate) fn level_in_words(&self, settings: &TableSettings) -> String {
+    pub(crate) fn describe_level(&self, settings: &TableSettings) -> String {
         let position = self.tournament_level;
         let levels = settings.tournament.iter().flat_map(|tournament| &tournament.levels);
         if levels.zip(1..).any(|(level, at)| at == position && level.stakes == self.stakes) {
-            format!("level {}", settings.level_of_play(position))
+            format!("level {}", settings.display_level(position))
         } else {
             format!("level {position}, counting breaks")
         }
@@ -41,22 +41,22 @@ pub fn table_settings(settings: &engine::TableSettings) -> TableSettings {
         display_name: settings.display_name.to_string(),
         stakes: Some(stakes(&settings.hand.stakes)),
         rules: Some(house_rules(&settings.hand.rules)),
-        rake: Some(rake(settings.hand.rules.rake.as_ref())),
+        rake: Some(encode_rake(settings.hand.rules.rake.as_ref())),
         seat_count: i32::from(settings.seat_count),
         min_buy_in: settings.min_buy_in.units(),
         max_buy_in: settings.max_buy_in.map_or(0, Chips::units),
-        return_window: duration(settings.return_window_ms),
-        settle_after: duration(settings.hand.settle_after_ms),
+        return_window: nonzero_duration(settings.return_window_ms),
+        settle_after: nonzero_duration(settings.hand.settle_after_ms),
         open_decks: settings.hand.open_decks,
-        time_to_act: duration(settings.hand.clock.time_to_act_ms),
-        time_bank: duration(settings.hand.clock.time_bank_ms),
-        reconnect_time: duration(settings.hand.clock.reconnect_ms),
-        deal_after: settings.deal_after_ms.map(exactly),
-        spectator_delay: duration(settings.hand.spectator_delay_ms),
+        time_to_act: nonzero_duration(settings.hand.clock.time_to_act_ms),
+        time_bank: nonzero_duration(settings.hand.clock.time_bank_ms),
+        reconnect_time: nonzero_duration(settings.hand.clock.reconnect_ms),
+        deal_after: settings.deal_after_ms.map(duration_from_millis),
+        spectator_delay: nonzero_duration(settings.hand.spectator_delay_ms),
         currency: settings.currency.to_string(),
-        tournament: settings.tournament.as_deref().map(tournament),
-        sit_out_limit: duration(settings.sit_out_limit_ms),
-        cut_time: duration(settings.cut_time_ms),
+        tournament: settings.tournament.as_deref().map(encode_tournament),
+        sit_out_limit: nonzero_duration(settings.sit_out_limit_ms),
+        cut_time: nonzero_duration(settings.cut_time_ms),
         self_service: settings.self_service,
         guests: settings
             .guests
@@ -65,10 +65,10 @@ pub fn table_settings(settings: &engine::TableSettings) -> TableSettings {
     }
 }
 
-fn tournament(tournament: &engine::Tournament) -> Tournament {
+fn encode_tournament(tournament: &engine::Tournament) -> Tournament {
     let level = |level: &engine::Level| Level {
         stakes: level.stakes.as_ref().map(stakes),
-        duration: duration(level.length_ms),
+        duration: nonzero_duration(level.length_ms),
     };
     let stops = tournament.stops();
     Tournament {
@@ -76,7 +76,7 @@ fn tournament(tournament: &engine::Tournament) -> Tournament {
         levels: tournament.levels().iter().map(level).collect(),
         stops_in_outage: tournament.stops_in_outage(),
         pause_time: stops.pause_time.map(timestamp),
-        paused_for: (stops.paused_ms > 0).then(|| micros(stops.paused_ms.saturating_mul(1000))),
+        paused_for: (stops.paused_ms > 0).then(|| duration_from_micros(stops.paused_ms.saturating_mul(1000))),
     }
 }
 
@@ -87,19 +87,19 @@ pub(crate) fn timestamp(Micros(at): Micros) -> prost_types::Timestamp {
 }
 
 /// Converts a non-negative number of microseconds to a protobuf `Duration`.
-pub(crate) fn micros(length: i64) -> prost_types::Duration {
+pub(crate) fn duration_from_micros(length: i64) -> prost_types::Duration {
     let prost_types::Timestamp { seconds, nanos } = timestamp(Micros(length));
     prost_types::Duration { seconds, nanos }
 }
 
-fn exactly(millis: u32) -> prost_types::Duration {
+fn duration_from_millis(millis: u32) -> prost_types::Duration {
     let nanos = i32::try_from(millis % 1000 * 1_000_000).unwrap_or_default();
     prost_types::Duration { seconds: i64::from(millis / 1000), nanos }
 }
 
 /// Converts milliseconds to a protobuf `Duration`, or returns `None` for 0.
-fn duration(millis: u32) -> Option<prost_types::Duration> {
-    (millis > 0).then(|| exactly(millis))
+fn nonzero_duration(millis: u32) -> Option<prost_types::Duration> {
+    (millis > 0).then(|| duration_from_millis(millis))
 }
 
 /// Converts house rules to an API message.
@@ -119,7 +119,7 @@ pub fn house_rules(rules: &engine::HouseRules) -> HouseRules {
     }
 }
 
-fn rake(rake: Option<&engine::Rake>) -> Rake {
+fn encode_rake(rake: Option<&engine::Rake>) -> Rake {
     let Some(rake) = rake else { return Rake { none: true, ..Rake::default() } };
     let caps = (2..).zip(rake.caps());
     let caps = caps.filter_map(|(player_count, cap)| Some(RakeCap { player_count, max_rake: (*cap)?.units() }));

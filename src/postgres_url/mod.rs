@@ -13,13 +13,13 @@ pub(crate) use parameters::Parameters;
 pub(crate) use rules::is_secret;
 
 /// Words that occur in a connection string, but not in a path.
-const SERVER_WORDS: [&str; 7] = ["password=", "passwd=", "pwd=", "host=", "server=", "user=", "dbname="];
+const CONNECTION_KEYWORDS: [&str; 7] = ["password=", "passwd=", "pwd=", "host=", "server=", "user=", "dbname="];
 
 /// The parameters that select the server. They are resolved here instead of being copied to each server's URL.
 const SERVER_PARAMETERS: [&str; 4] = ["host", "hostaddr", "port", "target_session_attrs"];
 
 /// The parts of a URL, still percent-encoded.
-pub(crate) struct Parts<'a> {
+pub(crate) struct UrlParts<'a> {
     scheme: &'a str,
     /// The role, optionally followed by `:` and a password.
     login: String,
@@ -29,18 +29,18 @@ pub(crate) struct Parts<'a> {
     query: &'a str,
 }
 
-impl<'a> Parts<'a> {
-    pub fn of(text: &'a str) -> Result<Parts<'a>, &'static str> {
+impl<'a> UrlParts<'a> {
+    pub fn parse(text: &'a str) -> Result<UrlParts<'a>, &'static str> {
         let (scheme, rest) = text.split_once("://").ok_or("the text is not a valid URL")?;
         let (login, rest) = split_login(rest);
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (hosts, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-        Ok(Parts { scheme, login: login.replace('?', "%3F").replace('#', "%23"), hosts, path, query })
+        Ok(UrlParts { scheme, login: login.replace('?', "%3F").replace('#', "%23"), hosts, path, query })
     }
 
     /// Rejects a URL if part of its password could be parsed as something else, which a later error might quote.
     pub fn check(&self) -> Result<(), &'static str> {
-        let Parts { hosts, path, query, .. } = *self;
+        let UrlParts { hosts, path, query, .. } = *self;
         // If a password contains `/`, `?` or `#`, the rest of it and the `@` end up after the host.
         if [hosts, path].concat().contains(['#', '@']) || (path.is_empty() && query.contains('@')) {
             return Err("the URL contains a #, or an @ after the host");
@@ -49,7 +49,7 @@ impl<'a> Parts<'a> {
         if role.to_lowercase().contains("%3a") {
             return Err("the role contains a :");
         }
-        if [role, hosts, path].into_iter().any(has_server_words) {
+        if [role, hosts, path].into_iter().any(has_connection_keywords) {
             return Err("the ? before the parameters is missing");
         }
         check_query(query)
@@ -66,7 +66,7 @@ impl<'a> Parts<'a> {
 
     /// Returns all parts of a single-server URL as parameters. Later entries override earlier ones.
     fn as_parameters(&self) -> impl Iterator<Item = (String, &str)> {
-        let (host, port) = if self.hosts.contains(',') { (self.hosts, "") } else { host_and_port(self.hosts) };
+        let (host, port) = if self.hosts.contains(',') { (self.hosts, "") } else { split_host_port(self.hosts) };
         let ((user, password), dbname) = (self.role_and_password(), self.path.get(1..).unwrap_or_default());
         let parts = [("user", user), ("password", password), ("host", host), ("port", port), ("dbname", dbname)];
         let parts = parts.into_iter().filter(|(_, value)| !value.is_empty());
@@ -84,28 +84,28 @@ impl<'a> Parts<'a> {
 
     /// Returns the per-server values of `name` from the query, the URL's host list, or an environment variable. A
     /// variable with a single value is left to [`Parameters`].
-    fn list(&self, name: &str, before_path: &[&str]) -> Vec<String> {
-        let variable = || rules::variable(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
+    fn per_server_values(&self, name: &str, before_path: &[&str]) -> Vec<String> {
+        let variable = || rules::env_value(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
         match self.get(name).or_else(variable) {
             Some(list) => list.split(',').map(str::to_owned).collect(),
             None => before_path.iter().copied().map(decode).collect(),
         }
     }
 
-    pub fn asks_for_primary(&self) -> Result<bool, &'static str> {
+    pub fn requires_primary(&self) -> Result<bool, &'static str> {
         let given = self.get("target_session_attrs");
-        if given.as_deref().is_some_and(|given| !rules::TARGETS.contains(&given)) {
+        if given.as_deref().is_some_and(|given| !rules::PRIMARY_TARGETS.contains(&given)) {
             return Err("target_session_attrs is not read-write, but the dealer needs a primary");
         }
-        let target = given.or_else(|| rules::variable("target_session_attrs"));
+        let target = given.or_else(|| rules::env_value("target_session_attrs"));
         Ok(matches!(target.as_deref(), Some("read-write" | "primary")))
     }
 
     /// Returns one URL for each server.
-    pub fn servers(&self) -> Result<Vec<String>, &'static str> {
-        let (hosts, ports): (Vec<_>, Vec<_>) = self.hosts.split(',').map(host_and_port).unzip();
-        let (hosts, ports) = (self.list("host", &hosts), self.list("port", &ports));
-        let addresses = self.list("hostaddr", &[]);
+    pub fn server_urls(&self) -> Result<Vec<String>, &'static str> {
+        let (hosts, ports): (Vec<_>, Vec<_>) = self.hosts.split(',').map(split_host_port).unzip();
+        let (hosts, ports) = (self.per_server_values("host", &hosts), self.per_server_values("port", &ports));
+        let addresses = self.per_server_values("hostaddr", &[]);
         let count = if hosts == [""] { addresses.len().max(1) } else { hosts.len() };
         let has_ports = ports.iter().any(|port| !port.is_empty());
         if (has_ports && ![1, count].contains(&ports.len())) || ![0, count].contains(&addresses.len()) {
@@ -114,14 +114,14 @@ impl<'a> Parts<'a> {
         let server = |index: usize| {
             let port = ports.get(index).or(ports.first());
             let [host, port, address] =
-                [hosts.get(index), port, addresses.get(index)].map(|one| one.map_or("", |one| one));
-            self.server(host, port, address)
+                [hosts.get(index), port, addresses.get(index)].map(|value| value.map_or("", |value| value));
+            self.server_url(host, port, address)
         };
         (0..count).map(server).collect()
     }
 
     /// Builds the URL of one server.
-    fn server(&self, host: &str, port: &str, address: &str) -> Result<String, &'static str> {
+    fn server_url(&self, host: &str, port: &str, address: &str) -> Result<String, &'static str> {
         if !port.is_empty() && port.parse::<u16>().is_err() {
             return Err("a port is not a number up to 65535");
         }
@@ -157,14 +157,14 @@ fn split_login(text: &str) -> (&str, &str) {
     // libpq accepts `?` and `#` in a password. This is unambiguous unless the password's start looks like a port.
     let is_password = |(_, start): (&str, &str)| !start.bytes().all(|byte| byte.is_ascii_digit());
     let is_login = |(login, _): &(&str, &str)| {
-        !login.contains('/') && !has_server_words(login) && authority.split_once(':').is_some_and(is_password)
+        !login.contains('/') && !has_connection_keywords(login) && authority.split_once(':').is_some_and(is_password)
     };
     text.split_once('@').filter(is_login).unwrap_or(("", text))
 }
 
-pub(crate) fn has_server_words(text: &str) -> bool {
+pub(crate) fn has_connection_keywords(text: &str) -> bool {
     let text: String = text.to_lowercase().replace("%3d", "=").split_whitespace().collect();
-    SERVER_WORDS.iter().any(|word| text.contains(word))
+    CONNECTION_KEYWORDS.iter().any(|word| text.contains(word))
 }
 
 fn split_query(query: &str) -> impl Iterator<Item = (String, Option<&str>)> {
@@ -189,7 +189,7 @@ fn check_query(query: &str) -> Result<(), &'static str> {
             return Err(format!("the URL has an unknown parameter, {name}").leak());
         }
         let is_secret = is_secret(&name);
-        if !is_secret && has_server_words(&decode(value)) {
+        if !is_secret && has_connection_keywords(&decode(value)) {
             return Err("the & between parameters is missing");
         }
         is_suspect |= is_secret;
@@ -198,7 +198,7 @@ fn check_query(query: &str) -> Result<(), &'static str> {
 }
 
 /// Splits `host:port` or `[address]:port`.
-fn host_and_port(text: &str) -> (&str, &str) {
+fn split_host_port(text: &str) -> (&str, &str) {
     let bracketed =
         text.strip_prefix('[').and_then(|rest| rest.split_once("]:").or(rest.strip_suffix(']').zip(Some(""))));
     bracketed.or_else(|| text.split_once(':')).unwrap_or((text, ""))

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
 
-use super::Parts;
-use super::rules::Rule::{Harmless, Ignored, Number, OneOf, Only, Text};
+use super::UrlParts;
+use super::rules::Rule::{Ignored, NoEffect, Number, OneOf, Only, Text};
 use super::rules::{self, PARAMETERS};
 
 /// The validated values of the supported connection parameters.
@@ -28,18 +28,18 @@ impl Parameters {
     /// Reads the parameters from `url`, falling back to environment variables for any that it omits.
     pub fn read(url: &str) -> Result<Parameters, String> {
         let mut given = BTreeMap::new();
-        for (name, value) in Parts::of(url)?.as_parameters() {
-            let (name, value) = rules::canonical(&name, value);
+        for (name, value) in UrlParts::parse(url)?.as_parameters() {
+            let (name, value) = rules::canonicalize(&name, value);
             // libpq does not decode a plus sign as a space, but in `options` it cannot mean anything else.
             let value = if name == "options" { value.replace('+', " ") } else { value.to_owned() };
             given.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
         }
-        let mut read = Parameters { warnings: rules::ignored_variables().collect(), ..Parameters::default() };
+        let mut read = Parameters { warnings: rules::ignored_variable_warnings().collect(), ..Parameters::default() };
         for &(name, variable, rule) in PARAMETERS {
             let (source, value) = match given.remove(name) {
                 Some(value) => (format!("the parameter {name}"), Some(value)),
                 None if variable.is_empty() => continue,
-                None => (format!("the variable {variable}"), read.variable(name, variable)),
+                None => (format!("the variable {variable}"), read.read_variable(name, variable)),
             };
             if name == "password" {
                 read.password = value.filter(|value| !value.is_empty());
@@ -58,7 +58,7 @@ impl Parameters {
                     return Err(format!("{source} cannot be honoured: {advice}"));
                 }
                 Ignored(why) => read.warnings.push(format!("{source} is ignored: {why}")),
-                Text | Number | Harmless | Only(..) => {}
+                Text | Number | NoEffect | Only(..) => {}
             }
             read.values.insert(name, value);
         }
@@ -68,7 +68,7 @@ impl Parameters {
         Ok(read)
     }
 
-    fn variable(&mut self, name: &str, variable: &str) -> Option<Vec<u8>> {
+    fn read_variable(&mut self, name: &str, variable: &str) -> Option<Vec<u8>> {
         let value = std::env::var_os(variable).filter(|value| !value.is_empty());
         if name != "password" && value.as_ref()?.to_str().is_none() {
             self.warnings.push(format!("the variable {variable} is ignored: it must be UTF-8"));
@@ -81,7 +81,7 @@ impl Parameters {
         self.values.get(name).map(String::as_str)
     }
 
-    pub fn is(&self, name: &str, value: &str) -> bool {
+    pub fn has_value(&self, name: &str, value: &str) -> bool {
         self.get(name) == Some(value)
     }
 
@@ -90,16 +90,16 @@ impl Parameters {
     }
 
     /// Returns the parameter's value if it is a positive number. Any other value gives `None`, meaning the default.
-    pub fn positive(&self, name: &str) -> Option<u32> {
+    pub fn positive_number(&self, name: &str) -> Option<u32> {
         self.number(name).filter(|number| *number > 0).map(i32::unsigned_abs)
     }
 
     pub fn seconds(&self, name: &str) -> Option<Duration> {
-        self.positive(name).map(|seconds| Duration::from_secs(seconds.into()))
+        self.positive_number(name).map(|seconds| Duration::from_secs(seconds.into()))
     }
 
     /// Returns the path in the parameter `name`, or else the file `default` in the home folder if that exists.
-    pub fn file(&self, name: &str, default: &str) -> Option<PathBuf> {
+    pub fn path_or_default(&self, name: &str, default: &str) -> Option<PathBuf> {
         let default = || Some(std::env::home_dir()?.join(default)).filter(|path| path.exists());
         self.get(name).map(PathBuf::from).or_else(default)
     }

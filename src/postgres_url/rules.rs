@@ -1,6 +1,6 @@
 //! Defines how each libpq parameter and environment variable is handled.
 
-use Rule::{Harmless, Ignored, Number, OneOf, Only, Text};
+use Rule::{Ignored, NoEffect, Number, OneOf, Only, Text};
 
 /// How a connection parameter is handled.
 #[derive(Clone, Copy)]
@@ -12,7 +12,7 @@ pub(super) enum Rule {
     /// Supported, with one of the listed values.
     OneOf(&'static [&'static str]),
     /// Accepted without a warning, because it has no effect here.
-    Harmless,
+    NoEffect,
     /// Ignored with a warning that gives this reason. Used only for parameters that do not affect security.
     Ignored(&'static str),
     /// Only the listed values, which have no effect, are accepted. Ignoring others would be unsafe, so they are
@@ -54,16 +54,16 @@ pub(super) const PARAMETERS: &[(&str, &str, Rule)] = &[
     ("sslcertmode", "PGSSLCERTMODE", OneOf(&["disable", "allow"])),
     // This parameter comes from the driver, not from libpq.
     ("statement-cache-capacity", "", Number),
-    // This parameter is handled by `Parts::asks_for_primary`.
-    ("target_session_attrs", "PGTARGETSESSIONATTRS", Harmless),
-    ("load_balance_hosts", "", Harmless),
-    ("client_encoding", "", Harmless),
-    ("sslcompression", "", Harmless),
-    ("max_protocol_version", "", Harmless),
-    ("krbsrvname", "", Harmless),
-    ("gsslib", "", Harmless),
-    ("gssdelegation", "", Harmless),
-    ("sslnegotiation", "", Ignored(NEGOTIATION)),
+    // This parameter is handled by `Parts::requires_primary`.
+    ("target_session_attrs", "PGTARGETSESSIONATTRS", NoEffect),
+    ("load_balance_hosts", "", NoEffect),
+    ("client_encoding", "", NoEffect),
+    ("sslcompression", "", NoEffect),
+    ("max_protocol_version", "", NoEffect),
+    ("krbsrvname", "", NoEffect),
+    ("gsslib", "", NoEffect),
+    ("gssdelegation", "", NoEffect),
+    ("sslnegotiation", "", Ignored(NEGOTIATION_REASON)),
     ("sslpassword", "", Ignored("the key in sslkey must not be encrypted")),
     ("sslkeylogfile", "", Ignored("TLS keys are never logged")),
     ("oauth_issuer", "", NO_OAUTH),
@@ -75,32 +75,32 @@ pub(super) const PARAMETERS: &[(&str, &str, Rule)] = &[
     ("requirepeer", "PGREQUIREPEER", Only(&[], "use a socket in a folder that only the server can write to")),
     ("service", "", Only(&[], NO_SERVICE)),
     ("replication", "", Only(&["0", "false", "off", "no"], "leave it out")),
-    ("min_protocol_version", "", Only(&["3.0"], PROTOCOL)),
+    ("min_protocol_version", "", Only(&["3.0"], PROTOCOL_REASON)),
     ("scram_client_key", "", Only(&[], "use a password")),
     ("scram_server_key", "", Only(&[], "use a password")),
 ];
 
 const NO_SERVICE: &str = "write the parameters of the service into the URL";
 const NO_GSSAPI: &str = "GSSAPI authentication is not supported";
-const PROTOCOL: &str = "the driver uses protocol version 3.0";
-const NEGOTIATION: &str = "TLS is negotiated in the way that every Postgres server accepts";
+const PROTOCOL_REASON: &str = "the driver uses protocol version 3.0";
+const NEGOTIATION_REASON: &str = "TLS is negotiated in the way that every Postgres server accepts";
 
 /// The values of `target_session_attrs` that a primary satisfies.
-pub(super) const TARGETS: &[&str] = &["any", "prefer-standby", "read-write", "primary"];
+pub(super) const PRIMARY_TARGETS: &[&str] = &["any", "prefer-standby", "read-write", "primary"];
 
 /// The remaining libpq 18 variables, each with the values that the dealer satisfies and the reason for ignoring others.
 /// Other values are not rejected, because they may be meant for other programs.
-const VARIABLES: &[(&str, &[&str], &str)] = &[
-    ("PGTARGETSESSIONATTRS", TARGETS, "use any, read-write or primary"),
+const IGNORED_VARIABLES: &[(&str, &[&str], &str)] = &[
+    ("PGTARGETSESSIONATTRS", PRIMARY_TARGETS, "use any, read-write or primary"),
     ("PGLOADBALANCEHOSTS", &["disable"], "only the primary server is used"),
     ("PGSERVICE", &[], "write its parameters into the URL"),
     ("PGSERVICEFILE", &[], NO_SERVICE),
     ("PGSYSCONFDIR", &[], NO_SERVICE),
     ("PGREQUIRESSL", &["0"], "use PGSSLMODE=require"),
-    ("PGSSLNEGOTIATION", &["postgres"], NEGOTIATION),
+    ("PGSSLNEGOTIATION", &["postgres"], NEGOTIATION_REASON),
     ("PGSSLCOMPRESSION", &["0"], "TLS is never compressed"),
-    ("PGMINPROTOCOLVERSION", &["3.0"], PROTOCOL),
-    ("PGMAXPROTOCOLVERSION", &["3.0", "3.2", "latest"], PROTOCOL),
+    ("PGMINPROTOCOLVERSION", &["3.0"], PROTOCOL_REASON),
+    ("PGMAXPROTOCOLVERSION", &["3.0", "3.2", "latest"], PROTOCOL_REASON),
     ("PGKRBSRVNAME", &[], NO_GSSAPI),
     ("PGGSSLIB", &[], NO_GSSAPI),
     ("PGGSSDELEGATION", &["0"], NO_GSSAPI),
@@ -113,21 +113,21 @@ const VARIABLES: &[(&str, &[&str], &str)] = &[
 ];
 
 /// Returns a warning for each environment variable whose value is ignored.
-pub(super) fn ignored_variables() -> impl Iterator<Item = String> {
-    VARIABLES.iter().filter_map(|(name, met, why)| {
+pub(super) fn ignored_variable_warnings() -> impl Iterator<Item = String> {
+    IGNORED_VARIABLES.iter().filter_map(|(name, accepted, why)| {
         let value = std::env::var_os(name).filter(|value| !value.is_empty())?;
-        met.iter().all(|met| value != *met).then(|| format!("the variable {name} is ignored: {why}"))
+        accepted.iter().all(|accepted| value != *accepted).then(|| format!("the variable {name} is ignored: {why}"))
     })
 }
 
 /// Returns the value of the environment variable that corresponds to `parameter`.
-pub(super) fn variable(parameter: &str) -> Option<String> {
+pub(super) fn env_value(parameter: &str) -> Option<String> {
     let (_, variable, _) = PARAMETERS.iter().find(|(name, ..)| *name == parameter)?;
     std::env::var(variable).ok()
 }
 
 pub(super) fn is_known(parameter: &str) -> bool {
-    PARAMETERS.iter().any(|(name, ..)| *name == canonical(parameter, "").0)
+    PARAMETERS.iter().any(|(name, ..)| *name == canonicalize(parameter, "").0)
 }
 
 pub(crate) fn is_secret(parameter: &str) -> bool {
@@ -135,7 +135,7 @@ pub(crate) fn is_secret(parameter: &str) -> bool {
 }
 
 /// Converts the alternative spellings that libpq and the driver accept to the canonical name and value.
-pub(super) fn canonical<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
+pub(super) fn canonicalize<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
     match (name, value) {
         ("ssl", "true") | ("requiressl", "1") => ("sslmode", "require"),
         ("requiressl", "0") => ("sslmode", "prefer"),

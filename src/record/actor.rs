@@ -19,7 +19,7 @@ pub(crate) enum Actor<'a> {
 }
 
 impl Actor<'_> {
-    pub(crate) fn of(actor: &str) -> Actor<'_> {
+    pub(crate) fn parse(actor: &str) -> Actor<'_> {
         if actor == DEALER { Actor::Dealer } else { actor.strip_prefix(PLAYER).map_or(Actor::Platform, Actor::Player) }
     }
 }

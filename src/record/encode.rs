@@ -17,12 +17,12 @@ impl HandRecord {
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::HandRecord {
             format: self.format().number,
-            origin: Some(origin(&self.origin)),
-            events: self.events.iter().map(|event| pb::HandEvent { kind: Some(hand_event(event)) }).collect(),
+            origin: Some(encode_origin(&self.origin)),
+            events: self.events.iter().map(|event| pb::HandEvent { kind: Some(encode_hand_event(event)) }).collect(),
             salts: self.proof.salts.concat(),
             proof_nodes: self.proof.nodes.concat(),
-            deck: self.proof.deck.as_ref().map(open_deck),
-            start: self.start.as_ref().map(start),
+            deck: self.proof.deck.as_ref().map(encode_open_deck),
+            start: self.start.as_ref().map(encode_start),
         };
         message.encode_to_vec()
     }
@@ -33,9 +33,9 @@ impl TableRecord {
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::TableRecord {
             format: self.format().number,
-            origin: Some(origin(&self.origin)),
-            event: Some(pb::TableEvent { kind: Some(table_event(&self.event)) }),
-            state: Some(table_state(&self.state)),
+            origin: Some(encode_origin(&self.origin)),
+            event: Some(pb::TableEvent { kind: Some(encode_table_event(&self.event)) }),
+            state: Some(encode_table_state(&self.state)),
         };
         message.encode_to_vec()
     }
@@ -46,15 +46,15 @@ impl WalletRecord {
     pub fn encode(&self) -> Vec<u8> {
         let message = pb::WalletRecord {
             format: self.format().number,
-            origin: Some(origin(&self.origin)),
-            transfer: Some(transfer(&self.transfer)),
+            origin: Some(encode_origin(&self.origin)),
+            transfer: Some(encode_transfer(&self.transfer)),
             balance: self.balance.units(),
         };
         message.encode_to_vec()
     }
 }
 
-fn origin(origin: &Origin) -> pb::Origin {
+fn encode_origin(origin: &Origin) -> pb::Origin {
     pb::Origin {
         at_us: origin.at.0,
         actor: origin.actor.clone(),
@@ -65,7 +65,7 @@ fn origin(origin: &Origin) -> pb::Origin {
     }
 }
 
-fn start(start: &HandStart) -> pb::HandStart {
+fn encode_start(start: &HandStart) -> pb::HandStart {
     let previous = start.previous_hand;
     pb::HandStart {
         table_id: start.table.0.to_vec(),
@@ -75,7 +75,7 @@ fn start(start: &HandStart) -> pb::HandStart {
     }
 }
 
-fn open_deck(deck: &OpenDeck) -> pb::DeckSecret {
+fn encode_open_deck(deck: &OpenDeck) -> pb::DeckSecret {
     use pb::deck_secret::{From, Script};
     let from = match deck {
         OpenDeck::Seed(seed) => From::Seed(seed.to_vec()),
@@ -88,7 +88,7 @@ fn open_deck(deck: &OpenDeck) -> pb::DeckSecret {
 }
 
 /// Encodes a table event. New settings and a newly seated player are omitted, because the record's state has them.
-fn table_event(event: &TableEvent) -> pb::table_event::Kind {
+fn encode_table_event(event: &TableEvent) -> pb::table_event::Kind {
     use pb::table_event::Kind;
     match event {
         TableEvent::TableCreated => Kind::TableCreated(pb::TableCreated {}),
@@ -100,7 +100,7 @@ fn table_event(event: &TableEvent) -> pb::table_event::Kind {
             Kind::ChipsAdded(pb::ChipsAdded { seat: number(*seat), chips: chips.units() })
         }
         TableEvent::SeatLeft { seat, player, chips, cause } => {
-            let cause = leave_cause(*cause);
+            let cause = encode_leave_cause(*cause);
             Kind::SeatLeft(pb::SeatLeft { seat: number(*seat), player_id: id(player), chips: chips.units(), cause })
         }
         TableEvent::SatOut { seat, sitting_out } => {
@@ -130,7 +130,7 @@ fn table_event(event: &TableEvent) -> pb::table_event::Kind {
     }
 }
 
-fn leave_cause(cause: LeaveCause) -> Option<pb::seat_left::Cause> {
+fn encode_leave_cause(cause: LeaveCause) -> Option<pb::seat_left::Cause> {
     use pb::seat_left::Cause;
     match cause {
         LeaveCause::Asked => None,
@@ -142,32 +142,32 @@ fn leave_cause(cause: LeaveCause) -> Option<pb::seat_left::Cause> {
     }
 }
 
-fn table_state(state: &TableState) -> pb::TableState {
+fn encode_table_state(state: &TableState) -> pb::TableState {
     let occupant = |(seat, occupant): (Seat, &Option<Occupant>)| {
         let occupant = occupant.as_ref()?;
         Some(pb::Occupant {
             seat: number(seat),
             player_id: id(&occupant.player),
             sitting_out: occupant.sitting_out,
-            card_key: key(occupant.card_key.as_ref()),
+            card_key: encode_key(occupant.card_key.as_ref()),
             first_hand: occupant.first_hand,
             leaving: occupant.leaving,
             removed: occupant.removed,
             disconnected: occupant.disconnected,
             reconnected_at_us: occupant.reconnected_at.0,
             absent_in: occupant.absent_in,
-            display_name: name(occupant.name.as_ref()),
+            display_name: encode_name(occupant.name.as_ref()),
             plays_on: occupant.plays_on,
             sat_out_at_us: occupant.sat_out_at.map(|at| at.0),
             ran_out_at_us: occupant.ran_out_at.map(|at| at.0),
-            cut_pledge: pledge(occupant.cut_pledge.as_ref().map(|(pledge, _)| pledge)),
+            cut_pledge: encode_pledge(occupant.cut_pledge.as_ref().map(|(pledge, _)| pledge)),
             pledged_for_hand: occupant.cut_pledge.as_ref().map_or(0, |(_, hand)| *hand),
         })
     };
     let departure =
         |left: &Departure| pb::Departure { player_id: id(&left.player), chips: left.chips.units(), at_us: left.at.0 };
     pb::TableState {
-        settings: Some(table_settings(&state.settings)),
+        settings: Some(encode_table_settings(&state.settings)),
         occupants: state.seats.iter().filter_map(occupant).collect(),
         closed: state.closed,
         closing: state.closing,
@@ -176,17 +176,17 @@ fn table_state(state: &TableState) -> pb::TableState {
     }
 }
 
-fn table_settings(table: &TableSettings) -> pb::TableSettings {
+fn encode_table_settings(table: &TableSettings) -> pb::TableSettings {
     pb::TableSettings {
         display_name: table.display_name.to_string(),
         seat_count: i32::from(table.seat_count),
         min_buy_in: table.min_buy_in.units(),
         max_buy_in: table.max_buy_in.map(Chips::units),
         return_window_ms: table.return_window_ms,
-        hand: Some(settings(&table.hand)),
+        hand: Some(encode_settings(&table.hand)),
         deal_after_ms: table.deal_after_ms,
         currency: table.currency.to_string(),
-        tournament: table.tournament.as_deref().map(tournament),
+        tournament: table.tournament.as_deref().map(encode_tournament),
         sit_out_limit_ms: table.sit_out_limit_ms,
         cut_time_ms: table.cut_time_ms,
         self_service: table.self_service,
@@ -194,8 +194,9 @@ fn table_settings(table: &TableSettings) -> pb::TableSettings {
     }
 }
 
-fn tournament(tournament: &Tournament) -> pb::Tournament {
-    let level = |level: &Level| pb::Level { stakes: level.stakes.as_ref().map(stakes), length_ms: level.length_ms };
+fn encode_tournament(tournament: &Tournament) -> pb::Tournament {
+    let level =
+        |level: &Level| pb::Level { stakes: level.stakes.as_ref().map(encode_stakes), length_ms: level.length_ms };
     let stops = tournament.stops();
     pb::Tournament {
         start_us: tournament.start().0,
@@ -207,7 +208,7 @@ fn tournament(tournament: &Tournament) -> pb::Tournament {
     }
 }
 
-fn transfer(transfer: &Transfer) -> pb::Transfer {
+fn encode_transfer(transfer: &Transfer) -> pb::Transfer {
     use pb::transfer::Kind;
     let at_table =
         |table: TableId, seq: Seq, seat: i32| pb::AtTable { table_id: table.0.to_vec(), table_seq: seq.0, seat };
@@ -227,20 +228,21 @@ fn transfer(transfer: &Transfer) -> pb::Transfer {
     }
 }
 
-fn hand_event(event: &Event) -> Kind {
+fn encode_hand_event(event: &Event) -> Kind {
     match event {
-        Event::HandOpened(opening) => Kind::HandOpened(hand_opened(opening)),
+        Event::HandOpened(opening) => Kind::HandOpened(encode_opening(opening)),
         Event::AntePosted { seat, amount } => {
             Kind::AntePosted(pb::AntePosted { seat: number(*seat), amount: amount.units() })
         }
         Event::CardDealt { seat, position, card } => Kind::CardDealt(pb::CardDealt {
             seat: number(*seat),
             position: u32::from(*position),
-            card: card.map(index),
+            card: card.map(encode_card),
         }),
-        Event::CommonCardDealt { position, card } => {
-            Kind::CommonCardDealt(pb::CommonCardDealt { position: u32::from(*position), card: Some(index(*card)) })
-        }
+        Event::CommonCardDealt { position, card } => Kind::CommonCardDealt(pb::CommonCardDealt {
+            position: u32::from(*position),
+            card: Some(encode_card(*card)),
+        }),
         Event::TimedOut { seat, away } => Kind::TimedOut(pb::TimedOut { seat: number(*seat), away: *away }),
         Event::TimeBankUsed { seat, millis } => {
             Kind::TimeBankUsed(pb::TimeBankUsed { seat: number(*seat), millis: *millis })
@@ -248,21 +250,21 @@ fn hand_event(event: &Event) -> Kind {
         Event::ClockRestarted { seat } => Kind::ClockRestarted(pb::ClockRestarted { seat: number(*seat) }),
         Event::Folded { seat } => Kind::Folded(pb::Folded { seat: number(*seat) }),
         Event::Checked { seat } => Kind::Checked(pb::Checked { seat: number(*seat) }),
-        Event::Called { seat, to, all_in } => Kind::Called(wager(*seat, *to, *all_in)),
-        Event::BroughtIn { seat, to, all_in } => Kind::BroughtIn(wager(*seat, *to, *all_in)),
-        Event::Completed { seat, to, all_in } => Kind::Completed(wager(*seat, *to, *all_in)),
-        Event::BetMade { seat, to, all_in } => Kind::BetMade(wager(*seat, *to, *all_in)),
-        Event::Raised { seat, to, all_in } => Kind::Raised(wager(*seat, *to, *all_in)),
+        Event::Called { seat, to, all_in } => Kind::Called(encode_wager(*seat, *to, *all_in)),
+        Event::BroughtIn { seat, to, all_in } => Kind::BroughtIn(encode_wager(*seat, *to, *all_in)),
+        Event::Completed { seat, to, all_in } => Kind::Completed(encode_wager(*seat, *to, *all_in)),
+        Event::BetMade { seat, to, all_in } => Kind::BetMade(encode_wager(*seat, *to, *all_in)),
+        Event::Raised { seat, to, all_in } => Kind::Raised(encode_wager(*seat, *to, *all_in)),
         Event::ExcessReturned { seat, amount } => {
             Kind::ExcessReturned(pb::ExcessReturned { seat: number(*seat), amount: amount.units() })
         }
         Event::ShowOffered { seat } => Kind::ShowOffered(pb::ShowOffered { seat: number(*seat) }),
         Event::HandShown { seat, cards } => {
-            let cards = cards.iter().map(|&(position, card)| shown_card(position, card)).collect();
+            let cards = cards.iter().map(|&(position, card)| encode_shown_card(position, card)).collect();
             Kind::HandShown(pb::HandShown { seat: number(*seat), cards })
         }
         Event::HandMucked { seat } => Kind::HandMucked(pb::HandMucked { seat: number(*seat) }),
-        Event::PotAwarded(award) => Kind::PotAwarded(pot_awarded(award)),
+        Event::PotAwarded(award) => Kind::PotAwarded(encode_award(award)),
         Event::HandSettled { stacks, rake } => {
             let final_stack =
                 |&(seat, chips): &(Seat, Chips)| pb::FinalStack { seat: number(seat), chips: chips.units() };
@@ -270,21 +272,21 @@ fn hand_event(event: &Event) -> Kind {
         }
         Event::HandVoided { reason } => Kind::HandVoided(pb::HandVoided { reason: reason.to_string() }),
         Event::CutMade { seat, cut, next_pledge } => {
-            let next_pledge = pledge(next_pledge.as_ref());
+            let next_pledge = encode_pledge(next_pledge.as_ref());
             Kind::CutMade(pb::CutMade { seat: number(*seat), cut: cut.0.to_vec(), next_pledge })
         }
         Event::DeckCut { positions } => Kind::DeckCut(pb::DeckCut { positions: positions.order().to_vec() }),
     }
 }
 
-fn hand_opened(opening: &Opening) -> pb::HandOpened {
+fn encode_opening(opening: &Opening) -> pb::HandOpened {
     let dealt_in = |dealt: &DealtIn| pb::DealtIn {
         seat: number(dealt.seat),
         player_id: id(&dealt.player),
         stack: dealt.stack.units(),
-        card_key: key(dealt.card_key.as_ref()),
-        display_name: name(dealt.name.as_ref()),
-        cut_pledge: pledge(dealt.cut_pledge.as_ref()),
+        card_key: encode_key(dealt.card_key.as_ref()),
+        display_name: encode_name(dealt.name.as_ref()),
+        cut_pledge: encode_pledge(dealt.cut_pledge.as_ref()),
     };
     let time_used = |&(seat, used): &(Seat, TimeUsed)| pb::TimeUsed {
         seat: number(seat),
@@ -294,7 +296,7 @@ fn hand_opened(opening: &Opening) -> pb::HandOpened {
     pb::HandOpened {
         number: opening.number,
         rules_revision: opening.rules_revision,
-        settings: Some(settings(&opening.settings)),
+        settings: Some(encode_settings(&opening.settings)),
         dealt_in: opening.dealt_in.iter().map(dealt_in).collect(),
         deck_origin: opening.bond.origin.code(),
         root: opening.bond.root.to_vec(),
@@ -305,7 +307,7 @@ fn hand_opened(opening: &Opening) -> pb::HandOpened {
     }
 }
 
-fn pot_awarded(award: &Award) -> pb::PotAwarded {
+fn encode_award(award: &Award) -> pb::PotAwarded {
     let share = |&(seat, chips): &(Seat, Chips)| pb::Share { seat: number(seat), chips: chips.units() };
     pb::PotAwarded {
         pot: u32::from(award.pot),
@@ -315,7 +317,7 @@ fn pot_awarded(award: &Award) -> pb::PotAwarded {
     }
 }
 
-fn stakes(stakes: &Stakes) -> pb::Stakes {
+fn encode_stakes(stakes: &Stakes) -> pb::Stakes {
     pb::Stakes {
         small_bet: stakes.small_bet().units(),
         ante: stakes.ante().units(),
@@ -323,10 +325,10 @@ fn stakes(stakes: &Stakes) -> pb::Stakes {
     }
 }
 
-fn settings(settings: &Settings) -> pb::Settings {
+fn encode_settings(settings: &Settings) -> pb::Settings {
     pb::Settings {
-        stakes: Some(stakes(&settings.stakes)),
-        rules: Some(house_rules(&settings.rules)),
+        stakes: Some(encode_stakes(&settings.stakes)),
+        rules: Some(encode_house_rules(&settings.rules)),
         settle_after_ms: settings.settle_after_ms,
         open_decks: settings.open_decks,
         time_to_act_ms: settings.clock.time_to_act_ms,
@@ -336,7 +338,7 @@ fn settings(settings: &Settings) -> pb::Settings {
     }
 }
 
-fn house_rules(rules: &HouseRules) -> pb::HouseRules {
+fn encode_house_rules(rules: &HouseRules) -> pb::HouseRules {
     pb::HouseRules {
         suit_order: rules.suit_order.code(),
         bring_in_may_fold: rules.bring_in_may_fold,
@@ -348,12 +350,12 @@ fn house_rules(rules: &HouseRules) -> pb::HouseRules {
         open_all_in_hands: rules.open_all_in_hands,
         mucked_hands: rules.mucked_hands.code(),
         odd_chip: rules.odd_chip.code(),
-        rake: rules.rake.as_ref().map(rake),
+        rake: rules.rake.as_ref().map(encode_rake),
         preset: rules.preset.code(),
     }
 }
 
-fn rake(rake: &Rake) -> pb::Rake {
+fn encode_rake(rake: &Rake) -> pb::Rake {
     let caps = (2..).zip(rake.caps());
     let caps = caps.filter_map(|(players, cap)| Some(pb::RakeCap { players, cap: (*cap)?.units() }));
     pb::Rake {
@@ -364,23 +366,23 @@ fn rake(rake: &Rake) -> pb::Rake {
     }
 }
 
-fn wager(seat: Seat, to: Chips, all_in: bool) -> pb::Wager {
+fn encode_wager(seat: Seat, to: Chips, all_in: bool) -> pb::Wager {
     pb::Wager { seat: number(seat), to: to.units(), all_in }
 }
 
-fn shown_card(position: u8, card: Card) -> pb::ShownCard {
-    pb::ShownCard { position: u32::from(position), card: Some(index(card)) }
+fn encode_shown_card(position: u8, card: Card) -> pb::ShownCard {
+    pb::ShownCard { position: u32::from(position), card: Some(encode_card(card)) }
 }
 
-fn key(key: Option<&CardKey>) -> Vec<u8> {
+fn encode_key(key: Option<&CardKey>) -> Vec<u8> {
     key.map(|key| key.bytes().to_vec()).unwrap_or_default()
 }
 
-fn pledge(pledge: Option<&Pledge>) -> Vec<u8> {
+fn encode_pledge(pledge: Option<&Pledge>) -> Vec<u8> {
     pledge.map(|pledge| pledge.bytes().to_vec()).unwrap_or_default()
 }
 
-fn name(name: Option<&PlayerName>) -> String {
+fn encode_name(name: Option<&PlayerName>) -> String {
     name.map(|name| name.as_str().to_owned()).unwrap_or_default()
 }
 
@@ -388,7 +390,7 @@ fn number(seat: Seat) -> i32 {
     i32::from(seat.number())
 }
 
-fn index(card: Card) -> u32 {
+fn encode_card(card: Card) -> u32 {
     u32::from(card.index())
 }
 

@@ -17,7 +17,7 @@ impl Format {
 
     /// Returns the newest format that any used feature requires. Each row has a format number, a feature, and whether
     /// the record uses it. On a tie, the first row wins.
-    fn newest(rows: &[(u32, &'static str, bool)]) -> Format {
+    fn newest_required(rows: &[(u32, &'static str, bool)]) -> Format {
         rows.iter().fold(Format::FIRST, |newest, &(number, feature, is_used)| {
             if is_used && number > newest.number { Format { number, feature } } else { newest }
         })
@@ -34,7 +34,7 @@ pub(crate) trait Record {
 
 impl Record for WalletRecord {
     fn format(&self) -> Format {
-        Format::newest(&[
+        Format::newest_required(&[
             // An older dealer would book the transfer in the default currency.
             (4, "a currency", !self.transfer.currency.is_default()),
             (4, "a reference", self.transfer.reference.is_some()),
@@ -52,8 +52,8 @@ impl Record for HandRecord {
     fn format(&self) -> Format {
         let cut =
             (5, "a cut", self.events.iter().any(|it| matches!(it, Event::CutMade { .. } | Event::DeckCut { .. })));
-        let Some(Event::HandOpened(opening)) = self.events.first() else { return Format::newest(&[cut]) };
-        Format::newest(&[
+        let Some(Event::HandOpened(opening)) = self.events.first() else { return Format::newest_required(&[cut]) };
+        Format::newest_required(&[
             // An older dealer would ignore the revision, and continue the hand under its own rules.
             (2, "revision 2 of the rules", opening.rules_revision >= 2),
             (4, "a tournament table", opening.level.is_some()),
@@ -74,7 +74,7 @@ impl Record for TableRecord {
         let TableRecord { event, state, .. } = self;
         let anybody = |test: fn(&Occupant) -> bool| state.seats.iter().any(|(_, seat)| seat.as_ref().is_some_and(test));
         let is_unseated = matches!(event, TableEvent::SeatLeft { cause, .. } if *cause != LeaveCause::Asked);
-        Format::newest(&[
+        Format::newest_required(&[
             (2, "the removal of a player", anybody(|it| it.removed)),
             // An older dealer would announce the deck opening to the table's watchers.
             (3, "a quiet opening", event.is_quiet()),

@@ -1,31 +1,31 @@
 //! Checks that each record's actor was allowed to request its command. This matters because a record holds its actor
 //! responsible for the command.
 
-use super::referee::command_in;
+use super::referee::infer_command;
 use crate::engine::{Command, Hand, LeaveCause, Occupant, PlayerId, Seat, TableEvent, TableState};
 use crate::record::{Actor, HandRecord, Origin, TableRecord};
 
 /// The set of actors who may issue a command.
 #[derive(Clone, Copy)]
-struct Entitled<'a> {
+struct AllowedActors<'a> {
     platform: bool,
     dealer: bool,
     player: Option<&'a PlayerId>,
 }
 
-const PLATFORM: Entitled = Entitled { platform: true, dealer: false, player: None };
-const DEALER: Entitled = Entitled { platform: false, dealer: true, player: None };
-const HOUSE: Entitled = Entitled { platform: true, dealer: true, player: None };
+const PLATFORM: AllowedActors = AllowedActors { platform: true, dealer: false, player: None };
+const DEALER: AllowedActors = AllowedActors { platform: false, dealer: true, player: None };
+const HOUSE: AllowedActors = AllowedActors { platform: true, dealer: true, player: None };
 
-impl Entitled<'_> {
+impl AllowedActors<'_> {
     fn check(self, origin: &Origin, what: &str) -> Result<(), String> {
-        let actor = Actor::of(&origin.actor);
-        let is_entitled = match actor {
+        let actor = Actor::parse(&origin.actor);
+        let is_allowed = match actor {
             Actor::Platform => self.platform,
             Actor::Dealer => self.dealer,
             Actor::Player(id) => self.player.is_some_and(|player| player.as_str() == id),
         };
-        if !is_entitled {
+        if !is_allowed {
             let player = self.player.map(|player| Actor::Player(player.as_str()));
             let all = [player, self.platform.then_some(Actor::Platform), self.dealer.then_some(Actor::Dealer)];
             let all: Vec<String> = all.iter().flatten().map(ToString::to_string).collect();
@@ -40,9 +40,9 @@ impl Entitled<'_> {
 
 /// Checks that the actor of a hand's next record was allowed to request it.
 pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), String> {
-    let (entitled, what) = match command_in(&record.events) {
-        Some(Command::Act { seat, .. }) => (Entitled { player: hand.player_id(seat), ..PLATFORM }, "this action"),
-        Some(Command::Cut { seat, .. }) => (Entitled { player: hand.player_id(seat), ..PLATFORM }, "this cut"),
+    let (allowed, what) = match infer_command(&record.events) {
+        Some(Command::Act { seat, .. }) => (AllowedActors { player: hand.player_id(seat), ..PLATFORM }, "this action"),
+        Some(Command::Cut { seat, .. }) => (AllowedActors { player: hand.player_id(seat), ..PLATFORM }, "this cut"),
         Some(Command::EndCut { .. }) => (DEALER, "the end of the wait for cuts"),
         Some(Command::TimeOut) => (DEALER, "a time-out"),
         Some(Command::RestartClock) => (DEALER, "a restart of the clock"),
@@ -52,20 +52,20 @@ pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), S
         // Skip a record that matches no command, because `check_command` rejects it.
         None => return Ok(()),
     };
-    entitled.check(&record.origin, what)
+    allowed.check(&record.origin, what)
 }
 
 /// Checks that the actor of a table's next record was allowed to request it.
 pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Result<(), String> {
     let occupant = |seat: &Seat| table.seats[*seat].as_ref();
-    let with_player_if = |seat: &Seat, may: bool| Entitled {
+    let with_player_if = |seat: &Seat, may: bool| AllowedActors {
         player: occupant(seat).filter(|_| may).map(|occupant| &occupant.player),
         ..PLATFORM
     };
     // A player cannot leave a tournament (R45), or undo their own removal (R38).
     let is_cash = table.settings.tournament.is_none();
     let is_barred = |seat: &Seat| occupant(seat).is_some_and(Occupant::is_barred);
-    let entitled = match &record.event {
+    let allowed = match &record.event {
         TableEvent::SettingsChanged(new) if new.stops() != table.settings.stops() => DEALER,
         TableEvent::TableCreated
         | TableEvent::SettingsChanged(_)
@@ -73,7 +73,7 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
         | TableEvent::DeckOpened { .. }
         | TableEvent::ClosesAfterHand => PLATFORM,
         TableEvent::SeatTaken { player, .. } | TableEvent::ChipsAdded { player, .. } => {
-            Entitled { player: table.lets_buy_in(player).then_some(player), ..PLATFORM }
+            AllowedActors { player: table.can_buy_in(player).then_some(player), ..PLATFORM }
         }
         TableEvent::FoundAbsent { .. }
         | TableEvent::RanOutOfChips { .. }
@@ -82,17 +82,18 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
             HOUSE
         }
         TableEvent::RakeCollected { .. } | TableEvent::TableClosed => {
-            Entitled { dealer: table.closing || table.closed, ..PLATFORM }
+            AllowedActors { dealer: table.closing || table.closed, ..PLATFORM }
         }
-        TableEvent::SeatLeft { seat, cause: LeaveCause::Asked, .. } => {
-            Entitled { dealer: occupant(seat).is_some_and(|it| it.leaving), ..with_player_if(seat, is_cash) }
-        }
+        TableEvent::SeatLeft { seat, cause: LeaveCause::Asked, .. } => AllowedActors {
+            dealer: occupant(seat).is_some_and(|seated| seated.leaving),
+            ..with_player_if(seat, is_cash)
+        },
         TableEvent::LeavesAfterHand { seat } => with_player_if(seat, is_cash),
         TableEvent::LeavesAfterPlay { seat, removed } => with_player_if(seat, is_cash && !removed && !is_barred(seat)),
         TableEvent::SatOut { seat, sitting_out } => with_player_if(seat, *sitting_out || !is_barred(seat)),
         TableEvent::CardKeySet { seat, .. } | TableEvent::CutPledged { seat, .. } => with_player_if(seat, true),
     };
-    entitled.check(&record.origin, record.event.name())
+    allowed.check(&record.origin, record.event.name())
 }
 
 /// Checks that a deposit or withdrawal was requested by a platform.

@@ -45,7 +45,7 @@ impl HandCards {
     /// Collects the cards from a hand's first record. Returns `None` if the record does not open a hand.
     pub fn begin(hand: HandId, record: &HandRecord) -> Option<HandCards> {
         let Some(Event::HandOpened(opening)) = record.events.first() else { return None };
-        let mut cards = HandCards::before_the_first(hand, opening);
+        let mut cards = HandCards::empty(hand, opening);
         cards.take(record);
         Some(cards)
     }
@@ -67,7 +67,7 @@ impl HandCards {
         }
     }
 
-    fn before_the_first(hand: HandId, opening: &Opening) -> HandCards {
+    fn empty(hand: HandId, opening: &Opening) -> HandCards {
         HandCards {
             of: HandRef(hand.0),
             bond: opening.bond,
@@ -109,7 +109,7 @@ impl HandCards {
 
     /// Returns the whole deck, if the settlement made it public.
     pub fn opened_deck(&self) -> Option<OpenedDeck> {
-        self.deck.as_ref().map(opened)
+        self.deck.as_ref().map(expand_open_deck)
     }
 
     /// Verifies the proofs in `record`: that of all revealed cards, and that of a deck that was made public. The record
@@ -123,13 +123,13 @@ impl HandCards {
             proof.verify(self.of, root)?;
         }
         match &record.proof.deck {
-            Some(deck) => opened(deck).verify(self.of, root),
+            Some(deck) => expand_open_deck(deck).verify(self.of, root),
             None => Ok(()),
         }
     }
 }
 
-fn opened(deck: &OpenDeck) -> OpenedDeck {
+fn expand_open_deck(deck: &OpenDeck) -> OpenedDeck {
     match deck {
         OpenDeck::Seed(seed) => {
             let seed = Seed::new(*seed);

@@ -17,12 +17,13 @@ pub(crate) struct CutCheck {
 
 impl CutCheck {
     pub(crate) fn new(hash: Hash, opening: &Opening) -> CutCheck {
-        let pledges = opening.dealt_in.iter().filter_map(|it| Some((it.seat, it.cut_pledge.clone()?))).collect();
+        let pledges =
+            opening.dealt_in.iter().filter_map(|dealt| Some((dealt.seat, dealt.cut_pledge.clone()?))).collect();
         CutCheck { opening: hash, pledges, players: opening.dealt_in.len(), cuts: Vec::new(), is_cut: false }
     }
 
     /// Checks the events of the next record. Call this for every record, starting with the first.
-    pub(crate) fn take(&mut self, events: &[Event]) -> Result<(), String> {
+    pub(crate) fn check_events(&mut self, events: &[Event]) -> Result<(), String> {
         let has_pledge = !self.pledges.is_empty();
         events.iter().try_for_each(|event| match event {
             Event::HandOpened(_) if has_pledge && self.players > Cut::MAX_SEATS.into() => {
@@ -31,7 +32,7 @@ impl CutCheck {
             Event::CardDealt { .. } | Event::CommonCardDealt { .. } if has_pledge && !self.is_cut => {
                 Err("a card is dealt before the deck is cut".to_owned())
             }
-            Event::CutMade { seat, cut, .. } => self.add(*seat, *cut).map_err(|what| format!("seat {seat} {what}")),
+            Event::CutMade { seat, cut, .. } => self.add_cut(*seat, *cut).map_err(|what| format!("seat {seat} {what}")),
             Event::DeckCut { .. } if !has_pledge => Err("the deck is cut, but no seat has a pledge".to_owned()),
             Event::DeckCut { .. } if self.is_cut => Err("the deck is cut twice".to_owned()),
             Event::DeckCut { positions } => {
@@ -43,12 +44,12 @@ impl CutCheck {
         })
     }
 
-    fn add(&mut self, seat: Seat, cut: Cut) -> Result<(), &'static str> {
-        let is_again = self.cuts.iter().any(|(of, _)| *of == seat);
+    fn add_cut(&mut self, seat: Seat, cut: Cut) -> Result<(), &'static str> {
+        let is_duplicate = self.cuts.iter().any(|(other, _)| *other == seat);
         self.cuts.push((seat, cut));
-        match self.pledges.iter().find(|(of, _)| *of == seat) {
+        match self.pledges.iter().find(|(other, _)| *other == seat) {
             None => Err("cuts without a pledge"),
-            Some(_) if is_again => Err("cuts twice"),
+            Some(_) if is_duplicate => Err("cuts twice"),
             Some(_) if self.is_cut => Err("cuts after the deck was cut"),
             Some((_, pledge)) if *pledge != pledge_of(&cut) => Err("has another cut than it pledged"),
             Some(_) => Ok(()),

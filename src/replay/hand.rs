@@ -87,12 +87,12 @@ impl PlayedHand {
     /// # Errors
     /// [`Wrong`] if the record does not open the hand.
     pub fn begin(id: HandId, first: &Sealed) -> Result<(PlayedHand, HandRecord), Wrong> {
-        let record = read(id, first, Tip::default())?;
-        Ok((PlayedHand::open(id, first.tip(), &record)?, record))
+        let record = verify_and_decode(id, first, Tip::default())?;
+        Ok((PlayedHand::from_first_record(id, first.tip(), &record)?, record))
     }
 
     /// Like [`PlayedHand::begin`], for a record that the caller has already hashed and decoded.
-    pub(crate) fn open(id: HandId, tip: Tip, record: &HandRecord) -> Result<PlayedHand, Wrong> {
+    pub(crate) fn from_first_record(id: HandId, tip: Tip, record: &HandRecord) -> Result<PlayedHand, Wrong> {
         let start = record.start.ok_or_else(|| Wrong::new(tip.seq, &"it does not open the hand"))?;
         let mut played = PlayedHand { start, hand: Hand::default(), log: HandLog::new(id) };
         played.log.apply(&mut played.hand, tip, record)?;
@@ -113,7 +113,7 @@ impl PlayedHand {
         sealed: &Sealed,
         inspect: impl FnOnce(&Hand, &HandRecord) -> T,
     ) -> Result<(HandRecord, T), Wrong> {
-        let record = read(self.log.id, sealed, self.log.tip)?;
+        let record = verify_and_decode(self.log.id, sealed, self.log.tip)?;
         let inspected = inspect(&self.hand, &record);
         self.log.apply(&mut self.hand, sealed.tip(), &record)?;
         Ok((record, inspected))
@@ -129,7 +129,7 @@ impl HandLog {
 
     /// Like [`PlayedHand::take`], for a hand that is stored separately from its log.
     pub(crate) fn take(&mut self, hand: &mut Hand, sealed: &Sealed) -> Result<(), Wrong> {
-        self.apply(hand, sealed.tip(), &read(self.id, sealed, self.tip)?)
+        self.apply(hand, sealed.tip(), &verify_and_decode(self.id, sealed, self.tip)?)
     }
 
     /// Applies the next record to `hand`. The caller must have checked the hash chain up to `tip`.
@@ -155,7 +155,7 @@ impl HandLog {
     }
 }
 
-fn read(id: HandId, sealed: &Sealed, tip: Tip) -> Result<HandRecord, Wrong> {
+fn verify_and_decode(id: HandId, sealed: &Sealed, tip: Tip) -> Result<HandRecord, Wrong> {
     check_chain(sealed, &Stream::Hand(id), tip)?;
     HandRecord::decode(&sealed.bytes).map_err(|why| Wrong::unread(sealed.seq, &why))
 }

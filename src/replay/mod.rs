@@ -16,11 +16,11 @@ pub(crate) use actors::{check_hand_actor, check_payment_actor, check_table_actor
 pub use cards::HandCards;
 pub(crate) use cut::CutCheck;
 pub use hand::{HandLog, PlayedHand, Requests};
-pub(crate) use known::{Conflict, KnownDeck};
-pub(crate) use referee::{Foul, FoulKind, check_command, check_play};
+pub(crate) use known::{CardConflict, KnownDeck};
+pub(crate) use referee::{RuleViolation, ViolationKind, check_command, check_play};
 pub use table::PlayedTable;
-pub(crate) use table_rules::{check_change, check_deal, check_opening};
-pub(crate) use timing::{CAME_BACK, CLOCK_SET_BACK, Mistimed, Timeline, time_out_in};
+pub(crate) use table_rules::{check_deal, check_opening, check_table_change};
+pub(crate) use timing::{CLOCK_SET_BACK, PLAYER_CAME_BACK, Timeline, TimingAnomaly, find_time_out};
 pub use wallet::PlayedWallet;
 
 use crate::ledger::Seq;

@@ -16,15 +16,15 @@ const NO_COMMAND: &str = "it is not the effect of a command";
 /// An error for a record that the engine would not have written.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("record {}: {what}", .seq.0)]
-pub(crate) struct Foul {
+pub(crate) struct RuleViolation {
     pub(crate) seq: Seq,
-    pub(crate) kind: FoulKind,
+    pub(crate) kind: ViolationKind,
     /// A description of the violation. It never contains hidden cards or user input.
     pub(crate) what: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum FoulKind {
+pub(crate) enum ViolationKind {
     /// A card was dealt to the wrong seat, from the wrong position or with the wrong face.
     Deal,
     /// An award or the settlement is wrong.
@@ -35,10 +35,10 @@ pub(crate) enum FoulKind {
 
 /// Checks all records of a hand against the engine, and returns the hand. `known` must contain every card that the
 /// records reveal. The more hidden cards it contains, the more mucked hands can be checked.
-pub(crate) fn check_play(records: &[HandRecord], known: &KnownDeck) -> Result<Hand, Foul> {
-    let (mut hand, deck) = (Hand::default(), known.any_deck());
+pub(crate) fn check_play(records: &[HandRecord], known: &KnownDeck) -> Result<Hand, RuleViolation> {
+    let (mut hand, deck) = (Hand::default(), known.arbitrary_deck());
     for (seq, record) in (1..).zip(records) {
-        hand = check_record(hand, &record.events, known, &deck).map_err(|(kind, what)| Foul {
+        hand = check_record(hand, &record.events, known, &deck).map_err(|(kind, what)| RuleViolation {
             seq: Seq(seq),
             kind,
             what,
@@ -47,10 +47,17 @@ pub(crate) fn check_play(records: &[HandRecord], known: &KnownDeck) -> Result<Ha
     Ok(hand)
 }
 
-fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck) -> Result<Hand, (FoulKind, String)> {
-    let broken = |event: &Event, why: &dyn std::fmt::Display| (FoulKind::Rules, format!("{}: {why}", words(event)));
-    let command = command_in(events).ok_or_else(|| (FoulKind::Rules, NO_COMMAND.to_owned()))?;
-    let (bank, events) = split_bank(events);
+fn check_record(
+    mut hand: Hand,
+    events: &[Event],
+    known: &KnownDeck,
+    deck: &Deck,
+) -> Result<Hand, (ViolationKind, String)> {
+    let broken = |event: &Event, why: &dyn std::fmt::Display| {
+        (ViolationKind::Rules, format!("{}: {why}", describe_event(event)))
+    };
+    let command = infer_command(events).ok_or_else(|| (ViolationKind::Rules, NO_COMMAND.to_owned()))?;
+    let (bank, events) = split_time_bank(events);
     if let Some(bank) = bank {
         hand.apply(bank).map_err(|why| broken(bank, &why))?;
     }
@@ -58,7 +65,7 @@ fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck
     let replayed = events.iter().try_for_each(|event| after.apply(event).map_err(|why| broken(event, &why)));
     // Assume the worst unknown cards for a player who is offered a muck, which gives the dealer the benefit of the
     // doubt. Play stops at such an offer, so a record has at most one.
-    let worst = if let Due::Choice(seat) = after.due() { Some(known.worst_for(&after, seat)) } else { None };
+    let worst = if let Due::Choice(seat) = after.due() { Some(known.worst_deck_for(&after, seat)) } else { None };
     let mut due = decide(&hand, worst.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
         Refused::Rejected(why) => broken(&events[0], &why),
         // `Broken` normally means a bug in the engine, but here it means that the record is invalid.
@@ -75,7 +82,7 @@ fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck
     match (0..due.len().max(events.len())).find(|&at| due.get(at) != events.get(at)) {
         Some(at) => {
             events[..at].iter().try_for_each(|event| hand.apply(event).map_err(|why| broken(event, &why)))?;
-            Err(difference(&hand, due.get(at), events.get(at)))
+            Err(describe_difference(&hand, due.get(at), events.get(at)))
         }
         None => replayed.map(|()| after),
     }
@@ -85,14 +92,14 @@ fn check_record(mut hand: Hand, events: &[Event], known: &KnownDeck, deck: &Deck
 /// actor's record. This is the part of [`check_play`] that needs no cards. It assumes that a replay accepts the events.
 pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
     let is_at_rest = matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
-    let command = command_in(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
-    let (mut events, mut settings) = (split_bank(events).1, &hand.opening().settings);
+    let command = infer_command(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
+    let (mut events, mut settings) = (split_time_bank(events).1, &hand.opening().settings);
     match &command {
         Command::Deal(opening) => settings = &opening.settings,
         Command::TimeOut => {
             events = &events[1..];
             let due = hand.action_on_time_out().map(|offer| offer.action);
-            if !matches!(command_of(events), Some(Command::Act { action, .. }) if Some(action) == due) {
+            if !matches!(leading_command(events), Some(Command::Act { action, .. }) if Some(action) == due) {
                 return Err(format!(
                     "after this time-out, the action must be {} (R38)",
                     due.map_or("none", Action::word)
@@ -107,19 +114,20 @@ pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String>
         Event::HandSettled { .. } => settings.settle_after_ms > 0,
         Event::TimeBankUsed { .. } => true,
         Event::DeckCut { .. } => !is_last_cut(&pair[0]),
-        _ => command_of(&pair[1..]).is_some(),
+        _ => leading_command(&pair[1..]).is_some(),
     };
     let second = events.windows(2).find(needs_command);
-    second.map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", words(&pair[1]))))
+    second.map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", describe_event(&pair[1]))))
 }
 
 /// Infers the command that produced a record from the record's events.
-pub(super) fn command_in(events: &[Event]) -> Option<Command> {
-    let (bank, events) = split_bank(events);
-    command_of(events).filter(|it| bank.is_none() || matches!(it, Command::Act { .. } | Command::TimeOut))
+pub(super) fn infer_command(events: &[Event]) -> Option<Command> {
+    let (bank, events) = split_time_bank(events);
+    leading_command(events)
+        .filter(|command| bank.is_none() || matches!(command, Command::Act { .. } | Command::TimeOut))
 }
 
-const fn split_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
+const fn split_time_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
     match events {
         [bank @ Event::TimeBankUsed { .. }, rest @ ..] => (Some(bank), rest),
         all => (None, all),
@@ -127,14 +135,14 @@ const fn split_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
 }
 
 /// Returns the command whose effect begins with `events`, if any.
-fn command_of(events: &[Event]) -> Option<Command> {
+fn leading_command(events: &[Event]) -> Option<Command> {
     let (seat, action) = match events.first()? {
         Event::CutMade { seat, cut, next_pledge } => {
             // `CutCheck` verifies the positions. If the record has none, arbitrary positions are enough to find out
             // whether the deck should have been cut.
             let positions = match events.get(1) {
                 Some(Event::DeckCut { positions }) => positions.clone(),
-                _ => Positions::new(KnownDeck::UNKNOWN.any_deck().order().map(Card::index)),
+                _ => Positions::new(KnownDeck::UNKNOWN.arbitrary_deck().order().map(Card::index)),
             };
             return Some(Command::Cut { seat: *seat, cut: *cut, next_pledge: next_pledge.clone(), positions });
         }
@@ -165,22 +173,25 @@ fn command_of(events: &[Event]) -> Option<Command> {
 }
 
 /// Describes the first event that differs from the expected one. `hand` is the state just before that event.
-fn difference(hand: &Hand, due: Option<&Event>, found: Option<&Event>) -> (FoulKind, String) {
+fn describe_difference(hand: &Hand, due: Option<&Event>, found: Option<&Event>) -> (ViolationKind, String) {
     let is_deal =
         |event: Option<&Event>| matches!(event, Some(Event::CardDealt { .. } | Event::CommonCardDealt { .. }));
     let is_payment = |event: Option<&Event>| matches!(event, Some(Event::PotAwarded(_) | Event::HandSettled { .. }));
     let kind = match (due, found) {
         (Some(Event::HandShown { seat, .. }), Some(Event::ShowOffered { seat: asked })) if seat == asked => {
-            return (FoulKind::Rules, format!("seat {seat} may muck, but its hand can win and must be shown (R30)"));
+            return (
+                ViolationKind::Rules,
+                format!("seat {seat} may muck, but its hand can win and must be shown (R30)"),
+            );
         }
         (_, Some(event @ Event::HandShown { seat, cards })) if !are_down_cards(hand, *seat, cards) => {
-            return (FoulKind::Deal, format!("{}, but these are not its down cards", words(event)));
+            return (ViolationKind::Deal, format!("{}, but these are not its down cards", describe_event(event)));
         }
-        _ if is_deal(due) && is_deal(found) => FoulKind::Deal,
-        _ if is_payment(due) && due.map(Event::name) == found.map(Event::name) => FoulKind::Payment,
-        _ => FoulKind::Rules,
+        _ if is_deal(due) && is_deal(found) => ViolationKind::Deal,
+        _ if is_payment(due) && due.map(Event::name) == found.map(Event::name) => ViolationKind::Payment,
+        _ => ViolationKind::Rules,
     };
-    let [found, due] = [found, due].map(|event| event.map_or_else(|| "nothing follows".to_owned(), words));
+    let [found, due] = [found, due].map(|event| event.map_or_else(|| "nothing follows".to_owned(), describe_event));
     (kind, format!("{found}, but by the rules {due}"))
 }
 
@@ -190,7 +201,7 @@ fn are_down_cards(hand: &Hand, seat: Seat, cards: &[(u8, Card)]) -> bool {
 
 /// Describes an event as a clause for an error message. Never names a card, because the engine's events may contain
 /// guessed cards.
-fn words(event: &Event) -> String {
+fn describe_event(event: &Event) -> String {
     let wager = |seat: &Seat, verb: &str, to: &Chips, all_in: &bool| {
         format!("seat {seat} {verb} {to}{}", if *all_in { " all-in" } else { "" })
     };

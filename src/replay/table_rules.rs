@@ -10,7 +10,7 @@ use crate::engine::{
 use crate::record::{Actor, Origin, TableRecord};
 
 /// Checks that the table's rules allow its next record.
-pub(crate) fn check_change(table: &Table, record: &TableRecord) -> Result<(), String> {
+pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<(), String> {
     let (state, hand, at) = (table.state(), table.hand(), record.origin.at);
     // The latest hand may be missing, because an audit continues without a damaged hand.
     let has_hand = hand.number() + 1 == table.next_number();
@@ -38,9 +38,9 @@ pub(crate) fn check_change(table: &Table, record: &TableRecord) -> Result<(), St
         (TableEvent::ChipsAdded { seat, chips, .. }, _) => {
             let before = hand.player(*seat).map(|player| player.brought).or((!has_hand).then_some(Chips::ZERO));
             let held = table.chips().seats[*seat];
-            check_most(before.map_or(held, |before| before.min(held)) + *chips, state.settings.max_buy_in)
+            check_max_buy_in(before.map_or(held, |before| before.min(held)) + *chips, state.settings.max_buy_in)
         }
-        (TableEvent::SeatLeft { seat, cause: LeaveCause::Idle, .. }, _) => check_idle(state, *seat, at),
+        (TableEvent::SeatLeft { seat, cause: LeaveCause::Idle, .. }, _) => check_idle_removal(state, *seat, at),
         (
             TableEvent::LeavesAfterHand { seat }
             | TableEvent::LeavesAfterPlay { seat, .. }
@@ -75,22 +75,22 @@ fn check_buy_in(state: &TableState, player: &PlayerId, chips: Chips, at: Micros)
         return Err(format!("the stack is {chips}, but the minimum buy-in is {}", settings.min_buy_in));
     }
     let Some(left) = state.departures.iter().find(|left| left.player == *player) else {
-        return check_most(chips, settings.max_buy_in);
+        return check_max_buy_in(chips, settings.max_buy_in);
     };
-    if chips < left.chips && Span::between(left.at, at).is_early_for(Span::of_ms([settings.return_window_ms])) {
+    if chips < left.chips && Span::between(left.at, at).is_early_for(Span::sum_of_ms([settings.return_window_ms])) {
         return Err(format!("the stack is {chips}, but the player left with {} within the return window", left.chips));
     }
-    check_most(chips, settings.max_buy_in.map(|most| most.max(left.chips)))
+    check_max_buy_in(chips, settings.max_buy_in.map(|max| max.max(left.chips)))
 }
 
-fn check_most(stack: Chips, most: Option<Chips>) -> Result<(), String> {
-    let exceeded = most.filter(|most| stack > *most);
-    exceeded.map_or(Ok(()), |most| Err(format!("the stack is at least {stack}, but the maximum buy-in is {most}")))
+fn check_max_buy_in(stack: Chips, max: Option<Chips>) -> Result<(), String> {
+    let exceeded = max.filter(|max| stack > *max);
+    exceeded.map_or(Ok(()), |max| Err(format!("the stack is at least {stack}, but the maximum buy-in is {max}")))
 }
 
-fn check_idle(state: &TableState, seat: Seat, at: Micros) -> Result<(), String> {
+fn check_idle_removal(state: &TableState, seat: Seat, at: Micros) -> Result<(), String> {
     let since = state.seats[seat].as_ref().and_then(Occupant::idle_since);
-    let (took, limit) = (Span::between(since.unwrap_or(at), at), Span::of_ms([state.settings.sit_out_limit_ms]));
+    let (took, limit) = (Span::between(since.unwrap_or(at), at), Span::sum_of_ms([state.settings.sit_out_limit_ms]));
     if took.is_short_of(limit) {
         return Err(format!("seat {seat} was freed after {took}, but sit_out_limit is {limit}. {CLOCK_SET_BACK}"));
     }
@@ -120,13 +120,13 @@ pub(crate) fn check_deal(
     if table.closed {
         return Err("it is dealt at a closed table".to_owned());
     }
-    if Actor::of(&deal.actor) != Actor::Dealer {
+    if Actor::parse(&deal.actor) != Actor::Dealer {
         return Ok(());
     }
     if table.settings.is_paused() {
         return Err("the dealer dealt it unasked, but the tournament is paused (R43)".to_owned());
     }
-    let pause = Span::of_ms([pause_ms.ok_or("the dealer dealt it unasked, but the table has no deal_after")?]);
+    let pause = Span::sum_of_ms([pause_ms.ok_or("the dealer dealt it unasked, but the table has no deal_after")?]);
     match ended_at.map(|ended_at| Span::between(ended_at, deal.at)) {
         Some(took) if took.is_early_for(pause) => {
             Err(format!("the dealer dealt it after {took}, but deal_after is {pause}. {CLOCK_SET_BACK}"))

@@ -9,18 +9,18 @@ use crate::engine::{Event, Hand, Micros, Seat};
 use crate::record::{Actor, HandRecord};
 
 /// The maximum difference between two dealers' clocks, in microseconds.
-const MARGIN: i64 = 10_000;
+const MAX_CLOCK_SKEW: i64 = 10_000;
 
 /// The largest backward jump in time that is tolerated. Small jumps are normal, because dealers keep resynchronising
 /// with the database's clock.
-const STEP_BACK: Span = Span(1_000_000);
+const MAX_STEP_BACK: Span = Span(1_000_000);
 
 /// The innocent explanation for most timing anomalies.
 pub(crate) const CLOCK_SET_BACK: &str = "That can also happen if the clock is set back";
 
 /// The innocent explanation for an early time-out.
-pub(crate) const CAME_BACK: &str = "An honest dealer of version 0.1.0 did that if a player was away and came back at \
-                                    that moment, as with LeaveSeat and SitIn";
+pub(crate) const PLAYER_CAME_BACK: &str = "An honest dealer of version 0.1.0 did that if a player was away and came \
+                                    back at that moment, as with LeaveSeat and SitIn";
 
 /// A length of time, in microseconds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -32,13 +32,13 @@ impl Span {
     }
 
     /// Returns the sum of the given durations, each in milliseconds.
-    pub(crate) fn of_ms<const N: usize>(parts: [u32; N]) -> Span {
+    pub(crate) fn sum_of_ms<const N: usize>(parts: [u32; N]) -> Span {
         Span(parts.into_iter().map(i64::from).sum::<i64>() * 1000)
     }
 
     /// Whether this span is shorter than `due` by more than the allowed clock skew.
     pub(crate) const fn is_short_of(self, due: Span) -> bool {
-        self.0.saturating_add(MARGIN) < due.0
+        self.0.saturating_add(MAX_CLOCK_SKEW) < due.0
     }
 
     /// Whether a timer of length `due` fired early. A negative span does not count, because the dealer does not wait
@@ -67,16 +67,16 @@ pub(crate) struct Timeline(pub Option<Micros>);
 impl Timeline {
     /// Adds the next record's timestamp, and returns an anomaly if time jumped back too far. The timeline then
     /// continues from the earlier time.
-    pub(crate) fn step(&mut self, at: Micros) -> Option<Mistimed> {
-        let back = self.0.map(|latest| Span::between(at, latest)).filter(|by| *by > STEP_BACK);
+    pub(crate) fn advance(&mut self, at: Micros) -> Option<TimingAnomaly> {
+        let back = self.0.map(|latest| Span::between(at, latest)).filter(|by| *by > MAX_STEP_BACK);
         self.0 = if back.is_some() { Some(at) } else { self.0.max(Some(at)) };
-        back.map(|by| Mistimed::Backwards { by })
+        back.map(|by| TimingAnomaly::Backwards { by })
     }
 }
 
 /// A mismatch between a record's timestamp and its events. `took` is the time since the previous record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Mistimed {
+pub(crate) enum TimingAnomaly {
     /// A player was timed out too early. `allowed` is `None` if the table has no clock.
     TimeOut {
         seat: Seat,
@@ -103,37 +103,44 @@ pub(crate) enum Mistimed {
     },
 }
 
-impl Mistimed {
+impl TimingAnomaly {
     /// Checks the timing of a hand's next record, given the timestamps of its first and latest records. `extra_ms` is
     /// the reconnect time, if the player to act is known to have been entitled to it.
-    pub(crate) fn of(
+    pub(crate) fn detect(
         hand: &Hand,
         [began_at, moved_at]: [Micros; 2],
         record: &HandRecord,
         extra_ms: u32,
-    ) -> Option<Mistimed> {
+    ) -> Option<TimingAnomaly> {
         let (settings, took) = (&hand.opening().settings, Span::between(moved_at, record.origin.at));
         let (clock, to_act) = (settings.clock, settings.clock.time_to_act_ms);
-        if let Some((seat, false)) = time_out_in(record) {
-            let allowed = clock.is_on().then(|| Span::of_ms([to_act, extra_ms, hand.bank_left_ms(seat)]));
+        if let Some((seat, false)) = find_time_out(record) {
+            let allowed = clock.is_on().then(|| Span::sum_of_ms([to_act, extra_ms, hand.bank_left_ms(seat)]));
             if allowed.is_none_or(|allowed| took.is_short_of(allowed)) {
-                return Some(Mistimed::TimeOut { seat, took, allowed });
+                return Some(TimingAnomaly::TimeOut { seat, took, allowed });
             }
         }
-        let due = Span::of_ms([settings.settle_after_ms]);
+        let due = Span::sum_of_ms([settings.settle_after_ms]);
         match *record.events.first()? {
-            Event::TimeBankUsed { seat, millis } if took.is_short_of(Span::of_ms([to_act, millis])) => {
-                Some(Mistimed::TimeBank { seat, took, free: Span::of_ms([to_act]), charged: Span::of_ms([millis]) })
+            Event::TimeBankUsed { seat, millis } if took.is_short_of(Span::sum_of_ms([to_act, millis])) => {
+                Some(TimingAnomaly::TimeBank {
+                    seat,
+                    took,
+                    free: Span::sum_of_ms([to_act]),
+                    charged: Span::sum_of_ms([millis]),
+                })
             }
-            Event::HandSettled { .. } if Actor::of(&record.origin.actor) == Actor::Dealer && took.is_early_for(due) => {
-                Some(Mistimed::Settlement { took, due })
+            Event::HandSettled { .. }
+                if Actor::parse(&record.origin.actor) == Actor::Dealer && took.is_early_for(due) =>
+            {
+                Some(TimingAnomaly::Settlement { took, due })
             }
             Event::DeckCut { .. } if took.0 >= 0 => {
                 // Use the earlier of the two times: if the clock was set back before a cut, the dealer counted from
                 // that cut.
                 let took = Span::between(began_at.min(moved_at), record.origin.at);
-                let due = Span::of_ms([hand.opening().cut_time_ms]);
-                took.is_short_of(due).then_some(Mistimed::Cuts { took, due })
+                let due = Span::sum_of_ms([hand.opening().cut_time_ms]);
+                took.is_short_of(due).then_some(TimingAnomaly::Cuts { took, due })
             }
             _ => None,
         }
@@ -142,40 +149,40 @@ impl Mistimed {
     /// Returns the name of the corresponding warning, which is the same in every verifier.
     pub(crate) const fn name(&self) -> &'static str {
         match self {
-            Mistimed::TimeOut { .. } => "early time-out",
-            Mistimed::TimeBank { .. } => "time bank overcharged",
-            Mistimed::Settlement { .. } => "early settlement",
-            Mistimed::Cuts { .. } => "cuts not awaited",
-            Mistimed::Backwards { .. } => "time runs backwards",
+            TimingAnomaly::TimeOut { .. } => "early time-out",
+            TimingAnomaly::TimeBank { .. } => "time bank overcharged",
+            TimingAnomaly::Settlement { .. } => "early settlement",
+            TimingAnomaly::Cuts { .. } => "cuts not awaited",
+            TimingAnomaly::Backwards { .. } => "time runs backwards",
         }
     }
 }
 
-impl fmt::Display for Mistimed {
+impl fmt::Display for TimingAnomaly {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Mistimed::TimeOut { seat, took, allowed: Some(allowed) } => {
+            TimingAnomaly::TimeOut { seat, took, allowed: Some(allowed) } => {
                 write!(f, "seat {seat} was timed out after {took}, but had {allowed}")
             }
-            Mistimed::TimeOut { seat, took, allowed: None } => {
+            TimingAnomaly::TimeOut { seat, took, allowed: None } => {
                 write!(f, "seat {seat} was timed out after {took}, but the table has no clock")
             }
-            Mistimed::TimeBank { seat, took, free, charged } => {
+            TimingAnomaly::TimeBank { seat, took, free, charged } => {
                 write!(f, "seat {seat} lost {charged} of its time bank, but the turn took {took} and {free} were free")
             }
-            Mistimed::Settlement { took, due } => {
+            TimingAnomaly::Settlement { took, due } => {
                 write!(f, "the dealer settled the hand after {took}, but settle_after is {due}")
             }
-            Mistimed::Cuts { took, due } => {
+            TimingAnomaly::Cuts { took, due } => {
                 write!(f, "the dealer dealt without a pledged cut after {took}, but cut_time is {due}")
             }
-            Mistimed::Backwards { by } => write!(f, "its time is {by} earlier than that of a record before it"),
+            TimingAnomaly::Backwards { by } => write!(f, "its time is {by} earlier than that of a record before it"),
         }
     }
 }
 
 /// Returns the seat that `record` times out, if any, and whether the record marks the player as away.
-pub(crate) fn time_out_in(record: &HandRecord) -> Option<(Seat, bool)> {
+pub(crate) fn find_time_out(record: &HandRecord) -> Option<(Seat, bool)> {
     let time_out = |event: &Event| if let Event::TimedOut { seat, away } = *event { Some((seat, away)) } else { None };
     record.events.iter().take(2).find_map(time_out)
 }

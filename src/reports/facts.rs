@@ -6,7 +6,7 @@ use super::suspicion;
 use crate::engine::{Chips, Event, Hand, PerSeat, pots};
 use crate::ledger;
 use crate::store::StoreError;
-use crate::store::reports::damaged;
+use crate::store::reports::damaged_row_error;
 
 /// The facts of one hand. They are stored in this protobuf encoding, so any change requires a new `reports::VERSION`.
 #[derive(Clone, PartialEq, Eq, Message)]
@@ -23,7 +23,7 @@ pub struct Facts {
     /// The small bet, in chips.
     #[prost(int64, tag = "4")]
     pub small_bet: i64,
-    /// How the players acted, as [`suspicion::observe`] encodes it.
+    /// How the players acted, as [`suspicion::encode_actions`] encodes it.
     #[prost(bytes = "vec", tag = "5")]
     pub conduct: Vec<u8>,
     /// How each player's stack changed.
@@ -44,9 +44,9 @@ pub struct Flow {
 
 impl Facts {
     /// Extracts the facts from a settled hand and its events.
-    pub fn of(hand: &Hand, events: &[Event]) -> Facts {
+    pub fn from_hand(hand: &Hand, events: &[Event]) -> Facts {
         let results = ledger::results(hand);
-        let (moved, seats) = (moved(hand), || (0..).zip(results.iter().map(|result| result.seat)));
+        let (moved, seats) = (chip_flows_by_seat(hand), || (0..).zip(results.iter().map(|result| result.seat)));
         let mut flows = Vec::new();
         for (from, loser) in seats() {
             for (to, winner) in seats().filter(|&(_, winner)| !moved[loser][winner].is_zero()) {
@@ -59,7 +59,7 @@ impl Facts {
             gains: results.iter().map(ledger::PlayerResult::gain).collect(),
             flows,
             small_bet: hand.stakes().small_bet().units(),
-            conduct: suspicion::observe(hand, events),
+            conduct: suspicion::encode_actions(hand, events),
         }
     }
 
@@ -79,9 +79,9 @@ impl Facts {
     }
 
     /// Replaces these facts with those decoded from `bytes`, reusing the allocations.
-    pub(super) fn read(&mut self, bytes: &[u8]) -> Result<&Facts, StoreError> {
+    pub(super) fn decode_in_place(&mut self, bytes: &[u8]) -> Result<&Facts, StoreError> {
         self.clear();
-        self.merge(bytes).map_err(|_| damaged())?;
+        self.merge(bytes).map_err(|_| damaged_row_error())?;
         Ok(self)
     }
 
@@ -101,7 +101,7 @@ impl Facts {
 
 /// Computes the chips that went from each seat to each other seat. In each pot, a loser's chips go to the winners and
 /// the house in proportion to their shares, rounded down. No chips move between players who split a pot.
-fn moved(hand: &Hand) -> PerSeat<PerSeat<Chips>> {
+fn chip_flows_by_seat(hand: &Hand) -> PerSeat<PerSeat<Chips>> {
     let put_in = PerSeat::from_fn(|seat| hand.player(seat).map_or(Chips::ZERO, |player| player.put_in));
     let pots = pots::parts(&put_in, hand.live());
     let mut moved = PerSeat::<PerSeat<Chips>>::default();

@@ -18,7 +18,7 @@ mod update;
 pub use pair::{PairReport, SharedHand};
 pub use period::Period;
 pub use rake::{Grouping, RakeReport, RakeRow};
-pub use results::{Figures, Results};
+pub use results::{PlayerTotals, Results};
 pub use sessions::Session;
 pub use snapshot::{Coverage, Scan, Snapshot};
 pub(crate) use update::Reports;

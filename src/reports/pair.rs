@@ -7,7 +7,7 @@ use super::{Period, Session, Snapshot};
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::HandId;
 use crate::store::StoreError;
-use crate::store::reports::{Stamp, Stretch};
+use crate::store::reports::{Stamp, TableRange};
 
 /// A hand that both players were dealt into.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -48,8 +48,8 @@ impl Snapshot<'_> {
         let mut sessions = self.sessions(currency, players[0], &always).await?;
         sessions.extend(self.sessions(currency, players[1], &always).await?);
         let mut report = PairReport::default();
-        for stretches in overlaps(sessions).chunks(STRETCHES_PER_READ) {
-            for (row, facts) in self.hands_of(stretches, period).await? {
+        for stretches in overlapping_ranges(sessions).chunks(STRETCHES_PER_READ) {
+            for (row, facts) in self.hands_in_ranges(stretches, period).await? {
                 let indexes = players.map(|player| facts.players().position(|id| id == player.as_str()));
                 let [Some(one), Some(other)] = indexes else { continue };
                 let [lost, won] = [(one, other), (other, one)].map(|way| {
@@ -68,7 +68,7 @@ impl Snapshot<'_> {
 
 /// Returns the ranges of table records in which two players' sessions overlap. One player's sessions never overlap each
 /// other.
-fn overlaps(mut sessions: Vec<Session>) -> Vec<Stretch> {
+fn overlapping_ranges(mut sessions: Vec<Session>) -> Vec<TableRange> {
     sessions.sort_by_key(|session| (session.table, session.seqs.start));
     let mut overlaps = Vec::new();
     for at_table in sessions.chunk_by(|one, other| one.table == other.table) {

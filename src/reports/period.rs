@@ -6,9 +6,9 @@ use crate::engine::Micros;
 
 /// A quarter-hour, in microseconds. In every time zone a day begins on a quarter-hour, so these sums work for all
 /// zones.
-pub(super) const QUARTER: i64 = 15 * 60 * 1_000_000;
+pub(super) const QUARTER_HOUR: i64 = 15 * 60 * 1_000_000;
 /// A day, in microseconds. Sums by UTC day make long periods cheap to query.
-pub(super) const DAY: i64 = 96 * QUARTER;
+pub(super) const DAY: i64 = 96 * QUARTER_HOUR;
 /// The end of an unbounded period: a midnight after the year 7000. Arithmetic on earlier times cannot overflow.
 const END_OF_TIME: i64 = 2_000_000 * DAY;
 
@@ -25,27 +25,27 @@ impl Period {
 
     /// Returns four bounds: the outer two enclose the period's whole quarter-hours, and the inner two its whole days.
     pub(super) fn bounds(&self) -> [Micros; 4] {
-        let quarters = whole(&self.0, QUARTER);
-        let days = whole(&quarters, DAY);
+        let quarters = whole_units_within(&self.0, QUARTER_HOUR);
+        let days = whole_units_within(&quarters, DAY);
         [quarters.start, days.start, days.end, quarters.end]
     }
 
     /// Returns the partial quarter-hours at the start and end of the period.
     pub(super) fn edges(&self) -> [Period; 2] {
-        let quarters = whole(&self.0, QUARTER);
+        let quarters = whole_units_within(&self.0, QUARTER_HOUR);
         [Period(self.0.start..quarters.start), Period(quarters.end..self.0.end)]
     }
 }
 
 /// Rounds a time down to the start of its quarter-hour or day.
-pub(super) const fn floor(at: Micros, unit: i64) -> Micros {
+pub(super) const fn round_down(at: Micros, unit: i64) -> Micros {
     Micros(at.0.saturating_sub(at.0.rem_euclid(unit)))
 }
 
 /// Shrinks `range` to whole multiples of `unit`. If none fits, returns an empty range inside `range`.
-fn whole(range: &Range<Micros>, unit: i64) -> Range<Micros> {
-    let start = floor(Micros(range.start.0 + unit - 1), unit).min(range.end);
-    start..floor(range.end, unit).max(start)
+fn whole_units_within(range: &Range<Micros>, unit: i64) -> Range<Micros> {
+    let start = round_down(Micros(range.start.0 + unit - 1), unit).min(range.end);
+    start..round_down(range.end, unit).max(start)
 }
 
 #[cfg(test)]
@@ -53,14 +53,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn edges_quarters_and_days_cover_a_period_exactly_once() {
-        let times = [i64::MIN, 0, 1, 2, QUARTER, QUARTER + 1, DAY - 1, DAY, DAY + QUARTER, 3 * DAY + 5, i64::MAX];
+    fn edges_quarter_hours_and_days_partition_period() {
+        let times = [
+            i64::MIN,
+            0,
+            1,
+            2,
+            QUARTER_HOUR,
+            QUARTER_HOUR + 1,
+            DAY - 1,
+            DAY,
+            DAY + QUARTER_HOUR,
+            3 * DAY + 5,
+            i64::MAX,
+        ];
         for (start, end) in times.iter().flat_map(|start| times.map(|end| (*start, end))) {
             let period = Period::new(Some(Micros(start)), Some(Micros(end)));
             let ([Period(head), Period(tail)], bounds) = (period.edges(), period.bounds());
             assert_eq!((head.start..tail.end, head.end, tail.start), (period.0, bounds[0], bounds[3]));
-            assert!([head, tail].iter().all(|edge| (0..QUARTER).contains(&(edge.end.0 - edge.start.0))));
-            for (part, unit) in bounds.windows(2).zip([QUARTER, DAY, QUARTER]) {
+            assert!([head, tail].iter().all(|edge| (0..QUARTER_HOUR).contains(&(edge.end.0 - edge.start.0))));
+            for (part, unit) in bounds.windows(2).zip([QUARTER_HOUR, DAY, QUARTER_HOUR]) {
                 assert!(part[0] == part[1] || (part[0] < part[1] && part.iter().all(|bound| bound.0 % unit == 0)));
             }
         }

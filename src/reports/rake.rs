@@ -7,8 +7,8 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use super::facts::Facts;
-use super::period::{QUARTER, floor};
-use super::snapshot::{HANDS_PER_READ, facts_of};
+use super::period::{QUARTER_HOUR, round_down};
+use super::snapshot::{HANDS_PER_READ, decode_facts};
 use super::{Period, Snapshot, count};
 use crate::engine::{Currency, Micros};
 use crate::store::StoreError;
@@ -55,12 +55,12 @@ impl Snapshot<'_> {
     /// # Errors
     /// If the store fails.
     pub async fn rake(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<RakeReport, StoreError> {
-        let sums = self.sums(currency, period, by).await?;
-        let held = self.store.uncollected(currency).await?;
-        Ok(report(sums, by, &held.iter().map(|(table, rake)| (table.to_string(), *rake)).collect()))
+        let sums = self.read_rake_sums(currency, period, by).await?;
+        let held = self.store.uncollected_rake(currency).await?;
+        Ok(build_rake_report(sums, by, &held.iter().map(|(table, rake)| (table.to_string(), *rake)).collect()))
     }
 
-    async fn sums(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<Sums, StoreError> {
+    async fn read_rake_sums(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<Sums, StoreError> {
         let bounds @ [start, .., end] = period.bounds();
         let (scope, bounds) = match by {
             // Use only quarter-hour sums, because UTC days do not line up with the days of other time zones.
@@ -75,14 +75,14 @@ impl Snapshot<'_> {
             let indexes = first..sums.size.min(first + u64::from(HANDS_PER_READ));
             let later = self.store.hands_by_index(currency, indexes).await?;
             for row in later.iter().filter(|row| (start..end).contains(&row.stamp.at)) {
-                add(&mut sums, scope, row, &facts_of(row)?, -1);
+                add_hand_to_sums(&mut sums, scope, row, &decode_facts(row)?, -1);
             }
         }
         for edge in period.edges() {
             let mut scan = self.scan(currency, &edge);
             while let Some(hands) = scan.next().await? {
                 for (row, facts) in &hands {
-                    add(&mut sums, scope, row, facts, 1);
+                    add_hand_to_sums(&mut sums, scope, row, facts, 1);
                 }
             }
         }
@@ -91,23 +91,23 @@ impl Snapshot<'_> {
 }
 
 /// Adds a hand to `sums` with the multiplier `times`, which is -1 to subtract it.
-fn add(sums: &mut Sums, wanted: Scope, row: &HandRow, facts: &Facts, times: i64) {
-    for (scope, name, sum) in count::sums(row.stamp.table, facts) {
+fn add_hand_to_sums(sums: &mut Sums, wanted: Scope, row: &HandRow, facts: &Facts, times: i64) {
+    for (scope, name, sum) in count::hand_sums(row.stamp.table, facts) {
         let sum = Sum { rake: sum.rake * i128::from(times), hands: times };
         if scope == Scope::Room {
-            *sums.by_time.entry(floor(row.stamp.at, QUARTER)).or_default() += sum;
+            *sums.by_time.entry(round_down(row.stamp.at, QUARTER_HOUR)).or_default() += sum;
         } else if scope == wanted {
             *sums.by_name.entry(name).or_default() += sum;
         }
     }
 }
 
-fn report(sums: Sums, by: &Grouping, held: &BTreeMap<String, i64>) -> RakeReport {
+fn build_rake_report(sums: Sums, by: &Grouping, held: &BTreeMap<String, i64>) -> RakeReport {
     let (mut groups, mut total) = (sums.by_name, Sum::default());
     for (start, sum) in sums.by_time {
         total += sum;
         if let Grouping::Day(zone) = by {
-            *groups.entry(date(start, zone)).or_default() += sum;
+            *groups.entry(local_date(start, zone)).or_default() += sum;
         }
     }
     groups.retain(|_, sum| sum.hands > 0);
@@ -123,7 +123,7 @@ fn report(sums: Sums, by: &Grouping, held: &BTreeMap<String, i64>) -> RakeReport
     RakeReport { rows, total, uncollected: held.values().map(|rake| i128::from(*rake)).sum() }
 }
 
-fn date(at: Micros, zone: &TimeZone) -> String {
+fn local_date(at: Micros, zone: &TimeZone) -> String {
     // The conversion cannot fail, because every time in a `Period` is a valid timestamp.
     zone.to_datetime(Timestamp::from_microsecond(at.0).unwrap_or_default()).date().to_string()
 }

@@ -12,7 +12,7 @@ use crate::store::reports::{SeatChange, Selection, Slice, Sum};
 
 /// The totals of one player, or of all players.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Figures {
+pub struct PlayerTotals {
     /// The chips brought to tables, including top-ups.
     pub bought_in: i128,
     /// The chips taken away from tables.
@@ -27,43 +27,43 @@ pub struct Figures {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Results {
     /// Each player's ID and totals, sorted by descending result and then by ID.
-    pub rows: Vec<(String, Figures)>,
+    pub rows: Vec<(String, PlayerTotals)>,
     /// The totals of all players, in which each hand counts once.
-    pub total: Figures,
+    pub total: PlayerTotals,
 }
 
 #[derive(Default)]
-struct Tally {
-    players: HashMap<String, Figures>,
+struct ResultsBuilder {
+    players: HashMap<String, PlayerTotals>,
     hands: i64,
 }
 
-impl Tally {
-    fn add(&mut self, slice: &Slice) -> Result<(), StoreError> {
+impl ResultsBuilder {
+    fn add_slice(&mut self, slice: &Slice) -> Result<(), StoreError> {
         let mut facts = Facts::default();
         for bytes in slice.facts()? {
             self.hands += 1;
-            for (player, gain, rake) in facts.read(bytes)?.results() {
-                self.change(player, |own| {
-                    own.result += i128::from(gain);
-                    own.played += Sum { rake: rake.into(), hands: 1 };
+            for (player, gain, rake) in facts.decode_in_place(bytes)?.results() {
+                self.update_player(player, |player_totals| {
+                    player_totals.result += i128::from(gain);
+                    player_totals.played += Sum { rake: rake.into(), hands: 1 };
                 });
             }
         }
         // Skip changes of zero chips. Leaving with no chips is not a transfer, so it must not create a row.
         for (player, change, chips) in slice.seats()?.into_iter().filter(|(.., chips)| *chips != 0) {
-            self.change(player, |own| match change {
-                SeatChange::Taken | SeatChange::ChipsAdded => own.bought_in += i128::from(chips),
-                SeatChange::Left => own.cashed_out += i128::from(chips),
+            self.update_player(player, |player_totals| match change {
+                SeatChange::Taken | SeatChange::ChipsAdded => player_totals.bought_in += i128::from(chips),
+                SeatChange::Left => player_totals.cashed_out += i128::from(chips),
             });
         }
         Ok(())
     }
 
     /// Applies `change` to a player's totals. Allocates the ID only for a new player.
-    fn change(&mut self, player: &str, change: impl FnOnce(&mut Figures)) {
+    fn update_player(&mut self, player: &str, change: impl FnOnce(&mut PlayerTotals)) {
         match self.players.get_mut(player) {
-            Some(own) => change(own),
+            Some(player_totals) => change(player_totals),
             None => change(self.players.entry(player.to_owned()).or_default()),
         }
     }
@@ -71,12 +71,14 @@ impl Tally {
     fn finish(self) -> Results {
         let mut rows: Vec<_> = self.players.into_iter().collect();
         rows.sort_unstable_by(|one, other| other.1.result.cmp(&one.1.result).then_with(|| one.0.cmp(&other.0)));
-        let sum = |figure: fn(&Figures) -> i128| rows.iter().map(|(_, own)| figure(own)).sum::<i128>();
-        let total = Figures {
-            bought_in: sum(|own| own.bought_in),
-            cashed_out: sum(|own| own.cashed_out),
-            result: sum(|own| own.result),
-            played: Sum { rake: sum(|own| own.played.rake), hands: self.hands },
+        let sum = |figure: fn(&PlayerTotals) -> i128| {
+            rows.iter().map(|(_, player_totals)| figure(player_totals)).sum::<i128>()
+        };
+        let total = PlayerTotals {
+            bought_in: sum(|player_totals| player_totals.bought_in),
+            cashed_out: sum(|player_totals| player_totals.cashed_out),
+            result: sum(|player_totals| player_totals.result),
+            played: Sum { rake: sum(|player_totals| player_totals.played.rake), hands: self.hands },
         };
         Results { rows, total }
     }
@@ -88,24 +90,24 @@ impl Snapshot<'_> {
     /// # Errors
     /// If the store fails.
     pub async fn results(&self, selection: &Selection) -> Result<Results, StoreError> {
-        Ok(self.fold(selection, Tally::default(), Tally::add).await?.finish())
+        Ok(self.fold_slices(selection, ResultsBuilder::default(), ResultsBuilder::add_slice).await?.finish())
     }
 }
 
 /// The cache key: a selection, and the generation of the reports that it was read from.
-type Key = (Selection, Option<i64>);
+type CacheKey = (Selection, Option<i64>);
 
 /// A cache of the latest results that had a next page. Without it, each page would read all hands again.
 #[derive(Default)]
-pub(crate) struct KeptResults(Mutex<Option<(Key, Arc<Results>)>>);
+pub(crate) struct ResultsCache(Mutex<Option<(CacheKey, Arc<Results>)>>);
 
-impl KeptResults {
+impl ResultsCache {
     pub fn get(&self, snapshot: &Snapshot<'_>, selection: &Selection) -> Option<Arc<Results>> {
         let key = (selection.clone(), snapshot.coverage.generation);
-        self.0.lock().as_ref().filter(|kept| kept.0 == key).map(|kept| Arc::clone(&kept.1))
+        self.0.lock().as_ref().filter(|cached| cached.0 == key).map(|cached| Arc::clone(&cached.1))
     }
 
-    pub fn keep(&self, snapshot: &Snapshot<'_>, selection: &Selection, results: &Arc<Results>) {
+    pub fn insert(&self, snapshot: &Snapshot<'_>, selection: &Selection, results: &Arc<Results>) {
         *self.0.lock() = Some(((selection.clone(), snapshot.coverage.generation), Arc::clone(results)));
     }
 }

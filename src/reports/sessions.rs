@@ -14,7 +14,7 @@ use crate::store::StoreError;
 use crate::store::reports::{SeatChange, SeatRow, Sum};
 
 /// The placeholder end of a session that is still open.
-const OPEN: Seq = Seq(u64::MAX);
+const OPEN_SESSION_END: Seq = Seq(u64::MAX);
 
 /// A stay at a table.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -50,10 +50,12 @@ impl Snapshot<'_> {
         period: &Period,
     ) -> Result<Vec<Session>, StoreError> {
         let changes = self.store.seat_changes(currency, player).await?;
-        let sessions = fold(changes.into_iter().filter(|row| row.stamp.index < self.coverage.entries));
+        let sessions =
+            sessions_from_seat_changes(changes.into_iter().filter(|row| row.stamp.index < self.coverage.entries));
         let Range { start, end } = period.0;
-        let touches = |session: &Session| session.began_at < end && session.ended_at.is_none_or(|at| at >= start);
-        Ok(sessions.into_iter().rev().filter(touches).collect())
+        let overlaps_period =
+            |session: &Session| session.began_at < end && session.ended_at.is_none_or(|at| at >= start);
+        Ok(sessions.into_iter().rev().filter(overlaps_period).collect())
     }
 
     /// Fills in `played` and `result` for the given sessions of `player`.
@@ -63,10 +65,11 @@ impl Snapshot<'_> {
     pub async fn add_hands(&self, player: &PlayerId, sessions: &mut [Session]) -> Result<(), StoreError> {
         for sessions in sessions.chunks_mut(STRETCHES_PER_READ) {
             let stretches: Vec<_> = sessions.iter().map(|session| (session.table, session.seqs.clone())).collect();
-            for (row, facts) in self.hands_of(&stretches, &Period::new(None, None)).await? {
+            for (row, facts) in self.hands_in_ranges(&stretches, &Period::new(None, None)).await? {
                 let stamp = row.stamp;
-                let own = sessions.iter_mut().find(|it| it.table == stamp.table && it.seqs.contains(&stamp.table_seq));
-                if let Some((session, (gain, rake))) = own.zip(facts.result(player.as_str())) {
+                let owning_session =
+                    sessions.iter_mut().find(|it| it.table == stamp.table && it.seqs.contains(&stamp.table_seq));
+                if let Some((session, (gain, rake))) = owning_session.zip(facts.result(player.as_str())) {
                     session.played += Sum { rake: rake.into(), hands: 1 };
                     session.result += i128::from(gain);
                 }
@@ -78,7 +81,7 @@ impl Snapshot<'_> {
 
 /// Builds a player's sessions from their seat changes, oldest first. Sessions at one table never overlap, even if a log
 /// entry was unreadable.
-fn fold(changes: impl Iterator<Item = SeatRow>) -> Vec<Session> {
+fn sessions_from_seat_changes(changes: impl Iterator<Item = SeatRow>) -> Vec<Session> {
     let (mut sessions, mut open) = (Vec::<Session>::new(), BTreeMap::<TableId, usize>::new());
     for SeatRow { stamp, change, chips } in changes {
         if let Some(session) = open.get(&stamp.table).map(|index| &mut sessions[*index]) {
@@ -94,7 +97,7 @@ fn fold(changes: impl Iterator<Item = SeatRow>) -> Vec<Session> {
             open.insert(stamp.table, sessions.len());
             sessions.push(Session {
                 table: stamp.table,
-                seqs: stamp.table_seq..OPEN,
+                seqs: stamp.table_seq..OPEN_SESSION_END,
                 began_at: stamp.at,
                 ended_at: None,
                 bought_in: chips.into(),

@@ -11,7 +11,7 @@ use super::{Period, VERSION};
 use crate::engine::{Currency, Micros};
 use crate::ledger::TableId;
 use crate::store::StoreError;
-use crate::store::reports::{HandRow, ReportStore, Selection, Slice, Stretch, damaged};
+use crate::store::reports::{HandRow, ReportStore, Selection, Slice, TableRange, damaged_row_error};
 use crate::world::panics::catch;
 
 /// The number of hands per read. Other tasks can run between reads.
@@ -51,7 +51,7 @@ impl<'a> Snapshot<'a> {
     ///
     /// # Errors
     /// If the store fails, or its reports have a different version.
-    pub async fn of(store: &'a dyn ReportStore, wanted: u64) -> Result<Snapshot<'a>, StoreError> {
+    pub async fn load(store: &'a dyn ReportStore, wanted: u64) -> Result<Snapshot<'a>, StoreError> {
         let cursor = store.report_cursor().await?;
         let (entries, unreadable, generation) = (cursor.head.size, cursor.unreadable, Some(cursor.generation));
         let coverage = Coverage { entries, pending: wanted.saturating_sub(entries), unreadable, generation };
@@ -93,35 +93,35 @@ impl<'a> Snapshot<'a> {
 
     /// Folds each slice of `selection` into `sum`. Adding a slice takes milliseconds, so it runs on a blocking thread
     /// while the next slice is read.
-    pub(super) async fn fold<T: Send + 'static>(
+    pub(super) async fn fold_slices<T: Send + 'static>(
         &self,
         selection: &Selection,
         mut sum: T,
         add: fn(&mut T, &Slice) -> Result<(), StoreError>,
     ) -> Result<T, StoreError> {
-        let mut read = Some(self.store.slice(selection, selection.first()).await?);
+        let mut read = Some(self.store.read_slice(selection, selection.first_key()).await?);
         while let Some(slice) = read.take() {
             let next = slice.next;
             let adding = spawn_blocking(move || catch(move || add(&mut sum, &slice).map(|()| sum)));
             if let Some(first) = next {
-                read = Some(self.store.slice(selection, first).await?);
+                read = Some(self.store.read_slice(selection, first).await?);
             }
-            sum = adding.await.ok().flatten().ok_or_else(damaged)??;
+            sum = adding.await.ok().flatten().ok_or_else(damaged_row_error)??;
         }
         Ok(sum)
     }
 
-    pub(super) async fn hands_of(
+    pub(super) async fn hands_in_ranges(
         &self,
-        stretches: &[Stretch],
+        stretches: &[TableRange],
         period: &Period,
     ) -> Result<Vec<(HandRow, Facts)>, StoreError> {
-        self.counted(self.store.hands_by_stretch(stretches, &period.0).await?)
+        self.decode_covered_rows(self.store.hands_by_table_range(stretches, &period.0).await?)
     }
 
-    fn counted(&self, rows: Vec<HandRow>) -> Result<Vec<(HandRow, Facts)>, StoreError> {
+    fn decode_covered_rows(&self, rows: Vec<HandRow>) -> Result<Vec<(HandRow, Facts)>, StoreError> {
         let counted = rows.into_iter().filter(|row| row.stamp.index < self.coverage.entries);
-        counted.map(|row| facts_of(&row).map(|facts| (row, facts))).collect()
+        counted.map(|row| decode_facts(&row).map(|facts| (row, facts))).collect()
     }
 }
 
@@ -137,10 +137,10 @@ impl Scan<'_> {
         let rows = self.snapshot.store.hands_by_time(self.currency, self.first, self.end, HANDS_PER_READ).await?;
         let last = rows.get(HANDS_PER_READ as usize - 1);
         self.first = last.map_or((self.end, 0), |last| (last.stamp.at, last.stamp.index + 1));
-        self.snapshot.counted(rows).map(Some)
+        self.snapshot.decode_covered_rows(rows).map(Some)
     }
 }
 
-pub(super) fn facts_of(row: &HandRow) -> Result<Facts, StoreError> {
-    Facts::decode(&row.facts[..]).map_err(|_| damaged())
+pub(super) fn decode_facts(row: &HandRow) -> Result<Facts, StoreError> {
+    Facts::decode(&row.facts[..]).map_err(|_| damaged_row_error())
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 
-use super::results::KeptResults;
+use super::results::ResultsCache;
 use super::{Snapshot, VERSION, count};
 use crate::store::StoreError;
 use crate::store::reports::{Batch, Cursor, ReportStore};
@@ -17,7 +17,7 @@ use crate::world::Stopwatch;
 use crate::world::panics::contain;
 
 /// The interval between updates. Hands in the same batch share the writes to their sums.
-const PAUSE: Duration = Duration::from_secs(2);
+const UPDATE_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a call waits for an update before it responds with the entries processed so far.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The approximate maximum number of entries per transaction. On SQLite, commands wait for that transaction.
@@ -30,7 +30,7 @@ pub(crate) struct Reports {
     /// A lock that is held during an update, so that this process runs only one at a time.
     updating: Arc<Mutex<()>>,
     freshness: Arc<parking_lot::Mutex<Freshness>>,
-    pub results: Arc<KeptResults>,
+    pub results: Arc<ResultsCache>,
 }
 
 /// Tracks how far the reports lag behind the log.
@@ -43,7 +43,7 @@ struct Freshness {
 }
 
 impl Freshness {
-    fn note(&mut self, counted: u64, goal: (u64, Stopwatch)) {
+    fn record_progress(&mut self, counted: u64, goal: (u64, Stopwatch)) {
         let goals = [Some(goal), self.goal.replace(goal)];
         if let Some((_, at)) = goals.into_iter().flatten().find(|(size, _)| *size <= counted) {
             self.complete_at = at;
@@ -52,7 +52,7 @@ impl Freshness {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Updated {
+enum UpdateOutcome {
     /// The reports include every entry that this dealer had seen hashed.
     Done,
     /// The stored cursor changed unexpectedly, because another dealer advanced it or the reports were cleared.
@@ -81,7 +81,7 @@ impl Reports {
     pub async fn run(self) {
         let mut has_warned = false;
         loop {
-            sleep(PAUSE).await;
+            sleep(UPDATE_INTERVAL).await;
             let _updating = self.updating.lock().await;
             match contain(self.update()).await {
                 Some(Ok(_)) => has_warned = false,
@@ -116,7 +116,7 @@ impl Reports {
                 let _updating = updating;
                 reports.log.catch_up().await.ok()?;
                 let size = reports.log.status().size;
-                while reports.update().await.ok()? == Updated::Overtaken {}
+                while reports.update().await.ok()? == UpdateOutcome::Overtaken {}
                 Some(size)
             });
             tokio::spawn(work).await.ok()??
@@ -130,46 +130,46 @@ impl Reports {
             Some(size) => size,
             None => self.log.log_store()?.state().await.map(|log| log.leaves + u64::from(log.has_queued))?,
         };
-        Snapshot::of(self.store()?, wanted).await
+        Snapshot::load(self.store()?, wanted).await
     }
 
-    async fn update(&self) -> Result<Updated, LogError> {
-        let (store, (target, at)) = (self.store()?, self.log.dated_head());
-        let note = |counted| self.freshness.lock().note(counted, (target.size, at));
+    async fn update(&self) -> Result<UpdateOutcome, LogError> {
+        let (store, (target, at)) = (self.store()?, self.log.head_with_time());
+        let record_progress = |counted| self.freshness.lock().record_progress(counted, (target.size, at));
         let mut cursor = store.report_cursor().await?;
         if cursor.version > VERSION {
             return Err(StoreError::NewerFormat { found: cursor.version, known: VERSION }.into());
         }
         if (cursor.version, cursor.head) == (VERSION, target) {
-            note(cursor.head.size);
-            return Ok(Updated::Done);
+            record_progress(cursor.head.size);
+            return Ok(UpdateOutcome::Done);
         }
-        let Some(mut feed) = self.resume(&cursor).await? else {
+        let Some(mut feed) = self.resume_feed(&cursor).await? else {
             tracing::warn!(
                 "rebuilding the reports, because they were built from a different log or by an older version"
             );
             store.clear_reports(cursor.generation, VERSION).await?;
-            return Ok(Updated::Overtaken);
+            return Ok(UpdateOutcome::Overtaken);
         };
-        note(cursor.head.size);
+        record_progress(cursor.head.size);
         while cursor.head.size < target.size {
             let (mut batch, end) = (Batch::default(), target.size.min(cursor.head.size + BATCH_ENTRIES));
             while feed.cursor().size < end {
                 for entry in feed.read().await? {
-                    count::entry(&mut batch, entry.index(), &entry.content);
+                    count::add_entry(&mut batch, entry.index(), &entry.content);
                 }
             }
             if !store.add_batch(&cursor, feed.cursor(), &batch).await? {
-                return Ok(Updated::Overtaken);
+                return Ok(UpdateOutcome::Overtaken);
             }
             cursor.head = feed.cursor();
-            note(cursor.head.size);
+            record_progress(cursor.head.size);
         }
-        Ok(Updated::Done)
+        Ok(UpdateOutcome::Done)
     }
 
     /// Opens the feed at the stored cursor. Returns `None` if the stored reports must be rebuilt instead.
-    async fn resume(&self, cursor: &Cursor) -> Result<Option<Feed>, LogError> {
+    async fn resume_feed(&self, cursor: &Cursor) -> Result<Option<Feed>, LogError> {
         match Feed::open(Arc::clone(&self.log), Start::After(cursor.head)).await {
             Ok(feed) if cursor.version == VERSION => Ok(Some(feed)),
             // Reports cannot be rebuilt from a forked log, so keep the old ones until the log is repaired.

@@ -18,31 +18,31 @@ const MAX_BATCH: usize = 256;
 const MAX_RECORD_BYTES: usize = 256 * 1024;
 
 /// The number of commands that can be queued for the next transaction. Further callers wait for a free slot.
-pub(super) const QUEUE: usize = 1_024;
+pub(super) const QUEUE_CAPACITY: usize = 1_024;
 
 /// How long a command may wait for its transaction. The record holds the time of the decision, so it must not be stored
 /// much later.
-const PATIENCE: Duration = Duration::from_secs(2);
+const MAX_QUEUE_TIME: Duration = Duration::from_secs(2);
 
 /// The result of a commit.
-pub(super) type Outcome = Result<(), StoreError>;
+pub(super) type CommitResult = Result<(), StoreError>;
 
 /// A queued command, with the channel on which its caller awaits the result.
-pub(super) struct Waiting {
+pub(super) struct PendingCommit {
     pub epoch: Epoch,
     pub commit: Commit,
     /// Measures the time since the command was decided.
-    since: Stopwatch,
-    answer: oneshot::Sender<Outcome>,
+    queued_for: Stopwatch,
+    responder: oneshot::Sender<CommitResult>,
     /// The caller's tracing span.
     pub step: Step,
 }
 
-impl Waiting {
+impl PendingCommit {
     /// Sends the result to the caller. A caller that has stopped waiting can learn the result from the store.
-    pub fn answer(self, outcome: Outcome) {
+    pub fn respond(self, outcome: CommitResult) {
         drop(self.step);
-        let _ = self.answer.send(outcome);
+        let _ = self.responder.send(outcome);
     }
 }
 
@@ -54,7 +54,7 @@ enum Subject {
     Wallet(PlayerId),
 }
 
-fn subject(commit: &Commit) -> Subject {
+fn subject_of_commit(commit: &Commit) -> Subject {
     match commit {
         Commit::Act(act) => Subject::Hand(act.hand),
         Commit::Deal(deal) => Subject::Table(deal.table),
@@ -65,7 +65,7 @@ fn subject(commit: &Commit) -> Subject {
 }
 
 /// Moves commands from `queue` to `waiting` without blocking, until a batch is full.
-pub(super) fn fill(waiting: &mut VecDeque<Waiting>, queue: &mut mpsc::Receiver<Waiting>) {
+pub(super) fn drain_queue(waiting: &mut VecDeque<PendingCommit>, queue: &mut mpsc::Receiver<PendingCommit>) {
     while waiting.len() < MAX_BATCH
         && let Ok(next) = queue.try_recv()
     {
@@ -76,13 +76,13 @@ pub(super) fn fill(waiting: &mut VecDeque<Waiting>, queue: &mut mpsc::Receiver<W
 /// Builds the next batch from the oldest command of each subject, and leaves the rest queued in order. Drops commands
 /// whose callers have stopped waiting, because those callers may already have read the store. Fails commands that have
 /// waited too long with `Busy`.
-pub(super) fn next_batch(waiting: &mut VecDeque<Waiting>) -> Vec<Waiting> {
+pub(super) fn next_batch(waiting: &mut VecDeque<PendingCommit>) -> Vec<PendingCommit> {
     let mut subjects = BTreeSet::new();
     let mut batch = Vec::with_capacity(waiting.len());
-    for member in std::mem::take(waiting).into_iter().filter(|member| !member.answer.is_closed()) {
-        if member.since.elapsed() > PATIENCE {
-            member.answer(Err(StoreError::Busy));
-        } else if subjects.insert(subject(&member.commit)) {
+    for member in std::mem::take(waiting).into_iter().filter(|member| !member.responder.is_closed()) {
+        if member.queued_for.elapsed() > MAX_QUEUE_TIME {
+            member.respond(Err(StoreError::Busy));
+        } else if subjects.insert(subject_of_commit(&member.commit)) {
             batch.push(member);
         } else {
             waiting.push_back(member);
@@ -92,16 +92,16 @@ pub(super) fn next_batch(waiting: &mut VecDeque<Waiting>) -> Vec<Waiting> {
 }
 
 /// Queues a command, and waits for its outcome.
-pub(super) async fn submit(queue: &mpsc::Sender<Waiting>, epoch: Epoch, commit: Commit) -> Outcome {
-    let (answer, outcome) = oneshot::channel();
-    let waiting = Waiting { epoch, commit, since: Stopwatch::start(), answer, step: Step::commit() };
+pub(super) async fn submit(queue: &mpsc::Sender<PendingCommit>, epoch: Epoch, commit: Commit) -> CommitResult {
+    let (responder, outcome) = oneshot::channel();
+    let waiting = PendingCommit { epoch, commit, queued_for: Stopwatch::start(), responder, step: Step::commit() };
     queue.send(waiting).await.map_err(|_| StoreError::Unreachable("the store is closed".to_owned()))?;
     // If the writer has stopped, there is no way to know whether the command was committed.
     outcome.await.unwrap_or(Err(StoreError::OutcomeUnknown))
 }
 
 /// Rejects a command that neither database could store.
-pub(super) fn check(commit: &Commit) -> Outcome {
+pub(super) fn validate_commit(commit: &Commit) -> CommitResult {
     for (stream, record) in commit.records() {
         if record.bytes.len() > MAX_RECORD_BYTES {
             return Err(StoreError::Corrupt(format!("a record of {stream} is longer than {MAX_RECORD_BYTES} bytes")));
@@ -123,7 +123,7 @@ mod tests {
 
     use tokio::sync::oneshot;
 
-    use super::{Outcome, Waiting, next_batch};
+    use super::{CommitResult, PendingCommit, next_batch};
     use crate::ledger::{HandId, Seq};
     use crate::record::{Hash, Sealed};
     use crate::store::{Act, Commit, Epoch};
@@ -131,36 +131,40 @@ mod tests {
     use crate::world::Stopwatch;
 
     /// Creates a queued action in hand `hand`, with `name` as the bytes of its record.
-    fn waiting(name: &str, hand: u8) -> (Waiting, oneshot::Receiver<Outcome>) {
+    fn pending_action(name: &str, hand: u8) -> (PendingCommit, oneshot::Receiver<CommitResult>) {
         let record = Sealed { seq: Seq(1), hash: Hash([0; 32]), bytes: name.into() };
-        let (answer, outcome) = oneshot::channel();
+        let (responder, outcome) = oneshot::channel();
         let commit = Commit::Act(Act { hand: HandId([hand; 16]), record });
-        (Waiting { epoch: Epoch(0), commit, since: Stopwatch::start(), answer, step: Step::default() }, outcome)
+        (
+            PendingCommit { epoch: Epoch(0), commit, queued_for: Stopwatch::start(), responder, step: Step::default() },
+            outcome,
+        )
     }
 
-    fn names(batch: &[Waiting]) -> String {
-        let name = |member: &Waiting| String::from_utf8(member.commit.records()[0].1.bytes.clone()).expect("a name");
+    fn command_names(batch: &[PendingCommit]) -> String {
+        let name =
+            |member: &PendingCommit| String::from_utf8(member.commit.records()[0].1.bytes.clone()).expect("a name");
         batch.iter().map(name).collect()
     }
 
     #[test]
-    fn a_batch_has_one_command_of_each_hand_in_the_order_of_their_arrival() {
+    fn batch_takes_one_command_per_hand_in_arrival_order() {
         let commands = [("a", 1), ("b", 2), ("c", 1), ("d", 1), ("e", 3)];
         let (mut queue, _callers): (VecDeque<_>, Vec<_>) =
-            commands.iter().map(|(name, hand)| waiting(name, *hand)).unzip();
+            commands.iter().map(|(name, hand)| pending_action(name, *hand)).unzip();
         let mut batches = Vec::new();
         while !queue.is_empty() {
-            batches.push(names(&next_batch(&mut queue)));
+            batches.push(command_names(&next_batch(&mut queue)));
         }
         assert_eq!(batches, ["abe", "c", "d"]);
     }
 
     #[test]
-    fn a_command_whose_caller_has_gone_is_not_written() {
-        let ((gone, caller), (next, _caller)) = (waiting("a", 1), waiting("b", 1));
+    fn abandoned_command_is_dropped_from_batch() {
+        let ((gone, caller), (next, _caller)) = (pending_action("a", 1), pending_action("b", 1));
         drop(caller);
         let mut queue = VecDeque::from([gone, next]);
-        assert_eq!(names(&next_batch(&mut queue)), "b");
+        assert_eq!(command_names(&next_batch(&mut queue)), "b");
         assert!(queue.is_empty());
     }
 }

@@ -63,12 +63,12 @@ pub struct Deal {
 ///
 /// The audit expects this value for every stored hand, including those written by earlier releases.
 pub(crate) fn wake_after_ms(opening: &Opening) -> u32 {
-    let in_play = wake_in_play_ms(&opening.settings);
+    let in_play = wake_after_cuts_ms(&opening.settings);
     if opening.cut_time_ms > 0 { in_play.min(opening.cut_time_ms) } else { in_play }
 }
 
 /// Like `wake_after_ms`, but for a hand that is not waiting for cuts.
-pub(crate) fn wake_in_play_ms(settings: &Settings) -> u32 {
+pub(crate) fn wake_after_cuts_ms(settings: &Settings) -> u32 {
     let (clock, settle_after) = (settings.clock, settings.settle_after_ms);
     if !clock.is_on() {
         return settle_after;
@@ -128,7 +128,7 @@ pub struct TableChange {
 }
 
 /// Encodes a table's `guests` column as a space-separated list. Player IDs never contain a space.
-pub(crate) fn guests_column(guests: &[PlayerId]) -> String {
+pub(crate) fn encode_guests(guests: &[PlayerId]) -> String {
     guests.iter().map(PlayerId::as_str).collect::<Vec<_>>().join(" ")
 }
 

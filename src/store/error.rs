@@ -77,7 +77,7 @@ impl StoreError {
     }
 
     /// Extracts the month from the message of [`StoreError::missing_month`], or of an error that wraps it.
-    pub(crate) fn missing_month_in(message: &str) -> Option<&str> {
+    pub(crate) fn parse_missing_month(message: &str) -> Option<&str> {
         Some(message.split_once(MISSING_MONTH.0)?.1.split_once(MISSING_MONTH.1)?.0)
     }
 

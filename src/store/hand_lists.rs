@@ -75,7 +75,7 @@ pub trait HandLists: Send + Sync + 'static {
 }
 
 /// Groups records by hand. The input must be sorted by hand.
-pub(super) fn by_hand(records: impl Iterator<Item = (HandId, Sealed)>) -> Vec<RecordsOf> {
+pub(super) fn group_by_hand(records: impl Iterator<Item = (HandId, Sealed)>) -> Vec<RecordsOf> {
     let mut hands: Vec<RecordsOf> = Vec::new();
     for (hand, record) in records {
         match hands.last_mut() {

@@ -22,17 +22,17 @@ use crate::engine::{Currency, Micros, PlayerId};
 use crate::ledger::{HandId, TableId};
 
 /// The maximum number of rows in one step. The step size starts at the page size and doubles each round.
-const MAX_STEP: u32 = 4_096;
+const MAX_ROWS_PER_STEP: u32 = 4_096;
 /// The maximum number of tables in one step. In Postgres, each table costs a lookup in every monthly partition.
-const MAX_TABLES: u32 = 256;
+const MAX_TABLES_PER_STEP: u32 = 256;
 /// The maximum number of results per hand.
-const SEATS: u32 = 8;
+const MAX_RESULTS_PER_HAND: u32 = 8;
 
 /// A table's creation time and ID.
 pub(super) type TableKey = (Micros, TableId);
 
 /// The attributes of a hand that filters test.
-pub(super) struct Facts {
+pub(super) struct HandAttributes {
     pub hand: HandId,
     pub table: Option<TableId>,
     /// The table's currency. A hand whose table is missing gets the default currency, so that lists still show it.
@@ -45,47 +45,63 @@ pub(super) struct Facts {
 #[async_trait]
 pub(super) trait HandIndexes: Sync {
     /// Lists hands newest first. If `player` is set, lists only the hands in which that player has a result.
-    async fn by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> Found<HandId>;
+    async fn hands_by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> ScanResult<HandId>;
 
     /// Lists each table's newest hands, from `first` up to but excluding the ID paired with the table. `limit` applies
     /// per table.
-    async fn at_tables(&self, tables: &[(TableId, HandId)], first: HandId, limit: u32) -> Found<(TableId, HandId)>;
+    async fn hands_at_tables(
+        &self,
+        tables: &[(TableId, HandId)],
+        first: HandId,
+        limit: u32,
+    ) -> ScanResult<(TableId, HandId)>;
 
     /// Lists ends in order, with one row per player result. Hands outside `ids` may be omitted.
-    async fn by_end(&self, numbers: &RangeInclusive<u64>, ids: &Range<HandId>, limit: u32) -> Found<HandEnd>;
+    async fn hands_by_end(&self, numbers: &RangeInclusive<u64>, ids: &Range<HandId>, limit: u32)
+    -> ScanResult<HandEnd>;
 
     /// Lists the tables in a currency, newest first.
-    async fn tables_in(&self, currency: &Currency, before: Option<TableKey>, limit: u32) -> Found<TableKey>;
+    async fn tables_in_currency(
+        &self,
+        currency: &Currency,
+        before: Option<TableKey>,
+        limit: u32,
+    ) -> ScanResult<TableKey>;
 
     /// Lists the table of each of a wallet's transfers, by descending table ID.
-    async fn tables_of(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> Found<TableId>;
+    async fn tables_of_wallet(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> ScanResult<TableId>;
 
     /// Lists the open hands at the tables where a player sits.
-    async fn open_hands_of(&self, player: &PlayerId) -> Found<HandId>;
+    async fn open_hands_of(&self, player: &PlayerId) -> ScanResult<HandId>;
 
     /// Loads the filter attributes of `hands`, which must be sorted.
-    async fn facts(&self, hands: &[HandId], player: Option<&PlayerId>) -> Found<Facts>;
+    async fn hand_attributes(&self, hands: &[HandId], player: Option<&PlayerId>) -> ScanResult<HandAttributes>;
 }
 
-pub(super) type Found<T> = Result<Vec<T>, StoreError>;
+pub(super) type ScanResult<T> = Result<Vec<T>, StoreError>;
 
 /// See [`super::HandLists::hands`].
-pub(super) async fn newest(
+pub(super) async fn find_newest_hands(
     store: &dyn HandIndexes,
     query: &HandQuery,
     ids: Range<HandId>,
     limit: u32,
-) -> Found<HandId> {
+) -> ScanResult<HandId> {
     let mut search = Search::new(store, query, ids, Page::Newest(BTreeSet::new()), limit);
     if let Some(player) = &query.player {
         // Read the open hands before the results, so that a hand that ends in between is not missed.
-        search.examine(store.open_hands_of(player).await?, None).await?;
+        search.add_matching_hands(store.open_hands_of(player).await?, None).await?;
     }
     Ok(search.run().await?.into_iter().map(|end| end.hand).collect())
 }
 
 /// See [`super::HandLists::ends`].
-pub(super) async fn ended(store: &dyn HandIndexes, query: &HandQuery, numbers: [u64; 2], limit: u32) -> Found<HandEnd> {
+pub(super) async fn find_ended_hands(
+    store: &dyn HandIndexes,
+    query: &HandQuery,
+    numbers: [u64; 2],
+    limit: u32,
+) -> ScanResult<HandEnd> {
     let ((first, end), [after, until]) = (query.ids(None), numbers);
     let page = Page::Ended { numbers: after.saturating_add(1)..=until, found: BTreeMap::new() };
     Search::new(store, query, first..end, page, limit).run().await
@@ -123,8 +139,8 @@ impl<'a> Search<'a> {
         Search { store, query, limit, page, ids, tables, last_table: None, has_all_tables }
     }
 
-    async fn run(mut self) -> Found<HandEnd> {
-        let (query, mut step) = (self.query, self.limit.min(MAX_STEP));
+    async fn run(mut self) -> ScanResult<HandEnd> {
+        let (query, mut step) = (self.query, self.limit.min(MAX_ROWS_PER_STEP));
         let time_narrows = matches!(self.page, Page::Newest(_)) || query.from.is_some() || query.until.is_some();
         let walks_time = query.player.is_some() || query.table.is_none() && time_narrows;
         let walks_tables = query.table.is_some() || query.currency().is_some();
@@ -136,7 +152,7 @@ impl<'a> Search<'a> {
             if walks_tables && !self.is_done() {
                 self.step_by_tables(step).await?;
             }
-            step = (step * 2).min(MAX_STEP);
+            step = (step * 2).min(MAX_ROWS_PER_STEP);
         }
         Ok(match self.page {
             Page::Newest(found) => found.into_iter().rev().map(|hand| HandEnd { number: 0, hand }).collect(),
@@ -154,11 +170,11 @@ impl<'a> Search<'a> {
 
     async fn step_by_end(&mut self, step: u32) -> Result<(), StoreError> {
         let Page::Ended { numbers, .. } = &self.page else { return Ok(()) };
-        let mut limit = (step + 1) * SEATS;
+        let mut limit = (step + 1) * MAX_RESULTS_PER_HAND;
         // The limit may cut off the rows of the last end number, so the scan resumes at that number. If it is also the
         // first number, raise the limit to make progress.
         let (mut ends, next) = loop {
-            let ends = self.store.by_end(numbers, &self.ids, limit).await?;
+            let ends = self.store.hands_by_end(numbers, &self.ids, limit).await?;
             match ends.get(limit as usize - 1).map(|last| last.number) {
                 Some(next) if next == *numbers.start() => limit *= 2,
                 next => break (ends, next),
@@ -169,7 +185,7 @@ impl<'a> Search<'a> {
         // the next step.
         let next = ends.get(step as usize).map(|end| end.number).filter(|next| next > numbers.start()).or(next);
         let hands = ends.iter().filter(|end| next.is_none_or(|next| end.number < next)).map(|end| end.hand);
-        self.examine(hands.collect(), self.query.player.as_ref()).await?;
+        self.add_matching_hands(hands.collect(), self.query.player.as_ref()).await?;
         match (&mut self.page, next) {
             (Page::Ended { numbers, .. }, Some(next)) => *numbers = next..=*numbers.end(),
             _ => self.ids.end = self.ids.start,
@@ -179,26 +195,26 @@ impl<'a> Search<'a> {
 
     async fn step_by_time(&mut self, step: u32) -> Result<(), StoreError> {
         let player = self.query.player.as_ref();
-        let hands = self.store.by_time(player, &self.ids, step).await?;
+        let hands = self.store.hands_by_time(player, &self.ids, step).await?;
         let next = hands.get(step as usize - 1).copied();
-        self.examine(hands, player).await?;
+        self.add_matching_hands(hands, player).await?;
         self.ids.end = next.unwrap_or(self.ids.start);
         Ok(())
     }
 
     async fn step_by_tables(&mut self, step: u32) -> Result<(), StoreError> {
-        let room = step.min(MAX_TABLES).saturating_sub(count(&self.tables));
+        let room = step.min(MAX_TABLES_PER_STEP).saturating_sub(row_count(&self.tables));
         if !self.has_all_tables && room > 0 {
             self.add_tables(room).await?;
         }
         for (_, before) in &mut self.tables {
             *before = self.ids.end.min(*before);
         }
-        let each = step.div_ceil(count(&self.tables).max(1));
-        let mut hands = self.store.at_tables(&self.tables, self.ids.start, each).await?;
-        self.examine(hands.iter().map(|(_, hand)| *hand).collect(), self.query.player.as_ref()).await?;
+        let each = step.div_ceil(row_count(&self.tables).max(1));
+        let mut hands = self.store.hands_at_tables(&self.tables, self.ids.start, each).await?;
+        self.add_matching_hands(hands.iter().map(|(_, hand)| *hand).collect(), self.query.player.as_ref()).await?;
         hands.sort_unstable();
-        let full = hands.chunk_by(|one, next| one.0 == next.0).filter(|of_table| count(of_table) == each);
+        let full = hands.chunk_by(|one, next| one.0 == next.0).filter(|of_table| row_count(of_table) == each);
         self.tables = full.map(|of_table| of_table[0]).filter(|(_, oldest)| *oldest > self.ids.start).collect();
         if self.has_all_tables {
             self.ids.end = self.tables.iter().map(|(_, before)| *before).max().unwrap_or(self.ids.start);
@@ -209,32 +225,41 @@ impl<'a> Search<'a> {
     async fn add_tables(&mut self, limit: u32) -> Result<(), StoreError> {
         let Some(currency) = self.query.currency() else { return Ok(()) };
         let mut keys = match &self.query.player {
-            None => self.store.tables_in(currency, self.last_table, limit).await?,
+            None => self.store.tables_in_currency(currency, self.last_table, limit).await?,
             // A player must buy in before playing, so their wallet's transfers cover all their tables.
             Some(player) => {
                 let (wallet, before) = (player.wallet_key(currency), self.last_table.map(|(_, id)| id));
-                self.store.tables_of(&wallet, before, limit).await?.into_iter().map(|id| (Micros(0), id)).collect()
+                self.store
+                    .tables_of_wallet(&wallet, before, limit)
+                    .await?
+                    .into_iter()
+                    .map(|id| (Micros(0), id))
+                    .collect()
             }
         };
-        (self.has_all_tables, self.last_table) = (count(&keys) < limit, keys.last().copied());
+        (self.has_all_tables, self.last_table) = (row_count(&keys) < limit, keys.last().copied());
         keys.dedup();
         self.tables.extend(keys.into_iter().map(|(_, id)| (id, self.ids.end)));
         Ok(())
     }
 
     /// Adds the matching hands to the page. If `player` is set, a hand must also have a result for that player.
-    async fn examine(&mut self, mut hands: Vec<HandId>, player: Option<&PlayerId>) -> Result<(), StoreError> {
+    async fn add_matching_hands(
+        &mut self,
+        mut hands: Vec<HandId>,
+        player: Option<&PlayerId>,
+    ) -> Result<(), StoreError> {
         hands.retain(|hand| self.ids.contains(hand));
         if hands.is_empty() {
             return Ok(());
         }
         hands.sort_unstable();
-        for facts in self.store.facts(&hands, player).await? {
-            if self.query.table.is_none_or(|table| facts.table == Some(table))
-                && self.query.currency().is_none_or(|currency| facts.currency == currency.as_str())
-                && (player.is_none() || facts.ended.is_some())
+        for attributes in self.store.hand_attributes(&hands, player).await? {
+            if self.query.table.is_none_or(|table| attributes.table == Some(table))
+                && self.query.currency().is_none_or(|currency| attributes.currency == currency.as_str())
+                && (player.is_none() || attributes.ended.is_some())
             {
-                self.add(&facts);
+                self.add_to_page(&attributes);
             }
         }
         Ok(())
@@ -242,11 +267,11 @@ impl<'a> Search<'a> {
 
     /// Adds a match to the page. Once the page is full, narrows the search to hands that would sort before its last
     /// entry.
-    fn add(&mut self, facts: &Facts) {
+    fn add_to_page(&mut self, attributes: &HandAttributes) {
         let limit = self.limit as usize;
         match &mut self.page {
             Page::Newest(found) => {
-                found.insert(facts.hand);
+                found.insert(attributes.hand);
                 if found.len() > limit {
                     found.pop_first();
                 }
@@ -255,9 +280,9 @@ impl<'a> Search<'a> {
                 }
             }
             Page::Ended { numbers, found } => {
-                let number = facts.ended.and_then(|number| u64::try_from(number).ok());
+                let number = attributes.ended.and_then(|number| u64::try_from(number).ok());
                 let Some(number) = number.filter(|number| numbers.contains(number)) else { return };
-                found.entry(number).or_default().insert(facts.hand);
+                found.entry(number).or_default().insert(attributes.hand);
                 if found.len() > limit {
                     found.pop_last();
                 }
@@ -269,6 +294,6 @@ impl<'a> Search<'a> {
     }
 }
 
-fn count<T>(rows: &[T]) -> u32 {
+fn row_count<T>(rows: &[T]) -> u32 {
     u32::try_from(rows.len()).unwrap_or(u32::MAX)
 }

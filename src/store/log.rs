@@ -112,19 +112,20 @@ pub trait LogStore: Send + Sync {
 /// The columns of the log's state: size, root, checkpoint, leaf count, whether leaves are queued, and epoch.
 pub(super) type StateRow = (i64, Vec<u8>, Option<String>, i64, bool, i64);
 
-pub(super) fn state_of(row: Option<StateRow>) -> Result<StoredLog, StoreError> {
+pub(super) fn decode_state(row: Option<StateRow>) -> Result<StoredLog, StoreError> {
     let missing = || StoreError::Corrupt("the head of the log is missing".to_owned());
     let (size, root, checkpoint, leaves, has_queued, epoch) = row.ok_or_else(missing)?;
-    let head = Head { size: number(size)?, root: TreeHash(hash(root)?) };
-    Ok(StoredLog { epoch: Epoch(epoch), head, checkpoint, leaves: number(leaves)?, has_queued })
+    let head = Head { size: decode_number(size)?, root: TreeHash(decode_hash(root)?) };
+    Ok(StoredLog { epoch: Epoch(epoch), head, checkpoint, leaves: decode_number(leaves)?, has_queued })
 }
 
-pub(super) fn leaves_of(rows: Vec<(i64, Vec<u8>)>) -> Result<Vec<StoredLeaf>, StoreError> {
-    rows.into_iter().map(|(index, bytes)| Ok(StoredLeaf { index: number(index)?, bytes })).collect()
+pub(super) fn decode_leaves(rows: Vec<(i64, Vec<u8>)>) -> Result<Vec<StoredLeaf>, StoreError> {
+    rows.into_iter().map(|(index, bytes)| Ok(StoredLeaf { index: decode_number(index)?, bytes })).collect()
 }
 
-pub(super) fn subtrees_of(level: u32, rows: Vec<(i64, Vec<u8>)>) -> Result<Vec<Subtree>, StoreError> {
-    let subtree = |(index, root)| Ok(Subtree { level, index: number(index)?, hash: TreeHash(hash(root)?) });
+pub(super) fn decode_subtrees(level: u32, rows: Vec<(i64, Vec<u8>)>) -> Result<Vec<Subtree>, StoreError> {
+    let subtree =
+        |(index, root)| Ok(Subtree { level, index: decode_number(index)?, hash: TreeHash(decode_hash(root)?) });
     rows.into_iter().map(subtree).collect()
 }
 
@@ -132,11 +133,15 @@ pub(super) fn subtrees_of(level: u32, rows: Vec<(i64, Vec<u8>)>) -> Result<Vec<S
 /// and time stored.
 pub(super) type LinkedRow = (i64, i64, Vec<u8>, Vec<u8>, Option<Vec<u8>>, i64);
 
-pub(super) fn records_of(count: usize, rows: Vec<LinkedRow>) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
+pub(super) fn decode_linked_records(
+    count: usize,
+    rows: Vec<LinkedRow>,
+) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
     let mut records = vec![None; count];
-    for (position, seq, own, bytes, previous, at) in rows {
-        let previous = previous.and_then(|bytes| hash(bytes).ok()).map_or_else(Hash::default, Hash);
-        let record = Sealed { seq: crate::record::Seq(number(seq)?), hash: Hash(hash(own)?), bytes };
+    for (position, seq, record_hash, bytes, previous, at) in rows {
+        let previous = previous.and_then(|bytes| decode_hash(bytes).ok()).map_or_else(Hash::default, Hash);
+        let record =
+            Sealed { seq: crate::record::Seq(decode_number(seq)?), hash: Hash(decode_hash(record_hash)?), bytes };
         if let Some(slot) = usize::try_from(position).ok().and_then(|position| records.get_mut(position)) {
             *slot = Some(LinkedRecord { previous, record, stored_at: Micros(at) });
         }
@@ -146,14 +151,14 @@ pub(super) fn records_of(count: usize, rows: Vec<LinkedRow>) -> Result<Vec<Optio
 
 /// Converts a number to a query parameter, saturating at `i64::MAX`. No stored number is that large, so the result is
 /// unaffected.
-pub(super) fn bigint(number: u64) -> i64 {
+pub(super) fn to_bigint(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }
 
-fn number(stored: i64) -> Result<u64, StoreError> {
+fn decode_number(stored: i64) -> Result<u64, StoreError> {
     u64::try_from(stored).map_err(|_| StoreError::Corrupt(format!("the number {stored} in the log is negative")))
 }
 
-fn hash(bytes: Vec<u8>) -> Result<[u8; 32], StoreError> {
+fn decode_hash(bytes: Vec<u8>) -> Result<[u8; 32], StoreError> {
     bytes.try_into().map_err(|_| StoreError::Corrupt("a stored hash does not have 32 bytes".to_owned()))
 }

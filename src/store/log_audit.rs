@@ -136,7 +136,7 @@ pub(super) const ENDS_FROM: &str = "SELECT DISTINCT ended, hand FROM ( \
                                         SELECT ended, hand FROM hand_players WHERE ended >= $1 ORDER BY ended LIMIT $2 \
                                     ) AS page ORDER BY ended, hand";
 
-pub(super) fn known_leaves(rows: Vec<(Option<i64>, Vec<u8>)>) -> Vec<KnownLeaf> {
+pub(super) fn decode_known_leaves(rows: Vec<(Option<i64>, Vec<u8>)>) -> Vec<KnownLeaf> {
     // No checkpoint covers a negative index, so such a row is not in the log.
     let known =
         |(index, bytes): (Option<i64>, _)| Some(KnownLeaf { index: index.map(u64::try_from).transpose().ok()?, bytes });

@@ -47,14 +47,14 @@ const SQLITE: &[(i64, &str, &str)] = &[
 
 /// Migration lines with this prefix are skipped. They need CREATEROLE even if the role exists, so `migrate` creates
 /// missing roles itself. The checksum still covers the whole file.
-const CREATES_ROLE: &str = "DO $$ BEGIN CREATE ROLE ";
+const CREATE_ROLE_PREFIX: &str = "DO $$ BEGIN CREATE ROLE ";
 
 /// The first 8 bytes of the checksum of the first migration in commit `603530c`, for Postgres and for SQLite.
-const FIRST_OF_603530C: [&str; 2] = ["d6acef1df2cea6de", "d16f4fb36a7541cb"];
+const FIRST_CHECKSUMS_OF_603530C: [&str; 2] = ["d6acef1df2cea6de", "d16f4fb36a7541cb"];
 
 /// Checksum prefixes of the other schemas from before 0.1.0, which `603530c` cannot read. Each schema is identified by
 /// its first migration, or by its last if the first is the same as in `603530c`.
-const OTHER_UNRELEASED: &str = "\
+const OTHER_UNRELEASED_CHECKSUMS: &str = "\
     05669079165ae3e8 ef343b2816b406a1 6630dc26993e840f 9f79ea3015e96815 09f1684200012f00 496919486172c406 \
     c0c7bdd354d71965 43761603ebf61ff3 ce74e2ecf0c84074 33c7d86699e96b22 998d5925e37fb5cf 23efd0c6029bdad5 \
     95b6f7a945ced327 5fe0e999424c1741 7b5364c96a3f30d9 c66162e99250b753 99194c1179ea8cd4 daee1ebc14ab4903 \
@@ -63,18 +63,18 @@ const OTHER_UNRELEASED: &str = "\
     f79470e696a61406 ae45aaf46eeeb42d f7a1f10a021d5f92 271a48da08608f63 46ce9025449a51cf b0e68cb9130d61d8";
 
 /// Selects the checksums to pass to [`check_released`].
-pub(super) const CHECKSUMS: &str = "SELECT checksum FROM _sqlx_migrations ORDER BY version";
+pub(super) const SELECT_CHECKSUMS: &str = "SELECT checksum FROM _sqlx_migrations ORDER BY version";
 
-pub(super) fn postgres() -> Migrator {
-    migrator(POSTGRES)
+pub(super) fn postgres_migrator() -> Migrator {
+    build_migrator(POSTGRES)
 }
 
-pub(super) fn sqlite() -> Migrator {
-    migrator(SQLITE)
+pub(super) fn sqlite_migrator() -> Migrator {
+    build_migrator(SQLITE)
 }
 
 /// Returns the version of the last migration.
-pub(super) fn newest(migrator: &Migrator) -> i64 {
+pub(super) fn newest_version(migrator: &Migrator) -> i64 {
     migrator.iter().map(|migration| migration.version).max().unwrap_or_default()
 }
 
@@ -82,22 +82,22 @@ pub(super) fn newest(migrator: &Migrator) -> i64 {
 pub(super) fn check_released(checksums: &[(Vec<u8>,)]) -> Result<(), StoreError> {
     let prefix = |row: Option<&(Vec<u8>,)>| hex::encode(row.and_then(|(sum,)| sum.get(..8)).unwrap_or_default());
     let (first, last) = (prefix(checksums.first()), prefix(checksums.last()));
-    let reader = if OTHER_UNRELEASED.split(' ').any(|other| other == first || other == last) {
+    let advice = if OTHER_UNRELEASED_CHECKSUMS.split(' ').any(|other| other == first || other == last) {
         "use the build that wrote it"
-    } else if FIRST_OF_603530C.contains(&first.as_str()) {
+    } else if FIRST_CHECKSUMS_OF_603530C.contains(&first.as_str()) {
         "commit 603530c reads it"
     } else {
         return Ok(());
     };
-    Err(StoreError::Unusable(format!("this version cannot read a database from before release 0.1.0; {reader}")))
+    Err(StoreError::Unusable(format!("this version cannot read a database from before release 0.1.0; {advice}")))
 }
 
-fn migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {
+fn build_migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {
     let migration = |&(version, name, sql): &(i64, &'static str, &'static str)| {
         let no_transaction = sql.starts_with("-- no-transaction");
         let whole =
             Migration::new(version, name.into(), MigrationType::Simple, SqlStr::from_static(sql), no_transaction);
-        let run: String = sql.split_inclusive('\n').filter(|line| !line.starts_with(CREATES_ROLE)).collect();
+        let run: String = sql.split_inclusive('\n').filter(|line| !line.starts_with(CREATE_ROLE_PREFIX)).collect();
         Migration { sql: AssertSqlSafe(run).into_sql_str(), ..whole }
     };
     Migrator::with_migrations(files.iter().map(migration).collect())
@@ -105,10 +105,10 @@ fn migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {
 
 #[cfg(test)]
 mod tests {
-    use super::{POSTGRES, SQLITE, check_released, postgres, sqlite};
+    use super::{POSTGRES, SQLITE, check_released, postgres_migrator, sqlite_migrator};
 
     #[test]
-    fn every_file_is_listed() {
+    fn every_migration_file_is_listed() {
         for (store, listed) in [("postgres", POSTGRES), ("sqlite", SQLITE)] {
             let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations").join(store);
             let files = folder.read_dir().expect("the folder").map(|file| file.expect("a file").path());
@@ -122,13 +122,13 @@ mod tests {
     }
 
     #[test]
-    fn only_schemas_from_before_the_release_are_refused() {
+    fn only_pre_release_schemas_are_rejected() {
         let check = |sums: [&str; 2]| check_released(&sums.map(|sum| (hex::decode(sum).expect("hex"),)));
         let refusal = |sums| check(sums).expect_err("it is too old").to_string();
         assert!(refusal(["d16f4fb36a7541cb00", "e00d2ac95f4653d100"]).ends_with("commit 603530c reads it"));
         assert!(refusal(["d16f4fb36a7541cb00", "f3da06fa76d1c9b000"]).ends_with("the build that wrote it"));
         assert!(refusal(["3fb83d255c41ce4f00"; 2]).ends_with("the build that wrote it"));
-        for migrator in [postgres(), sqlite()] {
+        for migrator in [postgres_migrator(), sqlite_migrator()] {
             let released: Vec<_> = migrator.iter().map(|migration| (migration.checksum.to_vec(),)).collect();
             assert_eq!(check_released(&released), Ok(()));
         }

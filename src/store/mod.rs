@@ -44,9 +44,9 @@ use crate::record::{Hash, Micros, Sealed, Seq, Tip};
 pub use audit_reads::{AuditReads, AuditedHand, Row, StoredRecord, StoredTransfer, StoredWallet, Stray, Total};
 #[doc(hidden)]
 pub use catch_up::{CatchUp, Progress};
-pub(crate) use commit::guests_column;
+pub(crate) use commit::encode_guests;
 pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
-pub(crate) use commit::{wake_after_ms, wake_in_play_ms};
+pub(crate) use commit::{wake_after_cuts_ms, wake_after_ms};
 pub use deck_keys::{DeckKeys, SealedDeck, StoredDeck};
 pub use error::StoreError;
 pub use hand_lists::{HandEnd, HandLists, HandQuery, RecordsOf};
@@ -266,9 +266,9 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// Returns the tables in `seen` that have changed since the caller saw them.
     async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
         let mut moved = Vec::new();
-        for one in seen {
-            if self.position(one.table, one.hand).await?.is_some_and(|now| one.is_behind(&now)) {
-                moved.push(one.table);
+        for seen_table in seen {
+            if self.position(seen_table.table, seen_table.hand).await?.is_some_and(|now| seen_table.is_behind(&now)) {
+                moved.push(seen_table.table);
             }
         }
         Ok(moved)

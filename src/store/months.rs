@@ -12,13 +12,13 @@ pub(crate) const ALL_HANDS: (HandId, HandId) = (HandId([0; 16]), HandId([u8::MAX
 #[async_trait]
 pub(crate) trait Months: Send + Sync {
     /// Fails with the month's name if a partition that overlaps the half-open range `ids` is missing.
-    async fn check(&self, ids: (HandId, HandId)) -> Result<(), StoreError>;
+    async fn check_range(&self, ids: (HandId, HandId)) -> Result<(), StoreError>;
 }
 
-/// Calls [`Months::check`] if the store has monthly partitions.
-pub(crate) async fn check(store: &dyn Store, ids: (HandId, HandId)) -> Result<(), StoreError> {
+/// Calls [`Months::check_range`] if the store has monthly partitions.
+pub(crate) async fn check_range(store: &dyn Store, ids: (HandId, HandId)) -> Result<(), StoreError> {
     let Some(months) = store.parts().months else { return Ok(()) };
-    months.check(ids).await
+    months.check_range(ids).await
 }
 
 /// Loads a requested hand. Fails if the hand's month is missing, because "no such hand" could then be false.
@@ -27,14 +27,14 @@ pub(crate) async fn find_hand(store: &dyn Store, id: HandId) -> Result<Option<St
     if !stored.records.is_empty() {
         return Ok(Some(stored));
     }
-    check_hand(store, id).await.map(|()| None)
+    check_hand_month(store, id).await.map(|()| None)
 }
 
 /// Fails if the hand is over a day old and its month is missing.
-pub(crate) async fn check_hand(store: &dyn Store, id: HandId) -> Result<(), StoreError> {
+pub(crate) async fn check_hand_month(store: &dyn Store, id: HandId) -> Result<(), StoreError> {
     // Skip recent IDs: requests for them hold a read permit that live play needs, so an unknown ID must stay cheap.
     if store.now().is_some_and(|now| id.is_old(now)) {
-        check(store, (id, HandId::first_at(Micros(id.began_at().0 + 1_000)))).await?;
+        check_range(store, (id, HandId::first_at(Micros(id.began_at().0 + 1_000)))).await?;
     }
     Ok(())
 }

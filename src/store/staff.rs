@@ -35,12 +35,12 @@ impl StaffKind {
         }
     }
 
-    pub(super) fn named(name: &str) -> Option<StaffKind> {
+    pub(super) fn from_name(name: &str) -> Option<StaffKind> {
         use StaffKind::{Freeze, Pause, Reinstate, Restore, Resume, Revoke, Suspend};
         [Suspend, Freeze, Reinstate, Revoke, Restore, Pause, Resume].into_iter().find(|kind| kind.name() == name)
     }
 
-    pub const fn suspends(self) -> bool {
+    pub const fn is_suspension(self) -> bool {
         matches!(self, StaffKind::Suspend | StaffKind::Freeze)
     }
 }
@@ -67,17 +67,17 @@ pub struct StaffRecord {
     pub at: Micros,
     pub request: StaffRequest,
     /// The kind in effect for the subject after this record: that of the request, or of a stricter open case.
-    pub standing: StaffKind,
+    pub effective_kind: StaffKind,
 }
 
 impl StaffRecord {
     /// Returns the SHA-256 of all stored columns, each prefixed with its length. Audit state files depend on this
     /// format.
     pub fn digest(&self) -> [u8; 32] {
-        let StaffRecord { number, at, request, standing } = self;
+        let StaffRecord { number, at, request, effective_kind } = self;
         let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;
         let (number, at) = (number.to_be_bytes(), at.0.to_be_bytes());
-        let texts: [&str; 7] = [standing.name(), subject, reason, caller, id, case_id, kind.name()];
+        let texts: [&str; 7] = [effective_kind.name(), subject, reason, caller, id, case_id, kind.name()];
         let mut sha = Sha256::new_with_prefix(b"razz.staff-record.v1");
         for column in [&number[..], &at[..], &hash[..]].into_iter().chain(texts.map(str::as_bytes)) {
             sha.update((column.len() as u64).to_be_bytes());
@@ -104,7 +104,7 @@ pub enum StaffQuery<'a> {
 }
 
 /// A suspended player who may still have to leave a seat or sit out.
-pub struct Pending {
+pub struct PendingSuspension {
     /// A random ID for this row.
     pub id: String,
     pub player: PlayerId,
@@ -112,31 +112,31 @@ pub struct Pending {
 
 #[async_trait]
 pub trait StaffStore: Send + Sync {
-    /// Adds a record, plus a [`Pending`] row if it is a suspension. From then on, commits that the suspension forbids
-    /// fail. Returns `DuplicateRequest` if the request ID has already been used.
+    /// Adds a record, plus a [`PendingSuspension`] row if it is a suspension. From then on, commits that the suspension
+    /// forbids fail. Returns `DuplicateRequest` if the request ID has already been used.
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError>;
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError>;
 
     /// Lists the pending suspensions of one player, or of all players if `player` is `None`.
-    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<Pending>, StoreError>;
+    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<PendingSuspension>, StoreError>;
 
     async fn remove_pending(&self, id: &str) -> Result<(), StoreError>;
 }
 
 pub(super) const ADD_PENDING: &str = "INSERT INTO pending_suspensions (player) VALUES ($1)";
-pub(super) const PENDING: &str =
+pub(super) const SELECT_PENDING: &str =
     "SELECT id, player FROM pending_suspensions WHERE $1 IS NULL OR player = $1 ORDER BY id";
 pub(super) const REMOVE_PENDING: &str = "DELETE FROM pending_suspensions WHERE id = $1";
 
 const COLUMNS: &str = "number, kind, subject, reason, caller, request_id, request_hash";
 
 /// The first schema with the [`CASE_COLUMNS`].
-pub(crate) const SCHEMA_OF_CASES: i64 = 20;
+pub(crate) const FIRST_SCHEMA_WITH_CASES: i64 = 20;
 pub(super) const CASE_COLUMNS: &str = "case_id, case_kind";
 
 /// Matches the newest record of each case of the player `$2`.
-const NEWEST_OF_CASES: &str = "number IN (SELECT max(number) FROM staff_records \
+const NEWEST_PER_CASE: &str = "number IN (SELECT max(number) FROM staff_records \
     WHERE subject = $2 AND kind IN ('suspend', 'freeze', 'reinstate') GROUP BY case_id)";
 
 /// A row with the time stored, followed by [`COLUMNS`] and [`CASE_COLUMNS`].
@@ -146,14 +146,14 @@ pub(super) type StaffRow = (i64, i64, String, String, String, String, String, Ve
 /// is the store's expression for `stored_at` in microseconds.
 ///
 /// Inserts run one at a time, so each sees all of the player's other cases. `min` picks `freeze` over `suspend`.
-pub(super) fn insert(time: &str) -> AssertSqlSafe<String> {
+pub(super) fn insert_sql(time: &str) -> AssertSqlSafe<String> {
     AssertSqlSafe(format!(
         "INSERT INTO staff_records ({COLUMNS}, {CASE_COLUMNS}) \
          SELECT (SELECT coalesce(max(number), 0) + 1 FROM staff_records), coalesce(stricter, $1), \
              $2, $3, $4, $5, $6, $7, CASE WHEN stricter IS NOT NULL THEN $1 END \
          FROM ( \
              SELECT min(coalesce(case_kind, kind)) AS stricter FROM staff_records \
-             WHERE {NEWEST_OF_CASES} AND case_id <> $7 AND (coalesce(case_kind, kind), $1) \
+             WHERE {NEWEST_PER_CASE} AND case_id <> $7 AND (coalesce(case_kind, kind), $1) \
                  IN (VALUES ('freeze', 'suspend'), ('freeze', 'reinstate'), ('suspend', 'reinstate')) \
          ) AS other_cases \
          RETURNING {time}, {COLUMNS}, {CASE_COLUMNS}"
@@ -163,8 +163,8 @@ pub(super) fn insert(time: &str) -> AssertSqlSafe<String> {
 impl<'a> StaffQuery<'a> {
     /// Returns the statement and its first three parameters. The fourth is the limit. `cases` is the SQL that selects
     /// the [`CASE_COLUMNS`].
-    pub(super) fn select(self, time: &str, cases: &str) -> (AssertSqlSafe<String>, i64, &'a str, &'a str) {
-        let newest_of_cases = format!("{NEWEST_OF_CASES} ORDER BY number DESC");
+    pub(super) fn select_sql(self, time: &str, cases: &str) -> (AssertSqlSafe<String>, i64, &'a str, &'a str) {
+        let newest_of_cases = format!("{NEWEST_PER_CASE} ORDER BY number DESC");
         let (clause, number, subject, id) = match self {
             StaffQuery::Before { number, subject: "" } => ("number < $1 ORDER BY number DESC", number, "", ""),
             StaffQuery::Before { number, subject } => {
@@ -182,16 +182,16 @@ impl<'a> StaffQuery<'a> {
     }
 }
 
-pub(super) fn record_of(row: StaffRow) -> Result<StaffRecord, StoreError> {
+pub(super) fn decode_record(row: StaffRow) -> Result<StaffRecord, StoreError> {
     let (at, number, kind, subject, reason, caller, id, hash, case_id, case_kind) = row;
     let damaged = |what: String| StoreError::Corrupt(format!("staff record {number} has {what}"));
-    let standing = StaffKind::named(&kind).ok_or_else(|| damaged(format!("the unknown kind {kind:?}")))?;
+    let effective_kind = StaffKind::from_name(&kind).ok_or_else(|| damaged(format!("the unknown kind {kind:?}")))?;
     let kind = match case_kind {
-        None => standing,
-        Some(name) => StaffKind::named(&name)
-            .filter(|requested| *requested != standing)
+        None => effective_kind,
+        Some(name) => StaffKind::from_name(&name)
+            .filter(|requested| *requested != effective_kind)
             .ok_or_else(|| damaged(format!("the invalid case_kind {name:?}")))?,
     };
     let request = StaffRequest { kind, subject, reason, caller, id, hash, case_id };
-    Ok(StaffRecord { number, at: Micros(at), request, standing })
+    Ok(StaffRecord { number, at: Micros(at), request, effective_kind })
 }

@@ -7,8 +7,8 @@ use crate::engine::{Chips, PlayerId, TableEvent};
 use crate::ledger::TransferKind;
 use crate::record::TableRecord;
 
-/// Selects the [`Standing`] of player `$1` with wallet `$2`. Returns no row if the player was never suspended.
-pub(super) const STANDING: &str = "\
+/// Selects the [`SuspensionState`] of player `$1` with wallet `$2`. Returns no row if the player was never suspended.
+pub(super) const SELECT_SUSPENSION_STATE: &str = "\
     SELECT kind, ( \
         SELECT (SELECT bytes FROM table_records WHERE table_id = last.table_id AND seq = last.table_seq) \
         FROM wallet_records AS last \
@@ -19,10 +19,10 @@ pub(super) const STANDING: &str = "\
 
 /// The `kind` of the player's newest staff record, and the table record (if any) of the wallet's latest transfer other
 /// than a deposit.
-pub type Standing = (String, Option<Vec<u8>>);
+pub type SuspensionState = (String, Option<Vec<u8>>);
 
 /// A commit that may be forbidden if its player is suspended.
-pub struct Guarded {
+pub struct SuspensionCheck {
     pub player: PlayerId,
     pub wallet: PlayerId,
     purpose: Purpose,
@@ -35,15 +35,15 @@ enum Purpose {
 }
 
 #[derive(PartialEq, Eq)]
-pub enum Verdict {
+pub enum SuspensionVerdict {
     Allowed,
     /// The commit moves a suspended player within a tournament. It is allowed, but the player must be sat out again.
-    Moved,
+    TournamentMove,
     Forbidden,
 }
 
-impl Guarded {
-    pub fn of(commit: &Commit) -> Option<Guarded> {
+impl SuspensionCheck {
+    pub fn for_commit(commit: &Commit) -> Option<SuspensionCheck> {
         let (player, currency, purpose) = match commit {
             Commit::Transfer(new) if new.transfer.kind == TransferKind::Withdrawal => {
                 (new.transfer.player.clone(), &new.transfer.currency, Purpose::Withdrawal)
@@ -63,23 +63,25 @@ impl Guarded {
             }
             _ => return None,
         };
-        Some(Guarded { wallet: player.wallet_key(currency), player, purpose })
+        Some(SuspensionCheck { wallet: player.wallet_key(currency), player, purpose })
     }
 
-    pub fn verdict(&self, standing: Option<Standing>) -> Verdict {
-        let Some((kind, last)) = standing else { return Verdict::Allowed };
-        match (StaffKind::named(&kind), &self.purpose) {
-            (Some(StaffKind::Reinstate), _) | (Some(StaffKind::Suspend), Purpose::Withdrawal) => Verdict::Allowed,
-            // A move brings no new chips into play, and rejecting it would stall the whole tournament.
-            (_, Purpose::TournamentSeat(chips)) if last.as_deref().and_then(left_tournament_with) >= Some(*chips) => {
-                Verdict::Moved
+    pub fn verdict(&self, suspension: Option<SuspensionState>) -> SuspensionVerdict {
+        let Some((kind, last)) = suspension else { return SuspensionVerdict::Allowed };
+        match (StaffKind::from_name(&kind), &self.purpose) {
+            (Some(StaffKind::Reinstate), _) | (Some(StaffKind::Suspend), Purpose::Withdrawal) => {
+                SuspensionVerdict::Allowed
             }
-            _ => Verdict::Forbidden,
+            // A move brings no new chips into play, and rejecting it would stall the whole tournament.
+            (_, Purpose::TournamentSeat(chips)) if last.as_deref().and_then(tournament_exit_chips) >= Some(*chips) => {
+                SuspensionVerdict::TournamentMove
+            }
+            _ => SuspensionVerdict::Forbidden,
         }
     }
 }
 
-fn left_tournament_with(record: &[u8]) -> Option<Chips> {
+fn tournament_exit_chips(record: &[u8]) -> Option<Chips> {
     let TableRecord { event, state, .. } = TableRecord::decode(record).ok()?;
     let TableEvent::SeatLeft { chips, .. } = event else { return None };
     state.settings.tournament.map(|_| chips)

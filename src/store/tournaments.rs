@@ -36,34 +36,34 @@ pub trait ClockStore: Send + Sync {
     async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError>;
 
     /// Applies `change` and adds a staff record, in one transaction. Can fail with `Conflict` or `DuplicateRequest`.
-    async fn change_clock_for(
+    async fn change_clock_with_record(
         &self,
         change: ClockChange<'_>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError>;
 
     /// Records a heartbeat on every running clock that has had no outage, in a single write.
-    async fn beat_clocks(&self, now: Micros) -> Result<(), StoreError>;
+    async fn record_heartbeats(&self, now: Micros) -> Result<(), StoreError>;
 
     async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError>;
 }
 
 /// Records a heartbeat. The parameters are the time and [`TournamentClock::MAX_GAP`]. The first condition matches that
 /// of the partial index.
-pub(super) const BEAT: &str = "UPDATE tournament_clocks SET alive_at = $1 \
+pub(super) const RECORD_HEARTBEAT: &str = "UPDATE tournament_clocks SET alive_at = $1 \
     WHERE (alive_at IS NOT NULL OR copied < version) AND pause_time IS NULL AND alive_at BETWEEN $1 - $2 AND $1";
 pub(super) const MARK_COPIED: &str = "UPDATE tournament_clocks SET copied = $3 \
     WHERE currency = $1 AND start_time = $2 AND version = $3 AND copied < $3";
 
-/// Compares and swaps a clock. The parameters are the currency and [`ClockChange::numbers`]. Returns one row on
+/// Compares and swaps a clock. The parameters are the currency and [`ClockChange::swap_parameters`]. Returns one row on
 /// success, and none otherwise.
-pub(super) const SWAP: &str = "INSERT INTO tournament_clocks AS stored \
+pub(super) const SWAP_CLOCK: &str = "INSERT INTO tournament_clocks AS stored \
     (currency, start_time, version, pause_time, paused_for, alive_at) VALUES ($1, $2, $3, $4, $5, $6) \
     ON CONFLICT (currency, start_time) DO UPDATE SET version = $3, pause_time = $4, paused_for = $5, alive_at = $6 \
     WHERE stored.version = $7 AND stored.alive_at IS NOT DISTINCT FROM $8 RETURNING version";
 
 impl ClockChange<'_> {
-    pub(super) fn numbers(self) -> [Option<i64>; 7] {
+    pub(super) fn swap_parameters(self) -> [Option<i64>; 7] {
         let ClockChange { key, old, new } = self;
         let time = |at: Option<Micros>| at.map(|at| at.0);
         [
@@ -82,7 +82,7 @@ pub(super) type ClockRow = (String, i64, i64, Option<i64>, i64, Option<i64>, i64
 
 /// Builds the query for clocks. If `has_key` is set, its parameters are the key's fields. `now` is the store's
 /// expression for [`StoredClock::read_at`].
-pub(super) fn select(has_key: bool, now: &str) -> AssertSqlSafe<String> {
+pub(super) fn select_clocks_sql(has_key: bool, now: &str) -> AssertSqlSafe<String> {
     let clause = if has_key { "currency = $1 AND start_time = $2" } else { "alive_at IS NOT NULL OR copied < version" };
     AssertSqlSafe(format!(
         "SELECT currency, start_time, version, pause_time, paused_for, alive_at, copied, {now} \
@@ -92,11 +92,11 @@ pub(super) fn select(has_key: bool, now: &str) -> AssertSqlSafe<String> {
 
 /// Decodes clock rows. A list omits a damaged clock, so that other tournaments keep running. Each deal in the affected
 /// tournament reports the damage.
-pub(super) fn clocks_of(rows: Vec<ClockRow>, has_key: bool) -> Result<Vec<StoredClock>, StoreError> {
-    rows.into_iter().map(clock_of).filter(|clock| has_key || clock.is_ok()).collect()
+pub(super) fn decode_clocks(rows: Vec<ClockRow>, has_key: bool) -> Result<Vec<StoredClock>, StoreError> {
+    rows.into_iter().map(decode_clock).filter(|clock| has_key || clock.is_ok()).collect()
 }
 
-fn clock_of(row: ClockRow) -> Result<StoredClock, StoreError> {
+fn decode_clock(row: ClockRow) -> Result<StoredClock, StoreError> {
     let (currency, start, version, pause_time, paused_ms, alive_at, copied, now) = row;
     let damaged = || StoreError::Corrupt(format!("the row of {currency:?} in tournament_clocks is not a valid clock"));
     let (start, pause_time, alive_at) = (Micros(start), pause_time.map(Micros), alive_at.map(Micros));

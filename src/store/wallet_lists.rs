@@ -45,7 +45,7 @@ pub struct TransferCursor {
 
 impl TransferCursor {
     /// Returns the cursor of a transfer.
-    pub fn of(StoredTransfer { stored, transfer }: &StoredTransfer) -> TransferCursor {
+    pub fn from_transfer(StoredTransfer { stored, transfer }: &StoredTransfer) -> TransferCursor {
         TransferCursor { stored_at: stored.stored_at, wallet: transfer.wallet(), seq: stored.record.seq }
     }
 }

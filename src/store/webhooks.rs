@@ -10,7 +10,7 @@ use crate::evidence::{Head, TreeHash};
 
 /// Identifies a process that delivers to one webhook, and can hold its lease.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Holder {
+pub struct LeaseHolder {
     /// The name of the webhook.
     pub webhook: String,
     /// A random ID, generated each time the process starts.
@@ -38,7 +38,7 @@ pub struct StoredWebhook {
 
 /// Corrected times for a webhook after the clock has jumped. A field that is `None` is left unchanged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Correction {
+pub struct TimeCorrection {
     /// The new remaining wait. A correction can only shorten the wait.
     pub wait: Option<Duration>,
     /// See [`StoredWebhook::behind_for`].
@@ -49,30 +49,30 @@ pub struct Correction {
 #[async_trait]
 pub trait WebhookStore: Send + Sync {
     /// Loads a webhook's state, or returns `None` if it is not registered.
-    async fn webhook(&self, holder: &Holder) -> Result<Option<StoredWebhook>, StoreError>;
+    async fn webhook(&self, holder: &LeaseHolder) -> Result<Option<StoredWebhook>, StoreError>;
 
     /// Adds a webhook, unless it already exists.
     async fn register(&self, name: &str, cursor: Head) -> Result<(), StoreError>;
 
     /// Acquires or renews the lease, and pins the end of the next delivery. Returns `false` if the holder must wait,
     /// the cursor is not `from`, or a different end is already pinned.
-    async fn claim(&self, holder: &Holder, from: Head, end: u64, lease: Duration) -> Result<bool, StoreError>;
+    async fn claim(&self, holder: &LeaseHolder, from: Head, end: u64, lease: Duration) -> Result<bool, StoreError>;
 
     /// Advances the cursor to the end of the claimed delivery. The holder keeps the lease.
-    async fn acknowledge(&self, holder: &Holder, to: Head, is_caught_up: bool) -> Result<(), StoreError>;
+    async fn acknowledge(&self, holder: &LeaseHolder, to: Head, is_caught_up: bool) -> Result<(), StoreError>;
 
     /// Counts a failure and releases the lease, so that a dealer with better connectivity can try after `pause`.
-    async fn back_off(&self, holder: &Holder, pause: Duration) -> Result<(), StoreError>;
+    async fn back_off(&self, holder: &LeaseHolder, pause: Duration) -> Result<(), StoreError>;
 
     /// Releases the lease.
-    async fn release(&self, holder: &Holder) -> Result<(), StoreError>;
+    async fn release(&self, holder: &LeaseHolder) -> Result<(), StoreError>;
 
     /// Changes the end of the pending delivery from `old` to `new`, or clears it. Does nothing during another holder's
     /// lease.
-    async fn move_end(&self, holder: &Holder, old: u64, new: Option<u64>) -> Result<(), StoreError>;
+    async fn set_post_end(&self, holder: &LeaseHolder, old: u64, new: Option<u64>) -> Result<(), StoreError>;
 
     /// Corrects the webhook's times, unless a delivery attempt has finished since `seen` was read.
-    async fn correct(&self, name: &str, seen: &StoredWebhook, to: Correction) -> Result<(), StoreError>;
+    async fn correct_times(&self, name: &str, seen: &StoredWebhook, to: TimeCorrection) -> Result<(), StoreError>;
 }
 
 /// The cap on stored durations, about thirty years. A damaged timestamp can be infinite.
@@ -81,7 +81,7 @@ const MAX_SECONDS: f64 = 1e9;
 /// The fields of [`StoredWebhook`], with durations in seconds.
 pub(super) type WebhookRow = (i64, Vec<u8>, Option<i64>, i64, f64, Option<f64>, bool);
 
-pub(super) fn webhook_of(row: WebhookRow) -> Result<StoredWebhook, StoreError> {
+pub(super) fn decode_webhook(row: WebhookRow) -> Result<StoredWebhook, StoreError> {
     let (size, root, post_end, failures, wait, behind_for, has_holder) = row;
     let root = root.try_into().map_err(|_| StoreError::Corrupt("the cursor of a webhook is not valid".to_owned()))?;
     let at_least_zero = |seconds: f64| Duration::try_from_secs_f64(seconds.min(MAX_SECONDS)).unwrap_or_default();

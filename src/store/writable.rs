@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use super::StoreError;
 
 /// The size of a trial write. It is larger than a typical commit, so that an almost full disk fails the check.
-pub(super) const TRIAL_BYTES: i32 = 256 * 1024;
+pub(super) const TRIAL_WRITE_BYTES: i32 = 256 * 1024;
 
 /// The write probe that the health check uses.
 #[async_trait]

@@ -17,7 +17,7 @@ use crate::world::{Stopwatch, panics};
 
 /// A call that is cancelled this close to its deadline counts as timed out, because the caller's timer may fire
 /// slightly before ours.
-const EARLY: Duration = Duration::from_millis(5);
+const DEADLINE_TOLERANCE: Duration = Duration::from_millis(5);
 
 /// The numeric values of some gRPC status codes.
 const CANCELLED: i32 = 1;
@@ -72,9 +72,9 @@ impl Method {
 #[derive(Debug)]
 pub struct Call {
     method: &'static str,
-    begun: Stopwatch,
+    stopwatch: Stopwatch,
     /// The timeout that the caller has set.
-    allowed: Option<Duration>,
+    timeout: Option<Duration>,
     span: Option<Box<Span>>,
     shared: Arc<Shared>,
     has_ended: bool,
@@ -94,7 +94,7 @@ pub fn describe_call(about: impl FnOnce(&mut CallDetails)) {
 }
 
 /// Runs `work` with the context of the current call, if the call is traced.
-pub(super) fn traced<T>(work: impl FnOnce(&Context) -> T) -> Option<T> {
+pub(super) fn with_trace_context<T>(work: impl FnOnce(&Context) -> T) -> Option<T> {
     CURRENT.try_with(|call| call.context.as_ref().filter(|context| spans::is_sampled(context)).map(work)).ok()?
 }
 
@@ -113,22 +113,22 @@ pub fn in_current_call<T>(work: impl Future<Output = T>) -> impl Future<Output =
 
 impl Call {
     /// Begins a call. Returns `None` if traces, metrics and logging of calls are all switched off.
-    pub fn begin(method: Method, caller: Option<&Caller>, allowed: Option<Duration>) -> Option<Call> {
+    pub fn begin(method: Method, caller: Option<&Caller>, timeout: Option<Duration>) -> Option<Call> {
         let is_silent = !tracing::enabled!(Level::DEBUG);
         let tracer = spans::tracer();
         if is_silent && tracer.is_none() && !metrics::has_metrics() {
             return None;
         }
-        let begun = Stopwatch::start();
+        let stopwatch = Stopwatch::start();
         let span = tracer.filter(|_| method.is_traced).map(|tracer| {
-            let parent = caller.map_or_else(Context::new, |caller| spans::under(caller.context()));
+            let parent = caller.map_or_else(Context::new, |caller| spans::context_with_span(caller.context()));
             let span = SpanBuilder::from_name(method.name).with_kind(SpanKind::Server);
             Box::new(tracer.build_with_context(span, &parent))
         });
-        let context = span.as_ref().map(|span| spans::under(span.span_context().clone()));
+        let context = span.as_ref().map(|span| spans::context_with_span(span.span_context().clone()));
         let details = Mutex::new(CallDetails { is_silent, ..CallDetails::default() });
         let shared = Arc::new(Shared { context, details });
-        Some(Call { method: method.name, begun, allowed, span, shared, has_ended: false })
+        Some(Call { method: method.name, stopwatch, timeout, span, shared, has_ended: false })
     }
 
     /// Runs `work` in the call's context, so that its log lines and details are attributed to the call.
@@ -144,10 +144,10 @@ impl Call {
 
     fn finish(&mut self, status: i32) {
         self.has_ended = true;
-        let took = self.begun.elapsed();
+        let took = self.stopwatch.elapsed();
         let status = usize::try_from(status).ok().and_then(|status| names::STATUSES.get(status));
         let status = *status.unwrap_or(&names::STATUSES[UNKNOWN as usize]);
-        let is_error = names::ERRORS.contains(&status);
+        let is_error = names::SERVER_ERRORS.contains(&status);
         let details = std::mem::take(&mut *self.shared.details.lock());
         let outcome = details.reason.unwrap_or(status);
         metrics::count_call(self.method, status, is_error, took);
@@ -160,7 +160,7 @@ impl Call {
             self.enter(|| tracing::debug!(rpc = self.method, table, request_id, outcome, micros, "command"));
         }
         if let Some(mut span) = self.span.take().filter(|span| span.is_recording()) {
-            span.set_attributes(attributes(self.method, status, outcome, &details));
+            span.set_attributes(span_attributes(self.method, status, outcome, &details));
             if is_error {
                 span.set_attribute(KeyValue::new(attribute::ERROR, status));
                 span.set_status(Status::error(""));
@@ -169,7 +169,7 @@ impl Call {
     }
 }
 
-fn attributes(
+fn span_attributes(
     method: &'static str,
     status: &'static str,
     outcome: &'static str,
@@ -191,7 +191,7 @@ fn attributes(
 impl Drop for Call {
     fn drop(&mut self) {
         if !self.has_ended {
-            let is_late = self.allowed.is_some_and(|allowed| self.begun.elapsed() + EARLY >= allowed);
+            let is_late = self.timeout.is_some_and(|allowed| self.stopwatch.elapsed() + DEADLINE_TOLERANCE >= allowed);
             self.finish(if is_late { DEADLINE_EXCEEDED } else { CANCELLED });
         }
     }

@@ -10,7 +10,7 @@ use url::Url;
 use super::TelemetryError;
 
 /// The fraction of traces that are sampled if the caller sends no trace context. `OTEL_TRACES_SAMPLER` overrides it.
-const SHARE: f64 = 0.01;
+const DEFAULT_SAMPLE_RATIO: f64 = 0.01;
 
 /// Standard exporters that this service does not support. If a variable lists one of these but not `otlp`, the signal
 /// is not exported.
@@ -34,7 +34,7 @@ impl Variable {
     }
 
     /// Returns the error for an unusable value of this variable.
-    pub fn refused(&self, why: impl std::fmt::Display) -> TelemetryError {
+    pub fn config_error(&self, why: impl std::fmt::Display) -> TelemetryError {
         ExporterBuildError::InvalidConfiguration(format!("{}: {why}", self.name)).into()
     }
 }
@@ -58,13 +58,13 @@ impl Signal {
     }
 
     /// Reads the signal-specific variable for an exporter setting such as `HEADERS`.
-    pub fn own_setting(self, setting: &str) -> Option<Variable> {
+    pub fn specific_setting(self, setting: &str) -> Option<Variable> {
         Variable::read(&format!("OTEL_EXPORTER_OTLP_{}_{setting}", self.name()))
     }
 
     /// Reads an exporter setting for this signal, falling back to the variable for all signals.
     pub fn setting(self, setting: &str) -> Option<Variable> {
-        self.own_setting(setting).or_else(|| Variable::read(&format!("OTEL_EXPORTER_OTLP_{setting}")))
+        self.specific_setting(setting).or_else(|| Variable::read(&format!("OTEL_EXPORTER_OTLP_{setting}")))
     }
 }
 
@@ -75,7 +75,7 @@ pub(super) struct Environment {
 }
 
 impl Environment {
-    fn ignore(&mut self, Variable { name, value }: &Variable, expected: &str) {
+    fn warn_ignored(&mut self, Variable { name, value }: &Variable, expected: &str) {
         let warning = format!("{name}={value:?} is not supported: expected {expected}");
         if !self.warnings.contains(&warning) {
             self.warnings.push(warning);
@@ -90,17 +90,16 @@ impl Environment {
         if self.is_disabled() || !self.is_exported(signal) {
             return Ok(None);
         }
-        let url = match (signal.own_setting("ENDPOINT"), common) {
+        let url = match (signal.specific_setting("ENDPOINT"), common) {
             // The message does not quote the URL, because it may contain a password.
-            (Some(own), _) => {
-                url(&own.value).ok_or_else(|| own.refused("expected http://HOST:PORT or https://HOST:PORT"))?
-            }
-            (None, Some(common)) => url(common).ok_or(TelemetryError::Endpoint)?,
+            (Some(own), _) => parse_endpoint(&own.value)
+                .ok_or_else(|| own.config_error("expected http://HOST:PORT or https://HOST:PORT"))?,
+            (None, Some(common)) => parse_endpoint(common).ok_or(TelemetryError::Endpoint)?,
             (None, None) => return Ok(None),
         };
         self.check_protocol(signal)?;
         if let Some(compression) = signal.setting("COMPRESSION").filter(|given| given.keyword() != "none") {
-            self.ignore(&compression, "none");
+            self.warn_ignored(&compression, "none");
         }
         Ok(Some(url))
     }
@@ -109,7 +108,7 @@ impl Environment {
         let Some(disabled) = Variable::read("OTEL_SDK_DISABLED") else { return false };
         let keyword = disabled.keyword();
         if keyword != "true" && keyword != "false" {
-            self.ignore(&disabled, "true or false");
+            self.warn_ignored(&disabled, "true or false");
         }
         keyword == "true"
     }
@@ -119,23 +118,23 @@ impl Environment {
         let list = exporters.keyword();
         let names: Vec<&str> = list.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
         if names.iter().any(|name| !["otlp", "none"].contains(name)) {
-            self.ignore(&exporters, "otlp or none. For Prometheus, use --metrics-listen");
+            self.warn_ignored(&exporters, "otlp or none. For Prometheus, use --metrics-listen");
         }
         let wants_another = names.iter().any(|name| OTHER_EXPORTERS.contains(name));
         !names.contains(&"none") && (names.contains(&"otlp") || !wants_another)
     }
 
     fn check_protocol(&mut self, signal: Signal) -> Result<(), TelemetryError> {
-        let given = [signal.own_setting("PROTOCOL"), Variable::read("OTEL_EXPORTER_OTLP_PROTOCOL")];
+        let given = [signal.specific_setting("PROTOCOL"), Variable::read("OTEL_EXPORTER_OTLP_PROTOCOL")];
         for protocol in given.iter().flatten() {
             match protocol.keyword().as_str() {
                 "grpc" => break,
                 name @ ("http/protobuf" | "http/json") => {
-                    return Err(protocol.refused(format_args!(
+                    return Err(protocol.config_error(format_args!(
                         "{name} is not supported. Set it to grpc, and use the collector's port for gRPC, usually 4317"
                     )));
                 }
-                _ => self.ignore(protocol, "grpc"),
+                _ => self.warn_ignored(protocol, "grpc"),
             }
         }
         Ok(())
@@ -143,32 +142,35 @@ impl Environment {
 
     /// Builds the sampler that decides which traces are recorded.
     pub fn sampler(&mut self) -> Sampler {
-        let usual = Sampler::ParentBased(Box::new(Sampler::TraceIdRatioBased(SHARE)));
+        let usual = Sampler::ParentBased(Box::new(Sampler::TraceIdRatioBased(DEFAULT_SAMPLE_RATIO)));
         let Some(given) = Variable::read("OTEL_TRACES_SAMPLER") else { return usual };
         let keyword = given.keyword();
         let root = keyword.strip_prefix("parentbased_");
         let sampler = match root.unwrap_or(&keyword) {
             "always_on" => Sampler::AlwaysOn,
             "always_off" => Sampler::AlwaysOff,
-            "traceidratio" => Sampler::TraceIdRatioBased(self.ratio()),
+            "traceidratio" => Sampler::TraceIdRatioBased(self.sample_ratio()),
             _ => {
-                self.ignore(&given, "always_on, always_off or traceidratio, optionally prefixed with parentbased_");
+                self.warn_ignored(
+                    &given,
+                    "always_on, always_off or traceidratio, optionally prefixed with parentbased_",
+                );
                 return usual;
             }
         };
         if root.is_some() { Sampler::ParentBased(Box::new(sampler)) } else { sampler }
     }
 
-    fn ratio(&mut self) -> f64 {
+    fn sample_ratio(&mut self) -> f64 {
         let Some(given) = Variable::read("OTEL_TRACES_SAMPLER_ARG") else { return 1.0 };
         given.value.parse().ok().filter(|ratio| (0.0..=1.0).contains(ratio)).unwrap_or_else(|| {
-            self.ignore(&given, "a number from 0 to 1");
+            self.warn_ignored(&given, "a number from 0 to 1");
             1.0
         })
     }
 }
 
 /// Parses a collector's URL, which must be http or https and have a host.
-fn url(endpoint: &str) -> Option<Url> {
+fn parse_endpoint(endpoint: &str) -> Option<Url> {
     Url::parse(endpoint).ok().filter(|url| ["http", "https"].contains(&url.scheme()) && url.has_host())
 }

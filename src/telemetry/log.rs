@@ -19,14 +19,14 @@ use super::TelemetryError;
 use crate::world::Stopwatch;
 
 /// The minimum interval between repeats of an exporter's warning, for example about an unreachable collector.
-const COMPLAINT_INTERVAL: Duration = Duration::from_mins(1);
+const WARNING_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Log lines from these crates are never sent to the collector, because sending them would produce more.
-const SENDERS: [&str; 7] = ["opentelemetry", "h2", "hyper", "tonic", "tower", "rustls", "tokio_util"];
+const TRANSPORT_CRATES: [&str; 7] = ["opentelemetry", "h2", "hyper", "tonic", "tower", "rustls", "tokio_util"];
 
 /// Parses a filter such as `info,razz_dealer=debug`. A bare level applies only to this service, because `debug` would
 /// otherwise log every HTTP/2 frame. Other crates log only warnings and errors, unless the filter names them.
-pub(super) fn filter(text: &str) -> Result<EnvFilter, TelemetryError> {
+pub(super) fn parse_filter(text: &str) -> Result<EnvFilter, TelemetryError> {
     // `h2` warns about every invalid frame, so a hostile client could fill the disk. Log only its errors.
     let h2 = |level: LevelFilter| format!("h2={}", level.min(LevelFilter::ERROR));
     let mut directives = vec![LevelFilter::WARN.to_string(), h2(LevelFilter::ERROR)];
@@ -46,37 +46,38 @@ pub(super) fn filter(text: &str) -> Result<EnvFilter, TelemetryError> {
 
 /// Starts logging for the whole process. With `json`, each line is a JSON object.
 pub(super) fn start(json: bool, filter: &str, collector: Option<&SdkLoggerProvider>) -> Result<(), TelemetryError> {
-    let filter = self::filter(filter)?;
+    let filter = self::parse_filter(filter)?;
     let lines = tracing_subscriber::fmt::layer().with_writer(stderr);
     let lines = if json { lines.json().boxed() } else { lines.with_ansi(stderr().is_terminal()).boxed() };
     let lines = lines.with_filter(collector.map(|_| {
-        let limit = ComplaintLimit::default();
-        dynamic_filter_fn(move |line, _| limit.lets_through(line))
-            .with_callsite_filter(|line| if is_complaint(line) { Interest::sometimes() } else { Interest::always() })
+        let limit = WarningThrottle::default();
+        dynamic_filter_fn(move |line, _| limit.should_log(line)).with_callsite_filter(|line| {
+            if is_exporter_warning(line) { Interest::sometimes() } else { Interest::always() }
+        })
     }));
-    let own = filter_fn(|line| !SENDERS.iter().any(|sender| line.target().starts_with(sender)));
+    let own = filter_fn(|line| !TRANSPORT_CRATES.iter().any(|sender| line.target().starts_with(sender)));
     let sent = collector.map(|collector| OpenTelemetryTracingBridge::new(collector).with_filter(own));
     let started = tracing_subscriber::registry().with(filter).with(lines).with(sent).try_init();
     started.map_err(|_| TelemetryError::SetUpBefore)
 }
 
 /// Whether this is a warning or an error from an exporter, for example about an unreachable collector.
-fn is_complaint(line: &Metadata<'_>) -> bool {
+fn is_exporter_warning(line: &Metadata<'_>) -> bool {
     line.target().starts_with("opentelemetry") && *line.level() <= Level::WARN
 }
 
 /// Rate-limits the exporters' warnings, by tracking when each one was last logged.
 #[derive(Default)]
-struct ComplaintLimit(Mutex<Vec<(Identifier, Stopwatch)>>);
+struct WarningThrottle(Mutex<Vec<(Identifier, Stopwatch)>>);
 
-impl ComplaintLimit {
-    fn lets_through(&self, line: &Metadata<'_>) -> bool {
-        if !is_complaint(line) {
+impl WarningThrottle {
+    fn should_log(&self, line: &Metadata<'_>) -> bool {
+        if !is_exporter_warning(line) {
             return true;
         }
         let mut logged = self.0.lock();
-        let before = logged.iter().position(|(complaint, _)| *complaint == line.callsite());
-        if before.is_some_and(|before| logged[before].1.elapsed() < COMPLAINT_INTERVAL) {
+        let before = logged.iter().position(|(callsite, _)| *callsite == line.callsite());
+        if before.is_some_and(|before| logged[before].1.elapsed() < WARNING_INTERVAL) {
             return false;
         }
         if let Some(before) = before {

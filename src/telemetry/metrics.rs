@@ -12,18 +12,18 @@ use super::names::{self, attribute, metric};
 use super::{signed_log, webhooks};
 
 /// Histogram bounds for durations, in seconds. A call takes 0.1 to 10 ms.
-const SECONDS: [f64; 17] = [
+const DURATION_BUCKETS: [f64; 17] = [
     0.000_1, 0.000_25, 0.000_5, 0.000_75, 0.001, 0.001_5, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5,
     10.0,
 ];
 
 /// Histogram bounds for batch sizes.
-const COMMANDS: [f64; 9] = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0];
+const BATCH_SIZE_BUCKETS: [f64; 9] = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0];
 
 /// The rejection reasons that need an operator's attention. Their counters start at zero, so that a rate includes the
 /// first rejection. Other counters are created on first use, because most of those hundreds of series would stay zero.
-const REASONS_FOR_OPERATOR: [&str; 2] = ["OVERLOADED", "NOT_CASHIER"];
-const REFUSING_METHODS: [&str; 2] = ["razz.dealer.v1.DealerService/Deal", "razz.dealer.v1.DealerService/Act"];
+const ALERT_REASONS: [&str; 2] = ["OVERLOADED", "NOT_CASHIER"];
+const ALERT_METHODS: [&str; 2] = ["razz.dealer.v1.DealerService/Deal", "razz.dealer.v1.DealerService/Act"];
 
 static METRICS: OnceLock<Metrics> = OnceLock::new();
 
@@ -134,18 +134,23 @@ impl Fault {
 /// Creates the metrics.
 pub(super) fn start(meter: &Meter) {
     let seconds = |name, about| {
-        meter.f64_histogram(name).with_description(about).with_unit("s").with_boundaries(SECONDS.to_vec()).build()
+        meter
+            .f64_histogram(name)
+            .with_description(about)
+            .with_unit("s")
+            .with_boundaries(DURATION_BUCKETS.to_vec())
+            .build()
     };
     let counter = |name, unit, about| meter.u64_counter(name).with_description(about).with_unit(unit).build();
     let sizes = meter.u64_histogram(metric::BATCH_SIZE).with_description("Commands that share a transaction.");
     let gauges = Arc::<Mutex<Gauges>>::default();
-    observe(meter, &gauges);
-    signed_log::observe(meter);
-    webhooks::observe(meter);
+    register_gauges(meter, &gauges);
+    signed_log::register_gauges(meter);
+    webhooks::register_metrics(meter);
     let metrics = Metrics {
         calls: seconds(metric::CALL_DURATION, "Duration of calls."),
         refusals: counter(metric::REFUSALS, "{refusal}", "Calls that were refused."),
-        batch_sizes: sizes.with_unit("{command}").with_boundaries(COMMANDS.to_vec()).build(),
+        batch_sizes: sizes.with_unit("{command}").with_boundaries(BATCH_SIZE_BUCKETS.to_vec()).build(),
         commits: seconds(metric::COMMIT_DURATION, "Duration of transactions that write commands."),
         conflicts: counter(
             metric::CONFLICTS,
@@ -167,9 +172,9 @@ pub(super) fn start(meter: &Meter) {
         ),
         gauges,
     };
-    for reason in REASONS_FOR_OPERATOR {
-        for method in REFUSING_METHODS {
-            metrics.refusals.add(0, &refused(reason, method));
+    for reason in ALERT_REASONS {
+        for method in ALERT_METHODS {
+            metrics.refusals.add(0, &refusal_attributes(reason, method));
         }
     }
     metrics.conflicts.add(0, &[]);
@@ -188,14 +193,14 @@ pub(super) fn start(meter: &Meter) {
     let _ = METRICS.set(metrics);
 }
 
-fn observe(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
+fn register_gauges(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
     let gauge = |name, unit, about, read: fn(&Gauges) -> Option<u64>| {
         let gauges = Arc::clone(gauges);
         let gauge = meter.u64_observable_gauge(name).with_description(about).with_unit(unit);
-        let observe = move |seen: &dyn AsyncInstrument<u64>| {
+        let observe = move |observer: &dyn AsyncInstrument<u64>| {
             let gauges = *gauges.lock();
             if let Some(value) = read(&gauges) {
-                seen.observe(value, &[]);
+                observer.observe(value, &[]);
             }
         };
         // The handle can be dropped, because the meter keeps the gauge alive.
@@ -214,7 +219,7 @@ fn observe(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
     });
 }
 
-fn refused(reason: &'static str, method: &'static str) -> [KeyValue; 2] {
+fn refusal_attributes(reason: &'static str, method: &'static str) -> [KeyValue; 2] {
     [KeyValue::new(attribute::REASON, reason), KeyValue::new(attribute::METHOD, method)]
 }
 
@@ -294,6 +299,6 @@ pub(super) fn count_call(method: &'static str, status: &'static str, is_error: b
 
 pub(super) fn count_refusal(reason: &'static str, method: &'static str) {
     if let Some(metrics) = METRICS.get() {
-        metrics.refusals.add(1, &refused(reason, method));
+        metrics.refusals.add(1, &refusal_attributes(reason, method));
     }
 }

@@ -4,7 +4,6 @@
 //! by default. Other modules report events through the functions here, which do nothing while telemetry is off.
 
 mod call;
-mod caller;
 mod environment;
 mod log;
 mod metrics;
@@ -13,6 +12,7 @@ mod otlp;
 mod prometheus;
 mod signed_log;
 mod spans;
+mod traceparent;
 mod webhooks;
 
 use std::net::SocketAddr;
@@ -28,19 +28,19 @@ use tokio::task::spawn_blocking;
 use tracing_subscriber::filter::ParseError;
 
 pub use call::{Call, CallDetails, Method, describe_call, in_current_call};
-pub use caller::Caller;
 pub use metrics::{
     Ending, Expiry, Fault, Gauges, count_closed, count_conflict, count_expired_clock, count_failed_settlement,
     count_hand, has_metrics, set_certificate_expiry, set_gauges,
 };
 pub(crate) use signed_log::{LogGauges, set_log_source};
 pub use spans::{Batch, Step};
-pub(crate) use webhooks::{WebhookFigures, set_webhook_source};
+pub use traceparent::Caller;
+pub(crate) use webhooks::{WebhookStats, set_webhook_source};
 
 use crate::world::World;
 
 /// How long the process waits for the collector at shutdown.
-const PATIENCE: Duration = Duration::from_secs(5);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why telemetry could not be started.
 #[derive(Debug, thiserror::Error)]
@@ -101,7 +101,7 @@ pub struct Settings {
 impl Settings {
     /// Validates the settings, and returns the errors found.
     pub fn check(&self) -> Vec<TelemetryError> {
-        let filter = log::filter(&self.log).err();
+        let filter = log::parse_filter(&self.log).err();
         filter.into_iter().chain(otlp::check(self.otlp_endpoint.as_deref())).collect()
     }
 }
@@ -129,7 +129,7 @@ impl Telemetry {
     /// If a setting is invalid, or if telemetry was already started.
     pub async fn start(settings: &Settings, world: &World) -> Result<Telemetry, TelemetryError> {
         let resource = otlp::resource(world);
-        let otlp::Otlp { traces, metrics: reader, logs, warnings } =
+        let otlp::Exporters { traces, metrics: reader, logs, warnings } =
             otlp::start(settings.otlp_endpoint.as_deref(), &resource)?;
         log::start(settings.log_json, &settings.log, logs.as_ref())?;
         for warning in warnings {
@@ -165,9 +165,9 @@ impl Telemetry {
         let Telemetry { metrics, sends_metrics, traces, logs } = self;
         // Each shutdown blocks, so run all three concurrently on separate threads.
         let ends = [
-            traces.map(|traces| spawn_blocking(move || traces.shutdown_with_timeout(PATIENCE))),
-            sends_metrics.then(|| spawn_blocking(move || metrics.shutdown_with_timeout(PATIENCE))),
-            logs.map(|logs| spawn_blocking(move || logs.shutdown_with_timeout(PATIENCE))),
+            traces.map(|traces| spawn_blocking(move || traces.shutdown_with_timeout(SHUTDOWN_TIMEOUT))),
+            sends_metrics.then(|| spawn_blocking(move || metrics.shutdown_with_timeout(SHUTDOWN_TIMEOUT))),
+            logs.map(|logs| spawn_blocking(move || logs.shutdown_with_timeout(SHUTDOWN_TIMEOUT))),
         ];
         for end in ends.into_iter().flatten() {
             // The exporters have already logged any error.

@@ -101,5 +101,5 @@ pub(super) const STATUSES: [&str; 17] = [
 ];
 
 /// The status codes that indicate a server error. All others count as normal responses.
-pub(super) const ERRORS: [&str; 6] =
+pub(super) const SERVER_ERRORS: [&str; 6] =
     ["UNKNOWN", "DEADLINE_EXCEEDED", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS"];

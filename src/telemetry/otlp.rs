@@ -20,11 +20,11 @@ use crate::world::World;
 use crate::{input, trust};
 
 /// The sizes of the span queue and of an export batch. They suffice for a few thousand calls per second.
-const SPANS: (usize, usize) = (16_384, 2_048);
+const SPAN_QUEUE_AND_BATCH_SIZE: (usize, usize) = (16_384, 2_048);
 
 /// The exporters of the enabled signals.
 #[derive(Default)]
-pub(super) struct Otlp {
+pub(super) struct Exporters {
     pub traces: Option<SdkTracerProvider>,
     pub metrics: Option<PeriodicReader<MetricExporter>>,
     pub logs: Option<SdkLoggerProvider>,
@@ -56,18 +56,22 @@ pub(super) fn scope() -> InstrumentationScope {
 }
 
 /// The endpoint, TLS config and headers for exporting one signal.
-struct Route {
+struct ExportTarget {
     url: Url,
     tls: Option<ClientTlsConfig>,
     headers: MetadataMap,
 }
 
-impl Route {
+impl ExportTarget {
     /// Reads the export settings of `signal`. Returns `None` if the signal is not exported.
-    fn of(signal: Signal, common: Option<&str>, env: &mut Environment) -> Result<Option<Route>, TelemetryError> {
+    fn from_env(
+        signal: Signal,
+        common: Option<&str>,
+        env: &mut Environment,
+    ) -> Result<Option<ExportTarget>, TelemetryError> {
         let Some(url) = env.endpoint(signal, common)? else { return Ok(None) };
-        let tls = (url.scheme() == "https").then(|| tls(signal)).transpose()?;
-        Ok(Some(Route { url, tls, headers: headers(signal) }))
+        let tls = (url.scheme() == "https").then(|| tls_config(signal)).transpose()?;
+        Ok(Some(ExportTarget { url, tls, headers: parse_headers(signal) }))
     }
 
     fn apply<B: WithExportConfig + WithTonicConfig>(self, exporter: B) -> B {
@@ -79,9 +83,9 @@ impl Route {
     }
 }
 
-fn tls(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
+fn tls_config(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
     let read = |file: &Variable| {
-        input::read(&file.value).map_err(|error| file.refused(format_args!("{}: {error}", file.value)))
+        input::read(&file.value).map_err(|error| file.config_error(format_args!("{}: {error}", file.value)))
     };
     let tls = match signal.setting("CERTIFICATE") {
         Some(file) => ClientTlsConfig::new().ca_certificate(Certificate::from_pem(read(&file)?)),
@@ -93,15 +97,15 @@ fn tls(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
     };
     match (signal.setting("CLIENT_CERTIFICATE"), signal.setting("CLIENT_KEY")) {
         (Some(certificate), Some(key)) => Ok(tls.identity(Identity::from_pem(read(&certificate)?, read(&key)?))),
-        (Some(alone), None) => Err(alone.refused("set OTEL_EXPORTER_OTLP_CLIENT_KEY too")),
-        (None, Some(alone)) => Err(alone.refused("set OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE too")),
+        (Some(alone), None) => Err(alone.config_error("set OTEL_EXPORTER_OTLP_CLIENT_KEY too")),
+        (None, Some(alone)) => Err(alone.config_error("set OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE too")),
         (None, None) => Ok(tls),
     }
 }
 
 /// Parses the export headers for `signal`. The exporter reads them too, and its values override these. But it treats an
 /// empty per-signal variable as an empty list, when the common headers should apply.
-fn headers(signal: Signal) -> MetadataMap {
+fn parse_headers(signal: Signal) -> MetadataMap {
     let list = signal.setting("HEADERS").map(|list| list.value).unwrap_or_default();
     let header = |pair: &str| {
         let (name, value) = pair.split_once('=')?;
@@ -117,7 +121,7 @@ fn headers(signal: Signal) -> MetadataMap {
 pub(super) fn check(common: Option<&str>) -> Vec<TelemetryError> {
     let signals = [Signal::Traces, Signal::Metrics, Signal::Logs];
     let mut errors: Vec<TelemetryError> = Vec::new();
-    for error in signals.map(|signal| Route::of(signal, common, &mut Environment::default()).err()) {
+    for error in signals.map(|signal| ExportTarget::from_env(signal, common, &mut Environment::default()).err()) {
         // An invalid common setting fails for every signal, so report it only once.
         let is_new = |error: &TelemetryError| errors.iter().all(|known| format!("{known:?}") != format!("{error:?}"));
         let error = error.filter(is_new);
@@ -127,34 +131,34 @@ pub(super) fn check(common: Option<&str>) -> Vec<TelemetryError> {
 }
 
 /// Creates the exporters. Must be called within a Tokio runtime.
-pub(super) fn start(common: Option<&str>, resource: &Resource) -> Result<Otlp, TelemetryError> {
-    let (mut otlp, mut env) = (Otlp::default(), Environment::default());
-    if let Some(route) = Route::of(Signal::Traces, common, &mut env)? {
+pub(super) fn start(common: Option<&str>, resource: &Resource) -> Result<Exporters, TelemetryError> {
+    let (mut otlp, mut env) = (Exporters::default(), Environment::default());
+    if let Some(route) = ExportTarget::from_env(Signal::Traces, common, &mut env)? {
         let exporter = route.apply(SpanExporter::builder().with_tonic()).build()?;
-        let spans = BatchSpanProcessor::builder(exporter).with_batch_config(spans().build());
+        let spans = BatchSpanProcessor::builder(exporter).with_batch_config(span_batch_config().build());
         let traces = SdkTracerProvider::builder().with_resource(resource.clone()).with_span_processor(spans.build());
         otlp.traces = Some(traces.with_sampler(env.sampler()).build());
     }
-    if let Some(route) = Route::of(Signal::Metrics, common, &mut env)? {
+    if let Some(route) = ExportTarget::from_env(Signal::Metrics, common, &mut env)? {
         let exporter = route.apply(MetricExporter::builder().with_tonic()).build()?;
         otlp.metrics = Some(PeriodicReader::builder(exporter).build());
     }
-    if let Some(route) = Route::of(Signal::Logs, common, &mut env)? {
+    if let Some(route) = ExportTarget::from_env(Signal::Logs, common, &mut env)? {
         let exporter = route.apply(LogExporter::builder().with_tonic()).build()?;
         let logs = SdkLoggerProvider::builder().with_resource(resource.clone());
         otlp.logs = Some(logs.with_batch_exporter(exporter).build());
     }
-    Ok(Otlp { warnings: env.warnings, ..otlp })
+    Ok(Exporters { warnings: env.warnings, ..otlp })
 }
 
 /// Returns the settings of the span queue. The `OTEL_BSP_*` variables take precedence.
-fn spans() -> BatchConfigBuilder {
+fn span_batch_config() -> BatchConfigBuilder {
     let mut config = BatchConfigBuilder::default();
     if Variable::read("OTEL_BSP_MAX_QUEUE_SIZE").is_none() {
-        config = config.with_max_queue_size(SPANS.0);
+        config = config.with_max_queue_size(SPAN_QUEUE_AND_BATCH_SIZE.0);
     }
     if Variable::read("OTEL_BSP_MAX_EXPORT_BATCH_SIZE").is_none() {
-        config = config.with_max_export_batch_size(SPANS.1);
+        config = config.with_max_export_batch_size(SPAN_QUEUE_AND_BATCH_SIZE.1);
     }
     config
 }

@@ -21,15 +21,15 @@ use super::TelemetryError;
 use crate::world::panics::contain;
 
 /// The maximum number of connections that are served concurrently. Further connections wait.
-const READERS: usize = 64;
+const MAX_CONNECTIONS: usize = 64;
 /// How long a connection may stay open.
-const PATIENCE: Duration = Duration::from_secs(2);
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Starts serving metrics on `address`. Returns the exporter and the bound address.
 pub(super) async fn start(address: SocketAddr) -> Result<(PrometheusExporter, SocketAddr), TelemetryError> {
-    let taken = |source| TelemetryError::Listen { address, source };
-    let listener = TcpListener::bind(address).await.map_err(taken)?;
-    let address = listener.local_addr().map_err(taken)?;
+    let listen_error = |source| TelemetryError::Listen { address, source };
+    let listener = TcpListener::bind(address).await.map_err(listen_error)?;
+    let address = listener.local_addr().map_err(listen_error)?;
     let registry = Registry::new();
     // `target_info` identifies the program once. Scope labels would repeat this in every time series.
     let exporter = opentelemetry_prometheus::exporter().with_registry(registry.clone()).scope_info_enabled(false);
@@ -39,9 +39,9 @@ pub(super) async fn start(address: SocketAddr) -> Result<(PrometheusExporter, So
 }
 
 async fn serve(listener: TcpListener, registry: Registry) {
-    let readers = Arc::new(Semaphore::new(READERS));
+    let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     // The semaphore is never closed.
-    while let Ok(reader) = Arc::clone(&readers).acquire_owned().await {
+    while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
         let Ok((stream, _)) = listener.accept().await else {
             // The usual cause is too many open files, so retry after a pause.
             tokio::time::sleep(Duration::from_secs(1)).await;
@@ -49,16 +49,16 @@ async fn serve(listener: TcpListener, registry: Registry) {
         };
         let registry = registry.clone();
         tokio::spawn(async move {
-            let answer = service_fn(|request| std::future::ready(Ok::<_, Infallible>(answer(&request, &registry))));
-            let connection = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), answer);
+            let service = service_fn(|request| std::future::ready(Ok::<_, Infallible>(respond(&request, &registry))));
+            let connection = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
             // Client errors and timeouts can be ignored.
-            let _ = tokio::time::timeout(PATIENCE, contain(connection)).await;
-            drop(reader);
+            let _ = tokio::time::timeout(CONNECTION_TIMEOUT, contain(connection)).await;
+            drop(slot);
         });
     }
 }
 
-fn answer(request: &Request<Incoming>, registry: &Registry) -> Response<Full<Bytes>> {
+fn respond(request: &Request<Incoming>, registry: &Registry) -> Response<Full<Bytes>> {
     let refuse = |status, text: &'static str| {
         let mut response = Response::new(Full::from(text));
         *response.status_mut() = status;

@@ -8,9 +8,9 @@ use opentelemetry::metrics::{AsyncInstrument, Meter};
 
 use super::names::metric;
 
-type Source = Box<dyn Fn() -> Option<LogGauges> + Send + Sync>;
+type GaugeReader = Box<dyn Fn() -> Option<LogGauges> + Send + Sync>;
 
-static SOURCE: OnceLock<Source> = OnceLock::new();
+static SOURCE: OnceLock<GaugeReader> = OnceLock::new();
 
 /// The state of the signed log, as this dealer last saw it.
 pub(crate) struct LogGauges {
@@ -28,11 +28,11 @@ pub(crate) fn set_log_source(source: impl Fn() -> Option<LogGauges> + Send + Syn
     let _ = SOURCE.set(Box::new(source));
 }
 
-pub(super) fn observe(meter: &Meter) {
+pub(super) fn register_gauges(meter: &Meter) {
     let gauge = |name, unit, about, read: fn(LogGauges) -> u64| {
-        let observe = move |seen: &dyn AsyncInstrument<u64>| {
+        let observe = move |observer: &dyn AsyncInstrument<u64>| {
             if let Some(log) = SOURCE.get().and_then(|source| source()) {
-                seen.observe(read(log), &[]);
+                observer.observe(read(log), &[]);
             }
         };
         // The handle can be dropped, because the meter keeps the gauge alive.

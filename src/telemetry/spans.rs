@@ -22,7 +22,7 @@ pub(super) fn tracer() -> Option<&'static SdkTracer> {
 }
 
 /// Returns a context in which `span` is the active span.
-pub(super) fn under(span: SpanContext) -> Context {
+pub(super) fn context_with_span(span: SpanContext) -> Context {
     Context::new().with_remote_span_context(span)
 }
 
@@ -51,7 +51,7 @@ impl Step {
     /// Starts a span with this name, if the current call is traced.
     fn named(name: &'static str) -> Step {
         let begin = |tracer: &SdkTracer| {
-            call::traced(|parent| Box::new(tracer.build_with_context(SpanBuilder::from_name(name), parent)))
+            call::with_trace_context(|parent| Box::new(tracer.build_with_context(SpanBuilder::from_name(name), parent)))
         };
         Step(tracer().and_then(begin))
     }
@@ -64,30 +64,30 @@ impl Step {
 #[derive(Debug)]
 pub struct Batch {
     commands: usize,
-    begun: Stopwatch,
+    stopwatch: Stopwatch,
     _span: Option<Box<Span>>,
 }
 
 impl Batch {
     /// Starts timing a batch, and links the spans in `steps` to the batch's span.
     pub fn begin<'a>(steps: impl ExactSizeIterator<Item = &'a mut Step>) -> Batch {
-        let (commands, begun) = (steps.len(), Stopwatch::start());
+        let (commands, stopwatch) = (steps.len(), Stopwatch::start());
         let span = tracer().and_then(|tracer| {
             let mut steps = steps.filter_map(|step| step.0.as_mut()).peekable();
-            let first = under(steps.peek()?.span_context().clone());
+            let first = context_with_span(steps.peek()?.span_context().clone());
             let size = KeyValue::new(attribute::BATCH_SIZE, i64::try_from(commands).unwrap_or(i64::MAX));
             let batch = tracer.build_with_context(SpanBuilder::from_name(span::BATCH).with_attributes([size]), &first);
             steps.for_each(|step| step.add_link(batch.span_context().clone(), Vec::new()));
             Some(Box::new(batch))
         });
-        Batch { commands, begun, _span: span }
+        Batch { commands, stopwatch, _span: span }
     }
 }
 
 impl Drop for Batch {
     fn drop(&mut self) {
         if self.commands > 0 {
-            metrics::count_batch(self.commands, self.begun.elapsed());
+            metrics::count_batch(self.commands, self.stopwatch.elapsed());
         }
     }
 }

@@ -9,12 +9,12 @@ use opentelemetry::metrics::{AsyncInstrument, Meter};
 
 use super::names::{attribute, metric};
 
-type Source = Box<dyn Fn() -> Vec<WebhookFigures> + Send + Sync>;
+type StatsReader = Box<dyn Fn() -> Vec<WebhookStats> + Send + Sync>;
 
-static SOURCE: OnceLock<Source> = OnceLock::new();
+static SOURCE: OnceLock<StatsReader> = OnceLock::new();
 
 /// The state of a webhook, as this dealer last saw it.
-pub(crate) struct WebhookFigures {
+pub(crate) struct WebhookStats {
     pub name: String,
     /// The number of entries that the receiver has not accepted, or `None` until the database has responded.
     pub backlog: Option<u64>,
@@ -24,22 +24,22 @@ pub(crate) struct WebhookFigures {
 }
 
 /// Sets the function that reads the webhook statistics. Only the first call has any effect.
-pub(crate) fn set_webhook_source(source: impl Fn() -> Vec<WebhookFigures> + Send + Sync + 'static) {
+pub(crate) fn set_webhook_source(source: impl Fn() -> Vec<WebhookStats> + Send + Sync + 'static) {
     let _ = SOURCE.set(Box::new(source));
 }
 
-fn webhooks() -> impl Iterator<Item = (KeyValue, WebhookFigures)> {
+fn read_stats() -> impl Iterator<Item = (KeyValue, WebhookStats)> {
     let all = SOURCE.get().into_iter().flat_map(|source| source());
     all.map(|webhook| (KeyValue::new(attribute::WEBHOOK, webhook.name.clone()), webhook))
 }
 
 /// Registers the webhook instruments, which the meter keeps alive.
-pub(super) fn observe(meter: &Meter) {
-    let gauge = |name, unit, about, read: fn(WebhookFigures) -> Option<u64>| {
-        let observe = move |seen: &dyn AsyncInstrument<u64>| {
-            for (label, webhook) in webhooks() {
+pub(super) fn register_metrics(meter: &Meter) {
+    let gauge = |name, unit, about, read: fn(WebhookStats) -> Option<u64>| {
+        let observe = move |observer: &dyn AsyncInstrument<u64>| {
+            for (label, webhook) in read_stats() {
                 if let Some(value) = read(webhook) {
-                    seen.observe(value, &[label]);
+                    observer.observe(value, &[label]);
                 }
             }
         };
@@ -47,10 +47,10 @@ pub(super) fn observe(meter: &Meter) {
     };
     gauge(metric::WEBHOOK_BACKLOG, "{entry}", "Entries that the receiver has not accepted.", |webhook| webhook.backlog);
     gauge(metric::WEBHOOK_LAG, "s", "Time since the receiver was up to date.", |webhook| Some(webhook.lag.as_secs()));
-    let observe = |seen: &dyn AsyncInstrument<u64>| {
-        for (label, webhook) in webhooks() {
+    let observe = |observer: &dyn AsyncInstrument<u64>| {
+        for (label, webhook) in read_stats() {
             for (outcome, count) in [("accepted", webhook.accepted), ("failed", webhook.failed)] {
-                seen.observe(count, &[label.clone(), KeyValue::new(attribute::OUTCOME, outcome)]);
+                observer.observe(count, &[label.clone(), KeyValue::new(attribute::OUTCOME, outcome)]);
             }
         }
     };

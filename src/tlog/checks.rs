@@ -1,12 +1,12 @@
 //! The checks that a dealer runs before it extends the stored tree.
 
 use super::LogError;
-use super::signing::Signing;
+use super::signing::SigningState;
 use super::tiles::{Tiles, push_leaves, read_leaves};
 use crate::evidence::{Frontier, Head, Subtree};
 use crate::store::{LogStore, StoredLog};
 
-/// The endings of the error message in `lost`, which say where the expected head came from.
+/// The endings of the error message in `lost_head_error`, which say where the expected head came from.
 pub(super) const SEEN: &str = "this dealer has seen";
 const SIGNED: &str = "the stored checkpoint covers";
 const HASHED: &str = "its head covers";
@@ -16,27 +16,27 @@ const HASHED: &str = "its head covers";
 ///
 /// The tree's right edge is read from the store every time. With a cached edge, a new leaf that reused the index of a
 /// deleted one would never be hashed. Older leaves are not read, except for the neighbours of `suspect`.
-pub(super) async fn checked_tree(
+pub(super) async fn load_checked_tree(
     store: &dyn LogStore,
     stored: &StoredLog,
     known: Head,
-    signing: &Signing,
+    signing: &SigningState,
     suspect: Option<u64>,
 ) -> Result<Frontier, LogError> {
     let head = stored.head;
     if stored.leaves < head.size {
-        return Err(lost(head, HASHED));
+        return Err(lost_head_error(head, HASHED));
     }
     let mut tiles = Tiles::new(store, head.size);
     let tree = tiles.frontier().await?;
     if tree.head() != head {
-        return Err(lost(head, HASHED));
+        return Err(lost_head_error(head, HASHED));
     }
     let seen = (known.size <= head.size).then_some((known, SEEN));
-    let signed = if let Signing::Own { head, .. } = signing { Some((*head, SIGNED)) } else { None };
+    let signed = if let SigningState::Own { head, .. } = signing { Some((*head, SIGNED)) } else { None };
     for (old, source) in seen.into_iter().chain(signed) {
         if !head.extends(old, &tiles.consistency_proof(old.size).await?) {
-            return Err(lost(old, source));
+            return Err(lost_head_error(old, source));
         }
     }
     if let Some(index) = suspect.filter(|index| *index < head.size) {
@@ -54,7 +54,7 @@ pub(super) async fn check_all_leaves(store: &dyn LogStore, head: Head) -> Result
     let mut tree = Frontier::default();
     let mut subtrees = push_leaves(store, &mut tree, head.size).await?;
     if tree.head() != head {
-        return Err(lost(head, HASHED));
+        return Err(lost_head_error(head, HASHED));
     }
     subtrees.sort_by_key(|subtree| subtree.level);
     for computed in subtrees.chunk_by(|one, next| one.level == next.level) {
@@ -66,6 +66,6 @@ pub(super) async fn check_all_leaves(store: &dyn LogStore, head: Head) -> Result
     Ok(())
 }
 
-pub(super) fn lost(old: Head, source: &str) -> LogError {
+pub(super) fn lost_head_error(old: Head, source: &str) -> LogError {
     LogError::Forked(format!("it does not have the {} leaves with the root {} that {source}", old.size, old.root))
 }

@@ -21,7 +21,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 pub use error::LogError;
-pub use proofs::Latest;
+pub use proofs::LatestCheckpoint;
 pub(crate) use tiles::Tiles;
 pub use turn::Progress;
 
@@ -110,7 +110,7 @@ impl Log {
     }
 
     /// Returns the hashed head, and the last time at which it covered everything committed.
-    pub(crate) fn dated_head(&self) -> (Head, Stopwatch) {
+    pub(crate) fn head_with_time(&self) -> (Head, Stopwatch) {
         let at = *self.hashed_at.lock();
         (self.hashed.borrow().head, at)
     }
@@ -128,7 +128,7 @@ impl Log {
         log_store(&*self.store)
     }
 
-    fn fork(&self) -> Option<LogError> {
+    fn fork_error(&self) -> Option<LogError> {
         self.hashed.borrow().fork.clone().map(LogError::Forked)
     }
 

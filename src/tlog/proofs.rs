@@ -9,7 +9,7 @@ use crate::store::StoredLog;
 
 /// The latest checkpoint.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Latest {
+pub struct LatestCheckpoint {
     /// The signed note.
     pub note: String,
     /// The parsed contents of the note.
@@ -25,14 +25,14 @@ impl Log {
     /// # Errors
     /// `NotSigned` if there is no checkpoint. `Forked` if a proof is requested, but this dealer knows of a fork or
     /// lacks the hashes.
-    pub async fn checkpoint(&self, old_size: u64) -> Result<Latest, LogError> {
+    pub async fn checkpoint(&self, old_size: u64) -> Result<LatestCheckpoint, LogError> {
         let store = self.log_store()?;
-        let (note, checkpoint) = checkpoint_of(store.state().await?)?;
-        if let Some(fork) = self.fork().filter(|_| (1..=checkpoint.head().size).contains(&old_size)) {
+        let (note, checkpoint) = parse_checkpoint(store.state().await?)?;
+        if let Some(fork) = self.fork_error().filter(|_| (1..=checkpoint.head().size).contains(&old_size)) {
             return Err(fork);
         }
         let consistency = Tiles::new(store, checkpoint.head().size).consistency_proof(old_size).await?;
-        Ok(Latest { note, checkpoint, consistency })
+        Ok(LatestCheckpoint { note, checkpoint, consistency })
     }
 
     /// Proves that the stored checkpoint covers this leaf, whose record must be committed.
@@ -46,7 +46,7 @@ impl Log {
         // them.
         let stored = store.state().await?;
         let has_queued = stored.has_queued;
-        let (note, checkpoint) = checkpoint_of(stored)?;
+        let (note, checkpoint) = parse_checkpoint(stored)?;
         let found = store.find(&leaf.subject).await?;
         let size = checkpoint.head().size;
         let index = match found.as_slice() {
@@ -56,11 +56,11 @@ impl Log {
             _ => return Err(LogError::Differs(leaf.subject.clone())),
         };
         if index >= size {
-            return Err(self.fork().unwrap_or(LogError::NotLoggedYet));
+            return Err(self.fork_error().unwrap_or(LogError::NotLoggedYet));
         }
         let proved = async {
             let path = Tiles::new(store, size).inclusion_proof(index).await?;
-            let inclusion = Inclusion::new(index, path, &note).map_err(unreadable)?;
+            let inclusion = Inclusion::new(index, path, &note).map_err(unreadable_checkpoint)?;
             let false_proof = || LogError::Forked(format!("the stored checkpoint does not cover leaf {index}"));
             inclusion.proves(&bytes).then_some(inclusion).ok_or_else(false_proof)
         };
@@ -92,12 +92,12 @@ impl Log {
     }
 }
 
-fn checkpoint_of(stored: StoredLog) -> Result<(String, Checkpoint), LogError> {
+fn parse_checkpoint(stored: StoredLog) -> Result<(String, Checkpoint), LogError> {
     let note = stored.checkpoint.ok_or(LogError::NotSigned)?;
-    let checkpoint = note.parse().map_err(unreadable)?;
+    let checkpoint = note.parse().map_err(unreadable_checkpoint)?;
     Ok((note, checkpoint))
 }
 
-fn unreadable(why: Malformed) -> LogError {
+fn unreadable_checkpoint(why: Malformed) -> LogError {
     LogError::Forked(format!("the stored checkpoint cannot be read: {why}"))
 }

@@ -4,19 +4,19 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::signing::Signing;
-use super::turn::{Mandate, Progress, Turned};
+use super::signing::SigningState;
+use super::turn::{Progress, SigningPolicy, StepResult};
 use super::{Log, LogError};
 use crate::evidence::{Checkpoint, Head};
 use crate::store::{Advance, StoreError};
 use crate::world::Stopwatch;
 
 /// The interval between turns. A finished hand takes about this long to appear in the feed.
-const PAUSE: Duration = Duration::from_millis(250);
+const TURN_INTERVAL: Duration = Duration::from_millis(250);
 /// The delay after a failed turn.
 const BACKOFF: Duration = Duration::from_secs(1);
 /// The retry delay while waiting for another dealer to finish its turn.
-const RETRY: Duration = Duration::from_millis(20);
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 impl Log {
     /// Runs one turn of appending, hashing and signing leaves, and updates [`Log::status`].
@@ -24,7 +24,7 @@ impl Log {
     /// # Errors
     /// If the store fails or the log has forked. In that case nothing is hashed, but play continues.
     pub async fn turn(&self) -> Result<Progress, LogError> {
-        Ok(self.observed_turn(Mandate::Continue).await?.progress)
+        Ok(self.advance_and_record(SigningPolicy::Continue).await?.progress)
     }
 
     /// Advances the log forever. Each problem is logged once when it appears and once when it is resolved.
@@ -34,11 +34,11 @@ impl Log {
         }
         let mut reported = None;
         loop {
-            let turned = self.observed_turn(Mandate::Continue).await;
-            report(&turned, &mut reported);
-            match turned {
-                Ok(Turned { progress: Progress::Backlog, .. }) => tokio::task::yield_now().await,
-                Ok(_) => sleep(PAUSE).await,
+            let result = self.advance_and_record(SigningPolicy::Continue).await;
+            log_problem_changes(&result, &mut reported);
+            match result {
+                Ok(StepResult { progress: Progress::Backlog, .. }) => tokio::task::yield_now().await,
+                Ok(_) => sleep(TURN_INTERVAL).await,
                 Err(_) => sleep(BACKOFF).await,
             }
         }
@@ -53,7 +53,7 @@ impl Log {
             match self.turn().await? {
                 Progress::Done => return Ok(()),
                 Progress::Backlog => {}
-                Progress::Overtaken | Progress::Blocked => sleep(RETRY).await,
+                Progress::Overtaken | Progress::Blocked => sleep(RETRY_DELAY).await,
             }
         }
     }
@@ -69,16 +69,16 @@ impl Log {
     pub async fn start(&self) -> Result<bool, LogError> {
         let mut is_new = false;
         loop {
-            let Turned { progress, signing } = self.observed_turn(Mandate::Start).await?;
+            let StepResult { progress, signing } = self.advance_and_record(SigningPolicy::Start).await?;
             match signing {
-                Signing::NoKey => return Err(LogError::NotSigned),
-                Signing::OtherKey(origin) => return Err(LogError::OtherKey(origin)),
-                Signing::Own { .. } => return Ok(is_new),
+                SigningState::NoKey => return Err(LogError::NotSigned),
+                SigningState::OtherKey(origin) => return Err(LogError::OtherKey(origin)),
+                SigningState::Own { .. } => return Ok(is_new),
                 // Loop again, so that the next turn confirms that the checkpoint was stored.
-                Signing::NotStarted => is_new = true,
+                SigningState::NotStarted => is_new = true,
             }
             if progress == Progress::Blocked {
-                sleep(RETRY).await;
+                sleep(RETRY_DELAY).await;
             }
         }
     }
@@ -103,56 +103,56 @@ impl Log {
     /// histories.
     pub async fn reset(&self) -> Result<(), LogError> {
         let store = self.log_store()?;
-        match Signing::of(store.state().await?.checkpoint.as_deref(), &self.keys) {
-            Ok(Signing::NotStarted) => store.reset().await?,
-            Ok(Signing::NoKey) => return Err(LogError::NotSigned),
+        match SigningState::from_checkpoint(store.state().await?.checkpoint.as_deref(), &self.keys) {
+            Ok(SigningState::NotStarted) => store.reset().await?,
+            Ok(SigningState::NoKey) => return Err(LogError::NotSigned),
             _ => return Err(LogError::NameTaken),
         }
         *self.known.lock().await = Head::default();
         Ok(())
     }
 
-    async fn observed_turn(&self, mandate: Mandate) -> Result<Turned, LogError> {
+    async fn advance_and_record(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
         let began = Stopwatch::start();
-        let turned = self.advance(mandate).await;
-        match &turned {
-            Ok(Turned { progress: Progress::Done | Progress::Overtaken, signing }) => {
+        let result = self.advance(policy).await;
+        match &result {
+            Ok(StepResult { progress: Progress::Done | Progress::Overtaken, signing }) => {
                 *self.hashed_at.lock() = began;
-                if signing.obstacle().is_none() {
+                if signing.unsigned_reason().is_none() {
                     *self.complete_at.lock() = began;
                 }
             }
             Err(LogError::Forked(why)) => self.hashed.send_modify(|hashed| hashed.fork = Some(why.clone())),
             _ => {}
         }
-        turned
+        result
     }
 }
 
 /// A problem that prevents a dealer from hashing or signing the log.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Problem {
+enum LogProblem {
     Fork,
     Unsigned,
     Store,
 }
 
-fn report(turned: &Result<Turned, LogError>, reported: &mut Option<Problem>) {
-    let problem = match turned {
-        Ok(turned) => turned.signing.obstacle().map(|why| (Problem::Unsigned, why)),
+fn log_problem_changes(result: &Result<StepResult, LogError>, reported: &mut Option<LogProblem>) {
+    let problem = match result {
+        Ok(result) => result.signing.unsigned_reason().map(|why| (LogProblem::Unsigned, why)),
         // Outages are reported elsewhere, so log only at debug level.
         Err(LogError::Store(error)) if error.is_outage() => return tracing::debug!(%error, "the log cannot advance"),
-        Err(error @ LogError::Store(_)) => Some((Problem::Store, error.to_string())),
-        Err(error) => Some((Problem::Fork, error.to_string())),
+        Err(error @ LogError::Store(_)) => Some((LogProblem::Store, error.to_string())),
+        Err(error) => Some((LogProblem::Fork, error.to_string())),
     };
     let kind = problem.as_ref().map(|(kind, _)| *kind);
     if std::mem::replace(reported, kind) == kind {
         return;
     }
     match problem {
-        Some((Problem::Fork, why)) => tracing::error!("this dealer stops hashing, but play continues: {why}"),
-        Some((Problem::Unsigned, why)) => tracing::error!("this dealer does not sign the log: {why}"),
-        Some((Problem::Store, why)) => tracing::warn!("this dealer cannot hash the log: {why}"),
+        Some((LogProblem::Fork, why)) => tracing::error!("this dealer stops hashing, but play continues: {why}"),
+        Some((LogProblem::Unsigned, why)) => tracing::error!("this dealer does not sign the log: {why}"),
+        Some((LogProblem::Store, why)) => tracing::warn!("this dealer cannot hash the log: {why}"),
         None => tracing::info!("the signed log has recovered"),
     }
 }

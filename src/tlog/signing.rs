@@ -8,7 +8,7 @@ use crate::evidence::{Checkpoint, Head, SignatureError, Signer};
 
 /// How the stored checkpoint relates to a dealer's keys.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Signing {
+pub(super) enum SigningState {
     /// The dealer has no key.
     NoKey,
     /// No checkpoint has the name of the dealer's keys.
@@ -23,12 +23,12 @@ pub(super) enum Signing {
     },
 }
 
-impl Signing {
-    pub fn of(checkpoint: Option<&str>, keys: &[Signer]) -> Result<Signing, LogError> {
-        let Some(origin) = keys.first().map(|key| key.verifier().name()) else { return Ok(Signing::NoKey) };
+impl SigningState {
+    pub fn from_checkpoint(checkpoint: Option<&str>, keys: &[Signer]) -> Result<SigningState, LogError> {
+        let Some(origin) = keys.first().map(|key| key.verifier().name()) else { return Ok(SigningState::NoKey) };
         let checkpoint = checkpoint.and_then(|note| note.parse::<Checkpoint>().ok());
         let Some(checkpoint) = checkpoint.filter(|checkpoint| checkpoint.origin() == origin) else {
-            return Ok(Signing::NotStarted);
+            return Ok(SigningState::NotStarted);
         };
         let mut signed = 0;
         for key in keys {
@@ -41,27 +41,27 @@ impl Signing {
             }
         }
         Ok(match signed {
-            0 => Signing::OtherKey(origin.to_owned()),
-            _ => Signing::Own { head: checkpoint.head(), has_all_keys: signed == keys.len() },
+            0 => SigningState::OtherKey(origin.to_owned()),
+            _ => SigningState::Own { head: checkpoint.head(), has_all_keys: signed == keys.len() },
         })
     }
 
     /// Returns whether the dealer must sign this head. A newly added key signs even an unchanged head, so that the old
     /// key can be removed while the room is idle.
     pub fn is_due(&self, new: Head) -> bool {
-        matches!(self, Signing::Own { head, has_all_keys } if *head != new || !has_all_keys)
+        matches!(self, SigningState::Own { head, has_all_keys } if *head != new || !has_all_keys)
     }
 
     /// Returns the reason why a dealer that has a key cannot sign, if there is one.
-    pub fn obstacle(&self) -> Option<String> {
+    pub fn unsigned_reason(&self) -> Option<String> {
         match self {
-            Signing::NoKey | Signing::Own { .. } => None,
-            Signing::NotStarted => Some(
+            SigningState::NoKey | SigningState::Own { .. } => None,
+            SigningState::NotStarted => Some(
                 "the database has no checkpoint of this key. For a new key, run `razz-dealer tlog start`. If the key \
                  has signed before, the checkpoint was erased or replaced"
                     .to_owned(),
             ),
-            Signing::OtherKey(origin) => Some(LogError::OtherKey(origin.clone()).to_string()),
+            SigningState::OtherKey(origin) => Some(LogError::OtherKey(origin.clone()).to_string()),
         }
     }
 }

@@ -55,13 +55,13 @@ impl<'a> Tiles<'a> {
             let height = (subtree.end - subtree.start).ilog2();
             let (level, count) = (height / TILE_HEIGHT, 1 << (height % TILE_HEIGHT));
             let first = subtree.start >> (level * TILE_HEIGHT);
-            let tile = self.tile(level, first / TILE_WIDTH).await?;
-            roots.push(root(&tile[(first % TILE_WIDTH) as usize..][..count]));
+            let tile = self.load_tile(level, first / TILE_WIDTH).await?;
+            roots.push(subtree_root(&tile[(first % TILE_WIDTH) as usize..][..count]));
         }
         Ok(roots)
     }
 
-    async fn tile(&mut self, level: u32, number: u64) -> Result<&[TreeHash], LogError> {
+    async fn load_tile(&mut self, level: u32, number: u64) -> Result<&[TreeHash], LogError> {
         let slot = match self.read.entry((level, number)) {
             Entry::Occupied(tile) => return Ok(tile.into_mut()),
             Entry::Vacant(slot) => slot,
@@ -108,10 +108,10 @@ fn first_gap(mut expected: Range<u64>, mut found: impl Iterator<Item = u64>) -> 
 }
 
 /// Computes the root of a full subtree. The number of hashes must be a power of two.
-fn root(hashes: &[TreeHash]) -> TreeHash {
+fn subtree_root(hashes: &[TreeHash]) -> TreeHash {
     if let [only] = hashes {
         return *only;
     }
     let (left, right) = hashes.split_at(hashes.len() / 2);
-    TreeHash::of_pair(root(left), root(right))
+    TreeHash::of_pair(subtree_root(left), subtree_root(right))
 }

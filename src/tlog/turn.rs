@@ -3,8 +3,8 @@
 //! Every dealer runs turns, and there is no leader. The database assigns each leaf its index, so all dealers compute
 //! the same tree. If two dealers store a head concurrently, one of them discards its result.
 
-use super::checks::{SEEN, check_all_leaves, checked_tree, lost};
-use super::signing::Signing;
+use super::checks::{SEEN, check_all_leaves, load_checked_tree, lost_head_error};
+use super::signing::SigningState;
 use super::tiles::push_leaves;
 use super::{Log, LogError};
 use crate::evidence::{Checkpoint, Head};
@@ -27,20 +27,20 @@ pub enum Progress {
 }
 
 /// The result of one turn.
-pub(super) struct Turned {
+pub(super) struct StepResult {
     pub progress: Progress,
-    pub signing: Signing,
+    pub signing: SigningState,
 }
 
 /// Whether a turn may sign a log that this key has not signed before.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mandate {
+pub(super) enum SigningPolicy {
     Continue,
     Start,
 }
 
 impl Log {
-    pub(super) async fn advance(&self, mandate: Mandate) -> Result<Turned, LogError> {
+    pub(super) async fn advance(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
         let store = self.log_store()?;
         let mut known = self.known.lock().await;
         let mut stored = store.state().await?;
@@ -54,8 +54,8 @@ impl Log {
                 _ => Progress::Done,
             });
         }
-        let signing = Signing::of(stored.checkpoint.as_deref(), &self.keys)?;
-        let progress = match self.hash_and_sign(store, &stored, &signing, mandate, &mut known).await {
+        let signing = SigningState::from_checkpoint(stored.checkpoint.as_deref(), &self.keys)?;
+        let progress = match self.hash_and_sign(store, &stored, &signing, policy, &mut known).await {
             // A failover between two reads can look like a fork, so ignore the error if the epoch has changed.
             Err(LogError::Forked(_)) if store.state().await?.epoch != stored.epoch => Progress::Blocked,
             Err(LogError::Store(StoreError::Conflict)) => Progress::Blocked,
@@ -64,25 +64,25 @@ impl Log {
             Ok(Progress::Done) => queue?,
             other => other?,
         };
-        Ok(Turned { progress, signing })
+        Ok(StepResult { progress, signing })
     }
 
     async fn hash_and_sign(
         &self,
         store: &dyn LogStore,
         stored: &StoredLog,
-        signing: &Signing,
-        mandate: Mandate,
+        signing: &SigningState,
+        policy: SigningPolicy,
         known: &mut Head,
     ) -> Result<Progress, LogError> {
-        let starts = mandate == Mandate::Start && *signing == Signing::NotStarted;
+        let starts = policy == SigningPolicy::Start && *signing == SigningState::NotStarted;
         let suspect = *self.suspect.lock();
         let is_quiet = *known == stored.head && stored.leaves == stored.head.size && !signing.is_due(stored.head);
-        if is_quiet && !starts && suspect.is_none() && self.fork().is_none() {
+        if is_quiet && !starts && suspect.is_none() && self.fork_error().is_none() {
             self.publish(stored.head, stored.checkpoint.as_deref());
             return Ok(Progress::Done);
         }
-        let mut tree = checked_tree(store, stored, *known, signing, suspect).await?;
+        let mut tree = load_checked_tree(store, stored, *known, signing, suspect).await?;
         if starts {
             check_all_leaves(store, stored.head).await?;
         }
@@ -92,7 +92,7 @@ impl Log {
             // unchanged.
             subtrees = push_leaves(store, &mut tree, known.size.min(stored.leaves)).await?;
             if tree.head() != *known {
-                return Err(lost(*known, SEEN));
+                return Err(lost_head_error(*known, SEEN));
             }
         }
         *known = tree.head();

@@ -4,7 +4,7 @@ use crate::evidence::{Checkpoint, Malformed, SignatureError, TreeHash, Verifier}
 
 /// A dealer's response to a request for its checkpoint and for a consistency proof from the saved one.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Answer {
+pub enum CheckpointResponse {
     /// The dealer has a checkpoint.
     Signed {
         /// The signed note.
@@ -95,20 +95,24 @@ impl Alarm {
 ///
 /// # Errors
 /// If the response does not prove that the log has only grown.
-pub fn judge(kept: Option<&Checkpoint>, keys: &[Verifier], answer: &Answer) -> Result<Verdict, Alarm> {
-    let (note, proof) = match (answer, kept) {
-        (Answer::Signed { note, proof }, _) => (note, proof),
-        (Answer::Unsigned, None) => return Ok(Verdict::NotStarted),
-        (Answer::Unsigned, Some(kept)) => return Err(Alarm::Erased(kept.head().size)),
-        (Answer::Forked(why), _) => return Err(Alarm::Unproved(why.clone())),
+pub fn check_response(
+    saved: Option<&Checkpoint>,
+    keys: &[Verifier],
+    response: &CheckpointResponse,
+) -> Result<Verdict, Alarm> {
+    let (note, proof) = match (response, saved) {
+        (CheckpointResponse::Signed { note, proof }, _) => (note, proof),
+        (CheckpointResponse::Unsigned, None) => return Ok(Verdict::NotStarted),
+        (CheckpointResponse::Unsigned, Some(saved)) => return Err(Alarm::Erased(saved.head().size)),
+        (CheckpointResponse::Forked(why), _) => return Err(Alarm::Unproved(why.clone())),
     };
     let offered: Checkpoint = note.parse()?;
     let key_name = keys.iter().map(Verifier::name).max_by_key(|name| *name == offered.origin());
-    if let Some(expected) = kept.map(Checkpoint::origin).or(key_name).filter(|origin| *origin != offered.origin()) {
+    if let Some(expected) = saved.map(Checkpoint::origin).or(key_name).filter(|origin| *origin != offered.origin()) {
         return Err(Alarm::OtherOrigin { expected: expected.to_owned(), found: offered.origin().to_owned() });
     }
     offered.verify(keys)?;
-    let Some(old) = kept.map(Checkpoint::head) else { return Ok(Verdict::Grown(offered)) };
+    let Some(old) = saved.map(Checkpoint::head) else { return Ok(Verdict::Grown(offered)) };
     let new = offered.head();
     if new == old {
         return Ok(Verdict::Unchanged(offered));

@@ -18,14 +18,14 @@ pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256 or 
     P-384 key. RSA-PSS needs `-sigopt rsa_pss_saltlen:digest`";
 
 /// The system's CA bundle on macOS, which has no certificate directory.
-const BUNDLE: &str = "/etc/ssl/cert.pem";
+const MACOS_CA_BUNDLE: &str = "/etc/ssl/cert.pem";
 
 /// Returns the system's CAs, plus those in `SSL_CERT_FILE`, `SSL_CERT_DIR` and `CURL_CA_BUNDLE`. OpenSSL finds the
 /// system's CAs in both a file and a directory, so they are replaced only if the first two variables are both set.
 pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
     let variables = ["SSL_CERT_FILE", "SSL_CERT_DIR"];
     let path_in = |name| std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from);
-    let mut all = native();
+    let mut all = native_authorities();
     match variables.map(path_in) {
         [Some(file), _] if all.is_empty() => {
             return Err(format!(
@@ -36,11 +36,11 @@ pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
         [None, _] | [_, None] if variables.iter().any(|name| std::env::var_os(name).is_some()) => {
             let folders = openssl_probe::candidate_cert_dirs();
             all.extend(folders.flat_map(|folder| load_certs_from_paths(None, Some(folder)).certs));
-            all.extend(read(Some(Path::new(BUNDLE))));
+            all.extend(read_pem_file(Some(Path::new(MACOS_CA_BUNDLE))));
         }
         _ => {}
     }
-    all.extend(read(path_in("CURL_CA_BUNDLE").as_deref()));
+    all.extend(read_pem_file(path_in("CURL_CA_BUNDLE").as_deref()));
     all.sort_unstable_by(|one, other| one[..].cmp(other));
     all.dedup();
     if all.is_empty() { Err(verifier::NO_ROOTS.to_owned()) } else { Ok(all) }
@@ -48,14 +48,14 @@ pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
 
 /// Returns the CAs in `SSL_CERT_FILE` and `SSL_CERT_DIR`, or the system's CAs if neither variable is set. An empty
 /// variable counts as set.
-pub(crate) fn native() -> Vec<CertificateDer<'static>> {
+pub(crate) fn native_authorities() -> Vec<CertificateDer<'static>> {
     let mut all = load_native_certs().certs;
     // `load_native_certs` misses certificates in UTF-16 or after a byte order mark, so the files are read again.
     let folders = std::env::var_os("SSL_CERT_DIR").unwrap_or_default();
     let entries = std::env::split_paths(&folders).filter_map(|folder| folder.read_dir().ok()).flatten().flatten();
     let files = entries.map(|entry| entry.path()).filter(|path| path.is_file());
     for file in files.chain(std::env::var_os("SSL_CERT_FILE").map(PathBuf::from)) {
-        all.extend(read(Some(&file)));
+        all.extend(read_pem_file(Some(&file)));
     }
     all.sort_unstable_by(|one, other| one[..].cmp(other));
     all.dedup();
@@ -63,7 +63,7 @@ pub(crate) fn native() -> Vec<CertificateDer<'static>> {
 }
 
 /// Returns the certificates in a PEM file, or none if it cannot be read.
-fn read(file: Option<&Path>) -> Vec<CertificateDer<'static>> {
+fn read_pem_file(file: Option<&Path>) -> Vec<CertificateDer<'static>> {
     let pem = file.and_then(|file| std::fs::read(file).and_then(input::decode).ok()).unwrap_or_default();
     CertificateDer::pem_slice_iter(&pem).map_while(Result::ok).collect()
 }

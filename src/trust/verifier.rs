@@ -20,7 +20,7 @@ const SERVER_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.
 
 /// The program whose certificate checks are emulated.
 #[derive(Clone, Copy, Debug)]
-enum Rules {
+enum Emulation {
     Libpq { checks_name: bool },
     Curl,
 }
@@ -30,13 +30,13 @@ pub(crate) struct Verifier {
     roots: Vec<CertificateDer<'static>>,
     /// The chain verifier, or `None` if any certificate is accepted.
     chain: Option<Arc<WebPkiServerVerifier>>,
-    rules: Rules,
+    rules: Emulation,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl Verifier {
     /// Creates a verifier for Postgres that follows libpq's rules. If `roots` is `None`, any certificate is accepted.
-    pub fn as_libpq(
+    pub fn like_libpq(
         mut roots: Option<Vec<CertificateDer<'static>>>,
         revoked: Vec<CertificateRevocationListDer<'static>>,
         checks_name: bool,
@@ -45,21 +45,21 @@ impl Verifier {
             // Drop roots outside their validity period, which libpq checks but rustls does not.
             roots.retain(|root| Certificate::from_der(root).map_or(true, |root| is_valid_at(&root, UnixTime::now())));
         }
-        Verifier::new(roots, revoked, Rules::Libpq { checks_name }).map_err(|error| match error {
+        Verifier::new(roots, revoked, Emulation::Libpq { checks_name }).map_err(|error| match error {
             VerifierBuilderError::InvalidCrl(why) => format!("sslcrl needs version 2 revocation lists: {why:?}"),
             _ => "there is no root certificate, or all have expired: check sslrootcert".to_owned(),
         })
     }
 
     /// Creates a verifier for HTTPS that follows curl's rules and trusts [`super::authorities`].
-    pub fn as_curl() -> Result<Verifier, String> {
-        Verifier::new(Some(super::authorities()?), Vec::new(), Rules::Curl).map_err(|_| NO_ROOTS.to_owned())
+    pub fn like_curl() -> Result<Verifier, String> {
+        Verifier::new(Some(super::authorities()?), Vec::new(), Emulation::Curl).map_err(|_| NO_ROOTS.to_owned())
     }
 
     fn new(
         roots: Option<Vec<CertificateDer<'static>>>,
         revoked: Vec<CertificateRevocationListDer<'static>>,
-        rules: Rules,
+        rules: Emulation,
     ) -> Result<Verifier, VerifierBuilderError> {
         let provider = Arc::new(crypto::ring::default_provider());
         let algorithms = provider.signature_verification_algorithms;
@@ -73,13 +73,13 @@ impl Verifier {
 
     /// Whether the certificate is itself a trusted root, and so needs no chain. rustls would reject it if it is marked
     /// as a CA, or if its issuer is missing.
-    fn is_own_root(&self, certificate: &CertificateDer<'_>, now: UnixTime) -> bool {
+    fn is_trusted_directly(&self, certificate: &CertificateDer<'_>, now: UnixTime) -> bool {
         let found = self.roots.iter().find(|root| *root == certificate);
         let Some(Ok(own)) = found.map(|root| Certificate::from_der(root)) else { return false };
         let fields = own.tbs_certificate();
         let is_fit = match self.rules {
-            Rules::Libpq { .. } => fields.issuer() == fields.subject(),
-            Rules::Curl => fields
+            Emulation::Libpq { .. } => fields.issuer() == fields.subject(),
+            Emulation::Curl => fields
                 .get_extension::<ExtendedKeyUsage>()
                 .is_ok_and(|usage| usage.is_none_or(|(_, usage)| usage.0.contains(&SERVER_AUTH))),
         };
@@ -125,7 +125,7 @@ impl ServerCertVerifier for Verifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let parsed = ParsedCertificate::try_from(certificate)?;
-        if let Some(chain) = self.chain.as_ref().filter(|_| !self.is_own_root(certificate, now)) {
+        if let Some(chain) = self.chain.as_ref().filter(|_| !self.is_trusted_directly(certificate, now)) {
             match chain.verify_server_cert(certificate, intermediates, name, ocsp, now) {
                 // rustls checks the name last, so a name error means that the chain is valid.
                 Ok(_)
@@ -137,8 +137,8 @@ impl ServerCertVerifier for Verifier {
         }
         let is_host = |common: String| common.eq_ignore_ascii_case(&name.to_str());
         match (verify_server_name(&parsed, name), self.rules) {
-            (Ok(()), _) | (_, Rules::Libpq { checks_name: false }) => {}
-            (_, Rules::Curl) if self.common_name(certificate, intermediates).is_some_and(is_host) => {}
+            (Ok(()), _) | (_, Emulation::Libpq { checks_name: false }) => {}
+            (_, Emulation::Curl) if self.common_name(certificate, intermediates).is_some_and(is_host) => {}
             (Err(error), _) => return Err(error),
         }
         Ok(ServerCertVerified::assertion())

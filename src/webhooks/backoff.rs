@@ -4,21 +4,21 @@ use std::time::Duration;
 
 use jiff::fmt::rfc2822::DateTimeParser;
 
-const FIRST: Duration = Duration::from_millis(250);
-const LONGEST: Duration = Duration::from_mins(1);
+const INITIAL_DELAY: Duration = Duration::from_millis(250);
+const MAX_DELAY: Duration = Duration::from_mins(1);
 /// The upper limit for `Retry-After`. The delay persists across restarts, so a bad header must not stop a webhook for
 /// days.
-pub(super) const LONGEST_ASKED: Duration = Duration::from_mins(10);
+pub(super) const MAX_RETRY_AFTER: Duration = Duration::from_mins(10);
 
 /// Returns the retry delay, which doubles with each earlier failure. `jitter` subtracts up to a quarter, and the
 /// receiver's `Retry-After` can only lengthen the delay.
-pub(super) fn pause(earlier_failures: u64, asked: Option<Duration>, jitter: u8) -> Duration {
-    let full = (FIRST * (1_u32 << earlier_failures.min(16))).min(LONGEST);
-    (full * (1024 - u32::from(jitter)) / 1024).max(asked.unwrap_or_default().min(LONGEST_ASKED))
+pub(super) fn retry_delay(earlier_failures: u64, requested: Option<Duration>, jitter: u8) -> Duration {
+    let full = (INITIAL_DELAY * (1_u32 << earlier_failures.min(16))).min(MAX_DELAY);
+    (full * (1024 - u32::from(jitter)) / 1024).max(requested.unwrap_or_default().min(MAX_RETRY_AFTER))
 }
 
 /// Parses a `Retry-After` header, which holds either a number of seconds or a date.
-pub(super) fn retry_after(header: &str, now_seconds: i64) -> Option<Duration> {
+pub(super) fn parse_retry_after(header: &str, now_seconds: i64) -> Option<Duration> {
     let until_date =
         || u64::try_from(DateTimeParser::new().parse_timestamp(header).ok()?.as_second() - now_seconds).ok();
     header.parse().ok().or_else(until_date).map(Duration::from_secs)
@@ -26,10 +26,10 @@ pub(super) fn retry_after(header: &str, now_seconds: i64) -> Option<Duration> {
 
 #[cfg(test)]
 mod tests {
-    use super::{pause, retry_after};
+    use super::{parse_retry_after, retry_delay};
 
     #[test]
-    fn the_pause_grows_to_a_limit_and_honours_retry_after() {
+    fn retry_delay_grows_to_limit_and_honours_retry_after() {
         for (failures, header, jitter, millis) in [
             (0, "", 0, 250),
             (3, "", 0, 2_000),
@@ -42,7 +42,11 @@ mod tests {
             (0, "Thu, 01 Jan 1970 00:02:00 GMT", 0, 20_000),
             (0, "Thu, 01 Jan 1970 00:01:00 GMT", 0, 250),
         ] {
-            assert_eq!(pause(failures, retry_after(header, 100), jitter).as_millis(), millis, "{failures} {header}");
+            assert_eq!(
+                retry_delay(failures, parse_retry_after(header, 100), jitter).as_millis(),
+                millis,
+                "{failures} {header}"
+            );
         }
     }
 }

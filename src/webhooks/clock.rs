@@ -6,18 +6,18 @@
 
 use std::time::Duration;
 
-use super::backoff::{LONGEST_ASKED, pause};
-use crate::store::webhooks::{Correction, StoredWebhook};
+use super::backoff::{MAX_RETRY_AFTER, retry_delay};
+use crate::store::webhooks::{StoredWebhook, TimeCorrection};
 
 /// The longest possible lease, which is twice the maximum `--webhook-timeout-ms`. Another dealer may have a longer
 /// timeout than this one.
-const LONGEST_LEASE: Duration = Duration::from_mins(4);
+const MAX_LEASE: Duration = Duration::from_mins(4);
 /// Clock jumps smaller than this are harmless, and are ignored.
 const TOLERANCE: Duration = Duration::from_secs(1);
 
 /// The previous reading of a webhook's row.
 #[derive(Clone, Copy)]
-pub(super) struct Earlier {
+pub(super) struct PreviousRead {
     pub row: StoredWebhook,
     pub ago: Duration,
     /// The combined duration of both reads, which bounds the error in `ago`.
@@ -25,15 +25,19 @@ pub(super) struct Earlier {
 }
 
 /// Computes the corrections that the times in `row` need after a clock jump. `lease` is this dealer's lease duration.
-pub(super) fn correction(row: &StoredWebhook, earlier: Option<Earlier>, lease: Duration) -> Correction {
+pub(super) fn compute_correction(
+    row: &StoredWebhook,
+    earlier: Option<PreviousRead>,
+    lease: Duration,
+) -> TimeCorrection {
     let (usual, longest) = match (row.has_holder, row.failures) {
-        (true, _) => (lease, LONGEST_LEASE),
+        (true, _) => (lease, MAX_LEASE),
         (false, 0) => (Duration::ZERO, Duration::ZERO),
-        (false, failures) => (pause(failures - 1, None, 0), LONGEST_ASKED),
+        (false, failures) => (retry_delay(failures - 1, None, 0), MAX_RETRY_AFTER),
     };
     let attempt = |row: &StoredWebhook| (row.cursor, row.post_end, row.failures, row.has_holder);
     let wait = match earlier.filter(|earlier| attempt(&earlier.row) == attempt(row)) {
-        Some(Earlier { row: old, ago, error }) => {
+        Some(PreviousRead { row: old, ago, error }) => {
             let left = old.wait.saturating_sub(ago);
             // Allow for a full lease, because its holder may have renewed it.
             let left = if row.has_holder { left.max(lease) } else { left };
@@ -41,12 +45,12 @@ pub(super) fn correction(row: &StoredWebhook, earlier: Option<Earlier>, lease: D
         }
         None => (row.wait > longest + TOLERANCE || row.ahead_by > TOLERANCE).then_some(usual.min(row.wait)),
     };
-    Correction { wait, behind_for: lag(row, earlier, usual) }
+    TimeCorrection { wait, behind_for: corrected_lag(row, earlier, usual) }
 }
 
-fn lag(row: &StoredWebhook, earlier: Option<Earlier>, usual_wait: Duration) -> Option<Duration> {
+fn corrected_lag(row: &StoredWebhook, earlier: Option<PreviousRead>, usual_wait: Duration) -> Option<Duration> {
     let (found, is_in_future) = (row.behind_for?, row.ahead_by > TOLERANCE);
-    let Some(Earlier { row: old, ago, error }) = earlier else {
+    let Some(PreviousRead { row: old, ago, error }) = earlier else {
         // Both stored times predate the jump, so their difference still gives the lag at the last attempt.
         return is_in_future.then(|| row.wait.saturating_sub(row.ahead_by + usual_wait));
     };

@@ -54,7 +54,7 @@ impl Webhooks {
         let hashed = log.subscribe();
         telemetry::set_webhook_source(move || {
             let size = hashed.borrow().head.size;
-            statuses.iter().map(|status| status.lock().figures(size)).collect()
+            statuses.iter().map(|status| status.lock().metrics(size)).collect()
         });
         Ok(Webhooks { tasks, stop })
     }

@@ -34,7 +34,7 @@ impl Post {
     }
 }
 
-struct Rendered {
+struct RenderedEntry {
     cursor: Head,
     token: String,
     json: String,
@@ -43,7 +43,7 @@ struct Rendered {
 /// A cache of the entries after a cursor. It holds little more than one post, however far the receiver is behind.
 pub(super) struct Outbox {
     cursor: Head,
-    entries: Vec<Rendered>,
+    entries: Vec<RenderedEntry>,
     feed: Feed,
     render: Render,
 }
@@ -70,7 +70,7 @@ impl Outbox {
         self.fill().await?;
         let count = match end {
             Some(end) => self.entries.iter().position(|entry| entry.cursor.size == end).map_or(0, |last| last + 1),
-            None => fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes),
+            None => count_fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes),
         };
         let entries = &self.entries[..count];
         let list = entries.iter().map(|entry| entry.json.as_str()).collect::<Vec<_>>().join(",");
@@ -84,7 +84,7 @@ impl Outbox {
 
     /// Returns the log index at which a post of at most `max_bytes` would end.
     pub fn end_within(&self, max_bytes: usize) -> u64 {
-        self.cursor.size + fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes) as u64
+        self.cursor.size + count_fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes) as u64
     }
 
     /// Reads more entries than fit into one post, so that at least one is left over unless the feed has no more.
@@ -97,8 +97,9 @@ impl Outbox {
             };
             let cursors: Vec<Head> = page.iter().map(|entry| entry.cursor).collect();
             for (entry, cursor) in (self.render)(page, self.feed.cursor()).entries.into_iter().zip(cursors) {
-                let json = in_json(&entry).with_context(|| format!("cannot encode entry {} as JSON", entry.index))?;
-                self.entries.push(Rendered { cursor, token: entry.resume_token, json });
+                let json =
+                    entry_to_json(&entry).with_context(|| format!("cannot encode entry {} as JSON", entry.index))?;
+                self.entries.push(RenderedEntry { cursor, token: entry.resume_token, json });
             }
         }
         Ok(())
@@ -106,7 +107,7 @@ impl Outbox {
 }
 
 /// Returns how many entries with these lengths fit into one post. The first entry is always included.
-fn fitting(lengths: impl Iterator<Item = usize>, max_bytes: usize) -> usize {
+fn count_fitting(lengths: impl Iterator<Item = usize>, max_bytes: usize) -> usize {
     let mut total = 0;
     let fits = |length: &usize| {
         let is_first = total == 0;
@@ -116,12 +117,12 @@ fn fitting(lengths: impl Iterator<Item = usize>, max_bytes: usize) -> usize {
     lengths.take(MAX_ENTRIES).take_while(fits).count()
 }
 
-static ENTRY: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
+static ENTRY_DESCRIPTOR: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
     DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).ok()?.get_message_by_name("razz.dealer.v1.LogEntry")
 });
 
-fn in_json(entry: &pb::LogEntry) -> Option<String> {
-    let message = DynamicMessage::decode(ENTRY.clone()?, entry.encode_to_vec().as_slice()).ok()?;
+fn entry_to_json(entry: &pb::LogEntry) -> Option<String> {
+    let message = DynamicMessage::decode(ENTRY_DESCRIPTOR.clone()?, entry.encode_to_vec().as_slice()).ok()?;
     let json = serde_json::to_string(&message).ok()?;
     // Protobuf JSON omits zero values. Add `index` explicitly, or a receiver that reads it would fail on the first
     // entry.
@@ -132,10 +133,10 @@ fn in_json(entry: &pb::LogEntry) -> Option<String> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_post_is_limited_by_entries_and_by_bytes() {
+    fn post_is_limited_by_entry_count_and_bytes() {
         for (length, waiting, posted) in [(200, 0, 0), (200, 7, 7), (200, 101, 100), (2_000, 101, 49), (200_000, 2, 1)]
         {
-            assert_eq!(super::fitting(std::iter::repeat_n(length, waiting), 99_000), posted);
+            assert_eq!(super::count_fitting(std::iter::repeat_n(length, waiting), 99_000), posted);
         }
     }
 }

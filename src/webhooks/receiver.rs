@@ -9,7 +9,7 @@ use hyper::Request;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE, RETRY_AFTER};
 use url::{Position, Url, form_urlencoded};
 
-use super::backoff::retry_after;
+use super::backoff::parse_retry_after;
 use super::outbox::Post;
 use super::secrets::Secrets;
 use crate::https::{HttpsClient, HttpsError, Proxy};
@@ -26,7 +26,7 @@ pub(crate) struct Receiver {
 }
 
 /// The reason why a post failed. It never contains the URL or any text from the receiver.
-pub(super) struct Failure {
+pub(super) struct PostFailure {
     pub error: HttpsError,
     pub retry_after: Option<Duration>,
 }
@@ -72,7 +72,7 @@ impl Receiver {
         }
     }
 
-    pub(super) async fn post(&self, post: &Post, now_seconds: i64) -> Result<(), Failure> {
+    pub(super) async fn post(&self, post: &Post, now_seconds: i64) -> Result<(), PostFailure> {
         let id = post.id(&self.name);
         let mut request =
             Request::post([&self.origin(), &self.url[Position::BeforePath..Position::AfterQuery]].concat())
@@ -83,13 +83,14 @@ impl Receiver {
         if let Some(credentials) = credentials(&self.url) {
             request = request.header(AUTHORIZATION, format!("Basic {}", STANDARD.encode(credentials)));
         }
-        let answer = self.client.post(request, post.body.clone()).await;
-        let answer = answer.map_err(|error| Failure { error, retry_after: None })?;
-        if answer.status.is_success() {
+        let response = self.client.post(request, post.body.clone()).await;
+        let response = response.map_err(|error| PostFailure { error, retry_after: None })?;
+        if response.status.is_success() {
             return Ok(());
         }
-        let asked = answer.headers.get(RETRY_AFTER).and_then(|header| retry_after(header.to_str().ok()?, now_seconds));
-        Err(Failure { error: HttpsError::Status(answer.status), retry_after: asked })
+        let delay =
+            response.headers.get(RETRY_AFTER).and_then(|header| parse_retry_after(header.to_str().ok()?, now_seconds));
+        Err(PostFailure { error: HttpsError::Status(response.status), retry_after: delay })
     }
 }
 

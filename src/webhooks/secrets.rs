@@ -33,7 +33,7 @@ impl Secrets {
         let mut keys = Vec::new();
         for (number, line) in (1_u32..).zip(text.lines().map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {
-                keys.push(key(line).with_context(|| format!("line {number}: {EXPECTED}"))?);
+                keys.push(parse_secret(line).with_context(|| format!("line {number}: {EXPECTED}"))?);
             }
         }
         ensure!(!keys.is_empty(), "no secret found; {EXPECTED}");
@@ -50,7 +50,7 @@ impl Secrets {
     }
 }
 
-fn key(line: &str) -> Option<hmac::Key> {
+fn parse_secret(line: &str) -> Option<hmac::Key> {
     let bytes = Zeroizing::new(STANDARD_NO_PAD.decode(line.strip_prefix("whsec_")?.trim_end_matches('=')).ok()?);
     SECRET_BYTES.contains(&bytes.len()).then(|| hmac::Key::new(hmac::HMAC_SHA256, &bytes))
 }

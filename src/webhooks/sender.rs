@@ -8,28 +8,28 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::clock::{Earlier, correction};
+use super::clock::{PreviousRead, compute_correction};
 use super::outbox::{MAX_ENTRIES, Outbox, Post};
-use super::receiver::{Failure, Receiver};
+use super::receiver::{PostFailure, Receiver};
 use super::size::{SizeLimit, is_too_large};
 use super::status::Status;
 use super::{Render, backoff};
-use crate::store::webhooks::{Correction, Holder, StoredWebhook, WebhookStore};
+use crate::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
 use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
 use crate::world::panics::contain;
 use crate::world::{NoEntropy, Stopwatch, World};
 
 /// The maximum interval between reads of the webhook's row, because another dealer can release its lease at any time.
-const POLL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long an in-flight post may delay shutdown. Releasing the lease has the same timeout.
-const GRACE: Duration = Duration::from_secs(1);
+const SHUTDOWN_GRACE: Duration = Duration::from_secs(1);
 
 const CURSOR_LOST: &str = "the log no longer has the entries that were delivered. Give the webhook a new name to \
                            restart it. The receiver must then skip the leaves that it already has";
 
 /// When the next step is due.
-enum Next {
+enum NextStep {
     Now,
     After(Duration),
     WithNewEntries,
@@ -37,7 +37,7 @@ enum Next {
 
 pub(super) struct Sender {
     receiver: Receiver,
-    holder: Holder,
+    holder: LeaseHolder,
     start: Start,
     log: Arc<Log>,
     render: Render,
@@ -59,7 +59,7 @@ impl Sender {
         render: Render,
         world: World,
     ) -> Result<Self, NoEntropy> {
-        let holder = Holder { webhook: receiver.name.clone(), id: world.random()? };
+        let holder = LeaseHolder { webhook: receiver.name.clone(), id: world.random()? };
         let status = Arc::new(Mutex::new(Status { name: receiver.name.clone(), ..Status::default() }));
         let (outbox, limit, reading) = (None, SizeLimit::new(), None);
         Ok(Sender { receiver, holder, start, log, render, world, outbox, limit, reading, status, reported: None })
@@ -84,16 +84,16 @@ impl Sender {
         let mut hashed = self.log.subscribe();
         while stop.has_changed().is_ok() {
             hashed.mark_unchanged();
-            let stepped = tokio::select! {
-                stepped = contain(self.step()) => stepped.unwrap_or_else(|| Err(anyhow!("its task panicked"))),
-                () = async { _ = stop.changed().await; sleep(GRACE).await } => break,
+            let result = tokio::select! {
+                result = contain(self.step()) => result.unwrap_or_else(|| Err(anyhow!("its task panicked"))),
+                () = async { _ = stop.changed().await; sleep(SHUTDOWN_GRACE).await } => break,
             };
-            self.report(stepped.as_ref().err());
+            self.report_problem(result.as_ref().err());
             let due = async {
-                match stepped.unwrap_or(Next::After(POLL)) {
-                    Next::Now => {}
-                    Next::After(pause) => sleep(pause.min(POLL)).await,
-                    Next::WithNewEntries => _ = timeout(POLL, hashed.changed()).await,
+                match result.unwrap_or(NextStep::After(POLL_INTERVAL)) {
+                    NextStep::Now => {}
+                    NextStep::After(pause) => sleep(pause.min(POLL_INTERVAL)).await,
+                    NextStep::WithNewEntries => _ = timeout(POLL_INTERVAL, hashed.changed()).await,
                 }
             };
             tokio::select! {
@@ -103,14 +103,14 @@ impl Sender {
         }
         if let Ok(store) = self.store() {
             // If the release fails, the lease simply expires.
-            let _ = timeout(GRACE, store.release(&self.holder)).await;
+            let _ = timeout(SHUTDOWN_GRACE, store.release(&self.holder)).await;
         }
     }
 
-    async fn step(&mut self) -> anyhow::Result<Next> {
+    async fn step(&mut self) -> anyhow::Result<NextStep> {
         let stored = self.load_corrected().await?;
         if !stored.wait.is_zero() {
-            return Ok(Next::After(stored.wait));
+            return Ok(NextStep::After(stored.wait));
         }
         // Take the outbox out, so that an error drops it and a half-read page cannot leave a gap.
         let mut outbox = match self.outbox.take().and_then(|outbox| outbox.skip_to(stored.cursor)) {
@@ -120,16 +120,16 @@ impl Sender {
         let post = outbox.next_post(stored.post_end, self.limit.bytes()).await?;
         self.outbox = Some(outbox);
         let Some(post) = post else {
-            self.forget_impossible_end(&stored).await?;
-            return Ok(Next::WithNewEntries);
+            self.clear_unreachable_end(&stored).await?;
+            return Ok(NextStep::WithNewEntries);
         };
         self.receiver.reload_secrets().await;
         if !self.claim(&post).await? {
-            return Ok(Next::After(POLL));
+            return Ok(NextStep::After(POLL_INTERVAL));
         }
         self.status.lock().set_claimed();
         self.send(&post, stored.failures).await?;
-        Ok(Next::Now)
+        Ok(NextStep::Now)
     }
 
     /// Reads the webhook's row, creating it if the name is new.
@@ -148,27 +148,28 @@ impl Sender {
         let began = Stopwatch::start();
         let found = self.load().await?;
         let (read, took) = (Stopwatch::start(), began.elapsed());
-        let earlier = self.reading.map(|(row, read, error)| Earlier { row, ago: read.elapsed(), error: error + took });
-        let to = correction(&found, earlier, self.receiver.timeout * 2);
+        let earlier =
+            self.reading.map(|(row, read, error)| PreviousRead { row, ago: read.elapsed(), error: error + took });
+        let to = compute_correction(&found, earlier, self.receiver.timeout * 2);
         let (wait, behind_for) = (to.wait.unwrap_or(found.wait), to.behind_for.or(found.behind_for));
         let stored = StoredWebhook { wait, behind_for, ..found };
         self.reading = Some((stored, read, took));
         self.status.lock().set_stored(stored, self.log.status().size);
-        if to != Correction::default() {
+        if to != TimeCorrection::default() {
             tracing::info!(webhook = self.receiver.name, "the database's clock has jumped: correcting stored times");
-            self.store()?.correct(&self.holder.webhook, &found, to).await?;
+            self.store()?.correct_times(&self.holder.webhook, &found, to).await?;
         }
         Ok(stored)
     }
 
     /// Clears the stored end of a pending retry if no dealer can ever reach it. This can happen after the log is
     /// damaged or repaired.
-    async fn forget_impossible_end(&self, stored: &StoredWebhook) -> anyhow::Result<()> {
+    async fn clear_unreachable_end(&self, stored: &StoredWebhook) -> anyhow::Result<()> {
         let (Some(end), first) = (stored.post_end, stored.cursor.size) else { return Ok(()) };
         let last = self.log.log_store()?.state().await?.leaves.min(first + MAX_ENTRIES as u64);
         if end <= first || end > last {
             tracing::warn!(webhook = self.receiver.name, end, "cannot retry the last post, building a new one");
-            self.store()?.move_end(&self.holder, end, None).await?;
+            self.store()?.set_post_end(&self.holder, end, None).await?;
         }
         Ok(())
     }
@@ -187,7 +188,7 @@ impl Sender {
         match self.receiver.post(post, self.world.now() / 1_000_000).await {
             Ok(()) => {
                 self.status.lock().accepted += 1;
-                self.limit.note_accepted(post);
+                self.limit.record_accepted(post);
                 if failures > 0 {
                     tracing::info!(webhook, index, failures, "the receiver accepts posts again");
                 }
@@ -198,13 +199,13 @@ impl Sender {
     }
 
     /// Stores the time of the next attempt, and splits the post if it was too large.
-    async fn back_off(&mut self, post: &Post, failures: u64, failure: Failure) -> anyhow::Result<()> {
-        let Failure { error, retry_after } = failure;
+    async fn back_off(&mut self, post: &Post, failures: u64, failure: PostFailure) -> anyhow::Result<()> {
+        let PostFailure { error, retry_after } = failure;
         let (webhook, index, bytes) = (self.receiver.name.as_str(), post.from.size, post.body.len());
         self.status.lock().failed += 1;
         let is_split = self.limit.shrink(post, &error);
         let [jitter] = self.world.random::<1>().unwrap_or_default();
-        let pause = backoff::pause(if is_split { 0 } else { failures }, retry_after, jitter);
+        let pause = backoff::retry_delay(if is_split { 0 } else { failures }, retry_after, jitter);
         if is_split {
             tracing::warn!(
                 webhook,
@@ -213,7 +214,7 @@ impl Sender {
                 "webhook delivery failed, splitting the post and retrying in {pause:.1?}: {error}"
             );
             let end = self.outbox.as_ref().map(|outbox| outbox.end_within(self.limit.bytes()));
-            self.store()?.move_end(&self.holder, post.to.size, end).await?;
+            self.store()?.set_post_end(&self.holder, post.to.size, end).await?;
         } else if is_too_large(&error) {
             let advice =
                 format!("The post's only entry is never skipped: configure the receiver to accept {bytes} bytes");
@@ -226,7 +227,7 @@ impl Sender {
 
     /// Logs a sender-side problem once, and marks the webhook as stalled so that its lag grows until the problem is
     /// resolved.
-    fn report(&mut self, error: Option<&anyhow::Error>) {
+    fn report_problem(&mut self, error: Option<&anyhow::Error>) {
         let problem = error.and_then(|error| match error.downcast_ref::<LogError>() {
             Some(LogError::CursorUnknown) => Some(CURSOR_LOST.to_owned()),
             // The signed log already reports forks.

@@ -27,7 +27,7 @@ impl SizeLimit {
         self.bytes
     }
 
-    pub fn note_accepted(&mut self, post: &Post) {
+    pub fn record_accepted(&mut self, post: &Post) {
         self.full_posts += u32::from(!post.is_last);
         if self.full_posts == POSTS_TO_GROW {
             (self.bytes, self.full_posts) = (MAX_BYTES.min(self.bytes * 2), 0);

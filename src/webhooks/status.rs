@@ -2,7 +2,7 @@
 //! dealer, whether or not it posts, and they survive a restart.
 
 use crate::store::webhooks::StoredWebhook;
-use crate::telemetry::WebhookFigures;
+use crate::telemetry::WebhookStats;
 use crate::world::Stopwatch;
 
 #[derive(Default)]
@@ -32,9 +32,9 @@ impl Status {
         }
     }
 
-    pub fn figures(&self, log_size: u64) -> WebhookFigures {
+    pub fn metrics(&self, log_size: u64) -> WebhookStats {
         let behind_for = self.stored.and_then(|(stored, read)| Some(stored.behind_for? + read.elapsed()));
-        WebhookFigures {
+        WebhookStats {
             name: self.name.clone(),
             backlog: self.stored.map(|(stored, _)| log_size.saturating_sub(stored.cursor.size)),
             lag: behind_for

@@ -22,16 +22,16 @@ pub(crate) fn is_contained() -> bool {
     IS_CONTAINED.get()
 }
 
-fn run<T>(is_contained: bool, work: impl FnOnce() -> T) -> std::thread::Result<T> {
-    let before = IS_CONTAINED.replace(is_contained);
+fn run_with_containment<T>(is_contained: bool, work: impl FnOnce() -> T) -> std::thread::Result<T> {
+    let previous = IS_CONTAINED.replace(is_contained);
     let result = catch_unwind(AssertUnwindSafe(work));
-    IS_CONTAINED.set(before);
+    IS_CONTAINED.set(previous);
     result
 }
 
 /// Runs `work`, and returns `None` if it panics. The panic hook will already have reported the panic.
 pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Option<T> {
-    run(true, work).ok()
+    run_with_containment(true, work).ok()
 }
 
 /// Like [`catch`], but for a future.
@@ -74,6 +74,7 @@ impl<F: Future> Future for Inherited<F> {
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
         let this = self.project();
-        run(*this.is_contained, || this.work.poll(context)).unwrap_or_else(|panic| resume_unwind(panic))
+        run_with_containment(*this.is_contained, || this.work.poll(context))
+            .unwrap_or_else(|panic| resume_unwind(panic))
     }
 }

@@ -8,34 +8,37 @@ mod newcomers;
 #[path = "../rules/suspicion/rooms.rs"]
 mod rooms;
 
-use newcomers::{examine, listed, newcomer};
-use razz_dealer::lab::room::{Manner, Newcomer, Plan};
+use newcomers::{count_flagged, examine, newcomer};
+use razz_dealer::lab::room::{Newcomer, NewcomerStrategy, Plan};
 use rooms::{CHEATERS, Score, room, score};
 
 /// The number of cheating pairs that each detection rate is based on.
 const PAIRS: usize = 30;
 
-fn header(first: &str) {
+fn print_header(first: &str) {
     println!("| {first} | dumping by folding | dumping by calling | soft play | honest pairs flagged |");
     println!("| --- | --- | --- | --- | --- | --- |");
 }
 
-fn row(first: &str, score: &Score) {
+fn print_row(first: &str, score: &Score) {
     let found = score.found.map(|found| format!("{found} ({}%)", (100 * found + PAIRS / 2) / PAIRS));
     println!("| {first} | {} | {} |", found.join(" | "), score.honest);
 }
 
 fn main() {
-    let wanted = std::env::args().skip(1).find(|arg| !arg.starts_with('-')).unwrap_or_default();
-    let parts: [(&str, fn()); _] =
-        [("pairs", pairs), ("quick-losses/dumps", dumps), ("quick-losses/honest", honest_losses)];
-    for (_, print) in parts.into_iter().filter(|part| part.0.contains(&wanted)) {
+    let filter = std::env::args().skip(1).find(|arg| !arg.starts_with('-')).unwrap_or_default();
+    let parts: [(&str, fn()); _] = [
+        ("pairs", print_pair_detection),
+        ("quick-losses/dumps", print_dump_detection),
+        ("quick-losses/honest", print_honest_losses),
+    ];
+    for (_, print) in parts.into_iter().filter(|part| part.0.contains(&filter)) {
         print();
     }
 }
 
-fn dumps() {
-    let [two, six, eight] = [2, 6, 8].map(|seats| newcomer(Manner::DumpByFolding, seats));
+fn print_dump_detection() {
+    let [two, six, eight] = [2, 6, 8].map(|seats| newcomer(NewcomerStrategy::DumpByFolding, seats));
     let cases = [
         ("heads-up", two),
         ("heads-up, 60 small bets", Newcomer { buy_in_bets: 60, ..two }),
@@ -52,18 +55,26 @@ fn dumps() {
     ];
     println!("\n| dump | by folding | by calling | by raising |\n| --- | --- | --- | --- |");
     for ((name, case), seed) in cases.into_iter().zip((1000..).step_by(100)) {
-        let manners = [Manner::DumpByFolding, Manner::DumpByCalling, Manner::DumpByRaising];
-        let found = manners.map(|manner| format!("{}%", listed(&Newcomer { manner, ..case }, seed..seed + 100)));
+        let manners =
+            [NewcomerStrategy::DumpByFolding, NewcomerStrategy::DumpByCalling, NewcomerStrategy::DumpByRaising];
+        let found = manners.map(|manner| format!("{}%", count_flagged(&Newcomer { manner, ..case }, seed..seed + 100)));
         println!("| {name} | {} |", found.join(" | "));
     }
 }
 
-fn honest_losses() {
+fn print_honest_losses() {
     println!("\n| seats | novices | players who never fold | chasers who need a ten | chasers who need an eight |");
     println!("| --- | --- | --- | --- | --- |");
     for (seats, seed) in [2, 3, 6].into_iter().zip((10_000..).step_by(1000)) {
-        let flagged = [Manner::Novice, Manner::NeverFolds, Manner::Chaser(10), Manner::Chaser(8)].map(|manner| {
-            let count = listed(&Newcomer { buy_ins: 3, buy_in_bets: 50, ..newcomer(manner, seats) }, seed..seed + 300);
+        let flagged = [
+            NewcomerStrategy::Novice,
+            NewcomerStrategy::NeverFolds,
+            NewcomerStrategy::Chaser(10),
+            NewcomerStrategy::Chaser(8),
+        ]
+        .map(|manner| {
+            let count =
+                count_flagged(&Newcomer { buy_ins: 3, buy_in_bets: 50, ..newcomer(manner, seats) }, seed..seed + 300);
             format!("{count} of 300")
         });
         println!("| {seats} | {} |", flagged.join(" | "));
@@ -72,23 +83,23 @@ fn honest_losses() {
     println!("\nFlags in an honest room of 200 regulars: {flags}");
 }
 
-fn pairs() {
+fn print_pair_detection() {
     let mut seeds = 1000..;
-    header("shared hands | chances taken");
+    print_header("shared hands | chances taken");
     for shared in [1000, 300] {
         for cheating in [1.0, 0.3, 0.1] {
             let rooms = seeds.by_ref().take(PAIRS / 10).map(|seed| room(seed, shared, cheating));
-            row(&format!("{shared} | {:.0}%", 100.0 * cheating), &score(rooms));
+            print_row(&format!("{shared} | {:.0}%", 100.0 * cheating), &score(rooms));
         }
     }
     for shared in [1000, 300] {
         let flags: Vec<_> = seeds.by_ref().take(5).map(|seed| score([room(seed, shared, 0.0)]).honest).collect();
         println!("\nFlags in honest rooms whose friends share {shared} hands: {flags:?}\n");
     }
-    header("club | shared hands");
+    print_header("club | shared hands");
     for (players, hands, shared_hands) in [(6, 600, 200), (12, 600, 300), (8, 1000, 400), (12, 1500, 500)] {
         let club = |((bond, _), seed)| Plan { seed, players, hands, pairs: vec![bond], shared_hands, cheating: 1.0 };
         let clubs = CHEATERS.repeat(PAIRS).into_iter().zip(&mut seeds).map(club);
-        row(&format!("{players} players, {hands} hands | {shared_hands}"), &score(clubs));
+        print_row(&format!("{players} players, {hands} hands | {shared_hands}"), &score(clubs));
     }
 }

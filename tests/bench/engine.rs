@@ -24,7 +24,7 @@ fn chips(units: i64) -> Chips {
     Chips::new(units).expect("an amount")
 }
 
-fn opening() -> Arc<Opening> {
+fn six_player_opening() -> Arc<Opening> {
     let dealt_in = |seat: Seat| DealtIn {
         seat,
         player: PlayerId::new(&format!("player-{seat}")).expect("an id"),
@@ -48,7 +48,7 @@ fn opening() -> Arc<Opening> {
 }
 
 /// Plays a hand with random legal actions, and returns the number of actions.
-fn play(opening: &Arc<Opening>, deck: &Deck, bots: &mut Bots) -> u64 {
+fn send_request(opening: &Arc<Opening>, deck: &Deck, bots: &mut Bots) -> u64 {
     let mut hand = Hand::default();
     let mut command = Command::Deal(Arc::clone(opening));
     let mut actions = 0;
@@ -63,23 +63,23 @@ fn play(opening: &Arc<Opening>, deck: &Deck, bots: &mut Bots) -> u64 {
     }
 }
 
-fn hands(criterion: &mut Criterion) {
+fn bench_hands(criterion: &mut Criterion) {
     println!("a hand is {} bytes, a table {} bytes, without what they share", size_of::<Hand>(), size_of::<Table>());
-    let opening = opening();
+    let opening = six_player_opening();
     let decks: Vec<Deck> = (0..HANDS).map(|number| players::deck(1, number)).collect();
-    let all = || {
+    let play_all = || {
         let mut bots = Bots::new(1);
-        decks.iter().map(|deck| play(&opening, deck, &mut bots)).sum::<u64>()
+        decks.iter().map(|deck| send_request(&opening, deck, &mut bots)).sum::<u64>()
     };
-    let actions = all();
+    let actions = play_all();
     println!("{HANDS} hands of {PLAYERS} players take {actions} actions");
     let mut group = criterion.benchmark_group("random hands");
-    group.throughput(Throughput::Elements(HANDS)).bench_function("hands", |bench| bench.iter(all));
-    group.throughput(Throughput::Elements(actions)).bench_function("actions", |bench| bench.iter(all));
+    group.throughput(Throughput::Elements(HANDS)).bench_function("hands", |bench| bench.iter(play_all));
+    group.throughput(Throughput::Elements(actions)).bench_function("actions", |bench| bench.iter(play_all));
     group.finish();
 }
 
-fn low(criterion: &mut Criterion) {
+fn bench_low(criterion: &mut Criterion) {
     let sevens: Vec<CardSet> =
         (0..4096).map(|number| players::deck(2, number).order()[..7].iter().copied().collect()).collect();
     let mut group = criterion.benchmark_group("low");
@@ -94,23 +94,23 @@ fn low(criterion: &mut Criterion) {
     group.finish();
 }
 
-fn deck(criterion: &mut Criterion) {
+fn bench_deck(criterion: &mut Criterion) {
     let seed = Seed::new([7; 32]);
-    let of = HandRef([7; 16]);
-    let bound = || Commitment::new(of, &order(black_box(&seed)), &SaltsKey::of(black_box(&seed)));
-    let commitment = bound();
+    let hand_ref = HandRef([7; 16]);
+    let commit = || Commitment::new(hand_ref, &order(black_box(&seed)), &SaltsKey::of(black_box(&seed)));
+    let commitment = commit();
     let positions: Vec<u8> = (0..52).step_by(2).collect();
     let multiproof = commitment.multiproof(&positions).expect("positions");
     let mut group = criterion.benchmark_group("deck");
     group.bench_function("order from the seed", |bench| bench.iter(|| order(black_box(&seed))));
-    group.bench_function("order, salts, leaves and root", |bench| bench.iter(|| bound().root()));
+    group.bench_function("order, salts, leaves and root", |bench| bench.iter(|| commit().root()));
     group.bench_function("proof of one card", |bench| bench.iter(|| commitment.card_proof(black_box(20))));
     group.bench_function("proof of every other card", |bench| {
         bench.iter(|| commitment.multiproof(black_box(&positions)));
     });
-    group.bench_function("its verification", |bench| bench.iter(|| multiproof.verify(of, commitment.root())));
+    group.bench_function("its verification", |bench| bench.iter(|| multiproof.verify(hand_ref, commitment.root())));
     group.finish();
 }
 
-criterion_group!(benches, low, hands, deck);
+criterion_group!(benches, bench_low, bench_hands, bench_deck);
 criterion_main!(benches);

@@ -23,9 +23,9 @@ const HANDS_A_MONTH: i32 = 83_334;
 /// The number of tables whose hands have real records. Each table has different players.
 const TABLES: u8 = 20;
 const PLAYERS: u8 = 6;
-/// The number of hands stored for each queried table. A query requests `PAGE` of them.
-const PLAYED: i64 = 60;
-const PAGE: u32 = 50;
+/// The number of hands stored for each queried table. A query requests `PAGE_SIZE` of them.
+const HANDS_PER_TABLE: i64 = 60;
+const PAGE_SIZE: u32 = 50;
 const DAY: i64 = 24 * 60 * 60 * 1_000_000;
 
 #[tokio::main]
@@ -38,12 +38,12 @@ async fn main() {
     let _ = sqlx::query("CREATE DATABASE hand_lists").execute(&mut admin).await;
     migrate(&PostgresSettings::new(&url)).await.expect("a schema");
     let mut owner = PgConnection::connect(&url).await.expect("a database");
-    fill(&mut owner).await;
+    fill_missing_months(&mut owner).await;
 
     let store = Arc::new(PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store"));
     let (world, key) = (World::system(), SealingKey::new([7; 32]));
     let dealer = Dealer::new(Arc::clone(&store) as Arc<dyn Store>, world.clone(), key, Decks::OsEntropy);
-    let mut ways: [(&str, Vec<HandQuery>); 4] = [
+    let mut cases: [(&str, Vec<HandQuery>); 4] = [
         ("my last 50 hands", Vec::new()),
         ("the same, five years ago", Vec::new()),
         ("this table's last 50 hands", Vec::new()),
@@ -52,25 +52,25 @@ async fn main() {
     for number in 0..TABLES {
         let is_old = number % 2;
         let table = TableId(world.random().expect("random"));
-        let players: Vec<PlayerId> = (1..=PLAYERS).map(|seat| player(table, seat)).collect();
-        let hand = play(&dealer, table, &players).await;
+        let players: Vec<PlayerId> = (1..=PLAYERS).map(|seat| player_id(table, seat)).collect();
+        let hand = send_request(&dealer, table, &players).await;
         let records = store.hand(hand).await.expect("its records").records;
-        for ago in 1..=PLAYED {
+        for ago in 1..=HANDS_PER_TABLE {
             let at = Micros(world.now() - ago * DAY - i64::from(is_old) * 5 * 365 * DAY);
-            play_again(&mut owner, (hand, &records), at, ago).await;
+            store_backdated_copy(&mut owner, (hand, &records), at, ago).await;
         }
-        let of = |player| HandQuery { player: Some(player), ..HandQuery::default() };
-        ways[usize::from(is_old)].1.extend(players.into_iter().map(of));
-        ways[2 + usize::from(is_old)].1.push(HandQuery { table: Some(table), ..HandQuery::default() });
+        let by_player = |player| HandQuery { player: Some(player), ..HandQuery::default() };
+        cases[usize::from(is_old)].1.extend(players.into_iter().map(by_player));
+        cases[2 + usize::from(is_old)].1.push(HandQuery { table: Some(table), ..HandQuery::default() });
     }
     // Time each kind of query. Every page includes older hands as well as the hand that was just played.
-    for (name, queries) in ways {
+    for (name, queries) in cases {
         let mut times = Vec::new();
         for query in queries.iter().cycle().take(queries.len().max(200)) {
-            let begun = Stopwatch::start();
-            let page = dealer.list_hands(query, None, PAGE).await.expect("a page");
-            times.push(begun.elapsed());
-            assert_eq!(page.hands.len(), PAGE as usize, "{query:?}");
+            let stopwatch = Stopwatch::start();
+            let page = dealer.list_hands(query, None, PAGE_SIZE).await.expect("a page");
+            times.push(stopwatch.elapsed());
+            assert_eq!(page.hands.len(), PAGE_SIZE as usize, "{query:?}");
         }
         times.sort();
         let at = |percent: usize| times[(times.len() - 1) * percent / 100].as_secs_f64() * 1000.0;
@@ -80,7 +80,7 @@ async fn main() {
 }
 
 /// Generates the hands of each month that has not been filled yet.
-async fn fill(owner: &mut PgConnection) {
+async fn fill_missing_months(owner: &mut PgConnection) {
     let hands: i32 = std::env::args().find_map(|arg| arg.parse().ok()).unwrap_or(HANDS_A_MONTH);
     println!("filling {MONTHS} months with {hands} hands each");
     sqlx::raw_sql(include_str!("hand_lists.sql")).execute(&mut *owner).await.expect("a function");
@@ -97,12 +97,12 @@ async fn fill(owner: &mut PgConnection) {
     sqlx::raw_sql("VACUUM ANALYZE").execute(owner).await.expect("statistics");
 }
 
-fn player(table: TableId, seat: u8) -> PlayerId {
+fn player_id(table: TableId, seat: u8) -> PlayerId {
     PlayerId::new(&format!("{table}-{seat}")).expect("an id")
 }
 
 /// Creates a table, seats `players` and plays one hand.
-async fn play(dealer: &Dealer, table: TableId, players: &[PlayerId]) -> HandId {
+async fn send_request(dealer: &Dealer, table: TableId, players: &[PlayerId]) -> HandId {
     let chips = |units| Chips::new(units).expect("chips");
     let stakes = Stakes::new(chips(2), chips(5), chips(20)).expect("stakes");
     let settings = Settings::new(stakes, Preset::Pokerstars.rules());
@@ -136,7 +136,7 @@ async fn play(dealer: &Dealer, table: TableId, players: &[PlayerId]) -> HandId {
 }
 
 /// Stores a copy of a hand, backdated to `at`.
-async fn play_again(owner: &mut PgConnection, (hand, records): (HandId, &[Sealed]), at: Micros, ago: i64) {
+async fn store_backdated_copy(owner: &mut PgConnection, (hand, records): (HandId, &[Sealed]), at: Micros, ago: i64) {
     let played = PlayedHand::replay(hand, records).expect("a whole hand");
     let mut id = HandId::first_at(at);
     id.0[6..].copy_from_slice(&hand.0[6..]);

@@ -17,12 +17,12 @@ use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
 use razz_dealer::world::Stopwatch;
 use serde_json::json;
-use support::command::{Serve, command_of, lines_in_time};
-use support::sixes::{self, AT_ONCE, Done, Sixes, seated, sent};
+use support::command::{ServeProcess, command_for, lines_with_timeout};
+use support::six_max::{self, NO_DELAY, Reply, SixMaxTable, send_ok, set_up_table};
 
 const TABLES: u8 = 64;
 const ROUNDS: usize = 5;
-const RUN: Duration = Duration::from_secs(4);
+const RUN_TIME: Duration = Duration::from_secs(4);
 
 struct JsonClient {
     http: HttpClient<HttpConnector, Full<Bytes>>,
@@ -31,7 +31,7 @@ struct JsonClient {
 }
 
 impl JsonClient {
-    fn new(serve: &Serve, is_http2: bool) -> JsonClient {
+    fn new(serve: &ServeProcess, is_http2: bool) -> JsonClient {
         let mut connector = HttpConnector::new();
         connector.set_nodelay(true);
         let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
@@ -42,7 +42,7 @@ impl JsonClient {
         }
     }
 
-    async fn act(&self, act: &pb::ActRequest) -> Done {
+    async fn act(&self, act: &pb::ActRequest) -> Reply {
         let body = json!({
             "handId": act.hand_id,
             "playerId": act.player_id,
@@ -55,49 +55,49 @@ impl JsonClient {
         let text = response.collect().await.expect("a body").to_bytes();
         let message =
             DynamicMessage::deserialize(self.response.clone(), &mut serde_json::Deserializer::from_slice(&text));
-        Done::hand(message.expect("no error").transcode_to::<pb::ActResponse>().expect("the same type").hand)
+        Reply::with_hand(message.expect("no error").transcode_to::<pb::ActResponse>().expect("the same type").hand)
     }
 }
 
 struct Table {
-    requests: Sixes,
+    requests: SixMaxTable,
     bots: Bots,
-    last: Done,
+    last: Reply,
 }
 
 impl Table {
-    /// Plays hands for `RUN`, and returns the number of actions. Deals always use gRPC.
+    /// Plays hands for `RUN_TIME`, and returns the number of actions. Deals always use gRPC.
     async fn play(&mut self, mut grpc: Client, json: Option<&JsonClient>) -> u32 {
         let (start, mut actions) = (Stopwatch::start(), 0);
-        while start.elapsed() < RUN {
-            let request = sixes::next(&mut self.requests, &mut self.bots, &self.last);
-            actions += u32::from(matches!(request, sixes::Request::Act(_)));
+        while start.elapsed() < RUN_TIME {
+            let request = six_max::next_request(&mut self.requests, &mut self.bots, &self.last);
+            actions += u32::from(matches!(request, six_max::Request::Act(_)));
             self.last = match (&request, json) {
-                (sixes::Request::Act(act), Some(json)) => json.act(act).await,
-                _ => sent(&mut grpc, &request).await,
+                (six_max::Request::Act(act), Some(json)) => json.act(act).await,
+                _ => send_ok(&mut grpc, &request).await,
             };
         }
         actions
     }
 }
 
-fn cpu_micros(serve: &Serve) -> f64 {
+fn cpu_micros(serve: &ServeProcess) -> f64 {
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", serve.pid())).expect("a process");
     let user_and_system = stat.rsplit_once(") ").expect("its name").1.split(' ').skip(11).take(2);
     user_and_system.map(|ticks| 10_000.0 * ticks.parse::<f64>().expect("a number")).sum()
 }
 
 fn sandbox_start_millis(dealer: &str) -> f64 {
-    let (start, mut command) = (Stopwatch::start(), command_of(dealer, &["sandbox", "--until-stdin-closes"]));
+    let (start, mut command) = (Stopwatch::start(), command_for(dealer, &["sandbox", "--until-stdin-closes"]));
     let mut sandbox =
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().expect("started");
-    lines_in_time(sandbox.stdout.take().expect("a pipe")).next().expect("the address");
+    lines_with_timeout(sandbox.stdout.take().expect("a pipe")).next().expect("the address");
     let millis = start.elapsed().as_secs_f64() * 1000.0;
     assert!(sandbox.wait().expect("it ends").success());
     millis
 }
 
-fn spread(mut values: [f64; ROUNDS]) -> String {
+fn format_median_and_range(mut values: [f64; ROUNDS]) -> String {
     values.sort_by(f64::total_cmp);
     format!("{:.2} ({:.2} to {:.2})", values[ROUNDS / 2], values[0], values[ROUNDS - 1])
 }
@@ -106,18 +106,21 @@ fn spread(mut values: [f64; ROUNDS]) -> String {
 async fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).filter(|word| word != "--bench").collect();
     let [dealer, url] = &arguments[..] else { return println!("expected DEALER and the URL of an empty database") };
-    println!("start of the sandbox: {} ms", spread([dealer.as_str(); ROUNDS].map(sandbox_start_millis)));
+    println!(
+        "start of the sandbox: {} ms",
+        format_median_and_range([dealer.as_str(); ROUNDS].map(sandbox_start_millis))
+    );
     let folder = tempfile::tempdir().expect("a folder");
     let key = folder.path().join("key").display().to_string();
-    assert!(command_of(dealer, &["keys", "new", &key]).output().expect("started").status.success());
-    let mut command = command_of(dealer, &["serve", "--listen=127.0.0.1:0", "--http-json", "--log-json", "--migrate"]);
+    assert!(command_for(dealer, &["keys", "new", &key]).output().expect("started").status.success());
+    let mut command = command_for(dealer, &["serve", "--listen=127.0.0.1:0", "--http-json", "--log-json", "--migrate"]);
     command.args(["--database", url, "--key-file", &key]);
-    let serve = Serve::spawn(command);
+    let serve = ServeProcess::spawn(command);
     let (mut grpc, mut tables) = (serve.client().await, Vec::new());
     for number in 0..TABLES {
-        let mut requests = Sixes::new(number, 1_000_000, AT_ONCE);
-        seated(&mut grpc, &mut requests).await;
-        let last = sent(&mut grpc, &requests.deal(1)).await;
+        let mut requests = SixMaxTable::new(number, 1_000_000, NO_DELAY);
+        set_up_table(&mut grpc, &mut requests).await;
+        let last = send_ok(&mut grpc, &requests.deal(1)).await;
         tables.push(Table { requests, bots: Bots::new(number.into()), last });
     }
     let [http1, http2] = [false, true].map(|is_http2| JsonClient::new(&serve, is_http2));
@@ -133,6 +136,10 @@ async fn main() {
     }
     for (side, (name, _)) in sides.iter().enumerate() {
         let (cost, ratio) = (rounds.map(|costs| costs[side]), rounds.map(|costs| costs[side] / costs[0]));
-        println!("{name}: {} µs of CPU per action, ratio {}", spread(cost), spread(ratio));
+        println!(
+            "{name}: {} µs of CPU per action, ratio {}",
+            format_median_and_range(cost),
+            format_median_and_range(ratio)
+        );
     }
 }

@@ -16,14 +16,14 @@ use razz_dealer::world::World;
 /// The number of concurrent callers.
 const CALLERS: u32 = 128;
 /// The number of consecutive tables over which latency is averaged.
-const SAMPLE: u32 = 2_000;
+const SAMPLE_TABLES: u32 = 2_000;
 
 fn main() {
     let tables = std::env::args().filter_map(|arg| arg.parse().ok()).next_back().unwrap_or(100_000);
-    tokio::runtime::Runtime::new().expect("a runtime").block_on(measure(tables));
+    tokio::runtime::Runtime::new().expect("a runtime").block_on(time_all_reports(tables));
 }
 
-async fn measure(tables: u32) {
+async fn time_all_reports(tables: u32) {
     let folder = tempfile::tempdir().expect("a folder");
     let store = Arc::new(SqliteStore::open(&folder.path().join("open.db")).await.expect("a store"));
     let limits = Limits { cache_bytes: 1024 * 1024 * 1024, ..Limits::default() };
@@ -33,42 +33,42 @@ async fn measure(tables: u32) {
     for seat in 1..=6 {
         for caller in 0..CALLERS {
             let chips = Chips::new(1_000_000_000).expect("chips");
-            dealer.deposit(player(caller, seat), chips, &context("in")).await.expect("a deposit");
+            dealer.deposit(player_id(caller, seat), chips, &context("in")).await.expect("a deposit");
         }
     }
-    let before = resident();
+    let before = resident_mib();
     println!("{before:.1} MiB resident before the first table");
-    let mut made = 0;
-    for step in [SAMPLE.min(tables / 2), tables / 2, tables] {
-        open(&dealer, made, step).await;
-        made = step;
-        let mib = resident() - before;
-        println!("{made} open hands: {mib:.1} MiB more, {:.0} bytes each", mib * 1024.0 * 1024.0 / f64::from(made));
+    let mut opened = 0;
+    for step in [SAMPLE_TABLES.min(tables / 2), tables / 2, tables] {
+        open_hands(&dealer, opened, step).await;
+        opened = step;
+        let mib = resident_mib() - before;
+        println!("{opened} open hands: {mib:.1} MiB more, {:.0} bytes each", mib * 1024.0 * 1024.0 / f64::from(opened));
     }
-    let sample = SAMPLE.min(tables / 2);
+    let sample = SAMPLE_TABLES.min(tables / 2);
     for round in 0..3 {
-        let first = acts(&dealer, 0, sample, round).await;
-        let last = acts(&dealer, tables - sample, tables, round).await;
+        let first = mean_action_micros(&dealer, 0, sample, round).await;
+        let last = mean_action_micros(&dealer, tables - sample, tables, round).await;
         println!("a look and an act at the first {sample} tables: {first:.1} us, at the last: {last:.1} us");
     }
     store.close().await;
 }
 
 /// Creates the tables numbered `from..to`, each with six players and an open hand.
-async fn open(dealer: &Arc<Dealer>, from: u32, to: u32) {
+async fn open_hands(dealer: &Arc<Dealer>, from: u32, to: u32) {
     let mut callers = tokio::task::JoinSet::new();
     for caller in 0..CALLERS {
         let dealer = Arc::clone(dealer);
         callers.spawn(async move {
             for number in (from..to).filter(|number| number % CALLERS == caller) {
-                let table = table(number);
+                let table = table_id(number);
                 dealer.create_table(table, settings().into(), &context("make")).await.expect("a table");
                 for seat in 1..=6 {
                     let chips = Chips::new(1_000).expect("chips");
-                    let sit = TableCommand::TakeSeat { seat: Seat::new(seat), player: player(caller, seat), chips };
+                    let sit = TableCommand::TakeSeat { seat: Seat::new(seat), player: player_id(caller, seat), chips };
                     dealer.change_table(table, sit, &context(&format!("sit{seat}"))).await.expect("a seat");
                 }
-                play(&dealer, number, "deal", &TableRequest::Deal { hand: 1 }).await;
+                send_request(&dealer, number, "deal", &TableRequest::Deal { hand: 1 }).await;
             }
         });
     }
@@ -76,24 +76,24 @@ async fn open(dealer: &Arc<Dealer>, from: u32, to: u32) {
 }
 
 /// Returns the average time, in microseconds, that a single caller needs to read a hand and act in it.
-async fn acts(dealer: &Dealer, from: u32, to: u32, round: u32) -> f64 {
+async fn mean_action_micros(dealer: &Dealer, from: u32, to: u32, round: u32) -> f64 {
     let clock = World::system();
     let start = clock.now();
     for number in from..to {
-        let hand = dealer.table(table(number), &Viewer::Public).await.expect("a table").hand.expect("a hand");
+        let hand = dealer.table(table_id(number), &Viewer::Public).await.expect("a table").hand.expect("a hand");
         let to_act = hand.view.seats.iter().find(|seat| Some(seat.seat) == hand.view.legal.seat);
         let player = to_act.expect("somebody must act").player.clone();
         let action = hand.view.legal.offers().last().expect("something is legal").action;
-        let order = TableRequest::Act { hand: 1, player, action, expected_seq: Some(hand.tip.seq.0) };
-        play(dealer, number, &format!("act{round}"), &order).await;
+        let request = TableRequest::Act { hand: 1, player, action, expected_seq: Some(hand.tip.seq.0) };
+        send_request(dealer, number, &format!("act{round}"), &request).await;
     }
     #[expect(clippy::cast_precision_loss, reason = "microseconds of a few seconds")]
     let micros = (clock.now() - start) as f64;
     micros / f64::from(to - from)
 }
 
-async fn play(dealer: &Dealer, number: u32, id: &str, order: &TableRequest) {
-    dealer.play(table(number), &context(id), order, &Viewer::Public).await.expect("played");
+async fn send_request(dealer: &Dealer, number: u32, id: &str, request: &TableRequest) {
+    dealer.play(table_id(number), &context(id), request, &Viewer::Public).await.expect("played");
 }
 
 fn context(id: &str) -> RequestContext {
@@ -101,13 +101,13 @@ fn context(id: &str) -> RequestContext {
     RequestContext { request_id, actor: "bench".to_owned(), caller: String::new(), trace: String::new(), hand: None }
 }
 
-fn table(number: u32) -> TableId {
+fn table_id(number: u32) -> TableId {
     let mut id = [0; 16];
     id[..4].copy_from_slice(&number.to_be_bytes());
     TableId(id)
 }
 
-fn player(caller: u32, seat: u8) -> PlayerId {
+fn player_id(caller: u32, seat: u8) -> PlayerId {
     PlayerId::new(&format!("0198c0de-0000-7000-8000-{caller:08x}{seat:04x}")).expect("a player id")
 }
 
@@ -119,7 +119,7 @@ fn settings() -> Settings {
 }
 
 /// Returns the resident memory of this process in MiB, as Linux reports it.
-fn resident() -> f64 {
+fn resident_mib() -> f64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
     let kib: f64 = line.and_then(|line| line.split_whitespace().next()?.parse().ok()).unwrap_or_default();

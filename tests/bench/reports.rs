@@ -9,7 +9,7 @@
 use jiff::tz::TimeZone;
 use razz_dealer::engine::{Currency, Micros, PlayerId};
 use razz_dealer::evidence::Head;
-use razz_dealer::lab::room::{Bond, Plan, SESSION_HANDS, player_id};
+use razz_dealer::lab::room::{Plan, Relationship, SESSION_HANDS, player_id};
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::suspicion::Detector;
@@ -32,32 +32,33 @@ const START: i64 = (20_000 * 1440 + 1) * MINUTE;
 
 #[tokio::main]
 async fn main() {
-    let pairs = vec![Bond::SoftPlay];
+    let pairs = vec![Relationship::SoftPlay];
     let plan = Plan { seed: 1, players: 200, hands: 1_000_000, pairs, shared_hands: 10_000, cheating: 1.0 };
-    let hands: Vec<Facts> = plan.play().map(|(hand, events)| Facts::of(&hand, &events)).collect();
+    let hands: Vec<Facts> = plan.play().map(|(hand, events)| Facts::from_hand(&hand, &events)).collect();
     let folder = tempfile::tempdir().expect("a folder");
-    run("SQLite", &SqliteStore::open(&folder.path().join("reports.db")).await.expect("a store"), &hands).await;
+    measure_load("SQLite", &SqliteStore::open(&folder.path().join("reports.db")).await.expect("a store"), &hands).await;
     if let Some(url) = std::env::args().find(|arg| arg.starts_with("postgres")) {
         migrate(&PostgresSettings::new(&url)).await.expect("a schema");
-        run("Postgres", &PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store"), &hands).await;
+        measure_load("Postgres", &PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store"), &hands)
+            .await;
     }
 }
 
-async fn run(name: &str, store: &dyn LogStore, hands: &[Facts]) {
+async fn measure_load(name: &str, store: &dyn LogStore, hands: &[Facts]) {
     let (store, mut now) = (store.reports().expect("reports"), START);
     for (round, hands) in (1..).zip(hands.chunks(100_000)) {
         for shift in hands.chunks(TABLES * SESSION_HANDS) {
-            now = add_shift(store, shift, now).await;
+            now = add_sessions(store, shift, now).await;
         }
         if [1, 10].contains(&round) {
             println!("{name}, {} hands", round * hands.len());
-            measure(store, &Period::new(Some(Micros(START)), Some(Micros(now)))).await;
+            time_all_reports(store, &Period::new(Some(Micros(START)), Some(Micros(now)))).await;
         }
     }
 }
 
 /// Adds one session at each table to the reports, and returns the time at which the sessions end.
-async fn add_shift(store: &dyn ReportStore, hands: &[Facts], mut now: i64) -> i64 {
+async fn add_sessions(store: &dyn ReportStore, hands: &[Facts], mut now: i64) -> i64 {
     let cursor = store.report_cursor().await.expect("a cursor");
     let (mut batch, mut index) = (Batch::default(), cursor.head.size);
     let mut next = |table: u8, at: i64| {
@@ -73,7 +74,14 @@ async fn add_shift(store: &dyn ReportStore, hands: &[Facts], mut now: i64) -> i6
                 batch.seats.extend(facts.players().map(|player| seat(player, next(table, now), SeatChange::Taken)));
             }
             let stamp = next(table, now);
-            count::hand(&mut batch, &Currency::default(), stamp, HandId::first_at(stamp.at), stamp.index, facts);
+            count::add_settled_hand(
+                &mut batch,
+                &Currency::default(),
+                stamp,
+                HandId::first_at(stamp.at),
+                stamp.index,
+                facts,
+            );
             if number + 1 == SESSION_HANDS {
                 batch.seats.extend(facts.players().map(|player| seat(player, next(table, now), SeatChange::Left)));
             }
@@ -84,33 +92,33 @@ async fn add_shift(store: &dyn ReportStore, hands: &[Facts], mut now: i64) -> i6
     now
 }
 
-async fn measure(store: &dyn ReportStore, period: &Period) {
-    let (snapshot, currency) = (Snapshot::of(store, 0).await.expect("a snapshot"), &Currency::default());
+async fn time_all_reports(store: &dyn ReportStore, period: &Period) {
+    let (snapshot, currency) = (Snapshot::load(store, 0).await.expect("a snapshot"), &Currency::default());
     let players = [0, 1].map(|number| PlayerId::new(&player_id(number)).expect("an id"));
     let by_day = Grouping::Day(TimeZone::get("Europe/Berlin").expect("a zone"));
     for (name, by) in
         [("rake by day", by_day), ("rake by table", Grouping::Table), ("rake by player", Grouping::Player)]
     {
-        time(name, async || snapshot.rake(currency, period, &by).await.expect("a report").total.hands).await;
+        time_report(name, async || snapshot.rake(currency, period, &by).await.expect("a report").total.hands).await;
     }
-    time("all sessions of a player", async || {
+    time_report("all sessions of a player", async || {
         let mut sessions = snapshot.sessions(currency, &players[0], period).await.expect("sessions");
         snapshot.add_hands(&players[0], &mut sessions).await.expect("hands");
         sessions.iter().map(|session| session.played.hands).sum::<i64>()
     })
     .await;
     let pair = async || snapshot.pair(currency, players.each_ref(), period).await.expect("a report").hands.len();
-    time("a pair", pair).await;
+    time_report("a pair", pair).await;
     for (name, table) in [("results", None), ("results of a table", Some(TableId([1; 16])))] {
         let selection = snapshot.select(currency, table, period);
-        time(name, async || snapshot.results(&selection).await.expect("results").total.played.hands).await;
+        time_report(name, async || snapshot.results(&selection).await.expect("results").total.played.hands).await;
     }
-    time("quick losses", async || snapshot.quick_losses(currency, period).await.expect("a list").hands).await;
-    time("suspicious pairs", async || {
+    time_report("quick losses", async || snapshot.quick_losses(currency, period).await.expect("a list").hands).await;
+    time_report("suspicious pairs", async || {
         let (mut scan, mut detector) = (snapshot.scan(currency, period), Detector::default());
         while let Some(hands) = scan.next().await.expect("hands") {
             for (row, facts) in &hands {
-                detector.add(row.hand, facts);
+                detector.add_hand(row.hand, facts);
             }
         }
         detector.finish().hands
@@ -119,7 +127,7 @@ async fn measure(store: &dyn ReportStore, period: &Period) {
 }
 
 /// Runs `work` five times and prints the timings. `work` returns the number of hands that its report covers.
-async fn time<T: std::fmt::Display>(name: &str, work: impl AsyncFn() -> T) {
+async fn time_report<T: std::fmt::Display>(name: &str, work: impl AsyncFn() -> T) {
     let (mut millis, mut hands) = ([0; 5], String::new());
     for run in &mut millis {
         let watch = Stopwatch::start();

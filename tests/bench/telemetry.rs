@@ -16,7 +16,7 @@ use support::command::program;
 use tokio::net::TcpListener;
 
 /// The result of one run.
-struct Run {
+struct Measurement {
     acts_per_second: f64,
     /// The CPU time of the dealer process, in microseconds per action.
     cpu: f64,
@@ -25,17 +25,17 @@ struct Run {
 fn main() {
     let pairs = std::env::args().filter_map(|arg| arg.parse().ok()).next_back().unwrap_or(6);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let collector = runtime.block_on(collect());
+    let collector = runtime.block_on(start_collector());
     let endpoint = format!("http://{collector}");
     let mut ratios = Vec::new();
     for pair in 0..pairs {
         // Alternate which configuration runs first.
         let (without, with) = if pair % 2 == 0 {
-            let without = run(None);
-            (without, run(Some(&endpoint)))
+            let without = measure_load(None);
+            (without, measure_load(Some(&endpoint)))
         } else {
-            let with = run(Some(&endpoint));
-            (run(None), with)
+            let with = measure_load(Some(&endpoint));
+            (measure_load(None), with)
         };
         ratios.push(with.acts_per_second / without.acts_per_second);
         println!(
@@ -54,19 +54,19 @@ fn main() {
 }
 
 /// Starts a collector that discards every export without decoding it, so that it uses as little CPU as possible.
-async fn collect() -> SocketAddr {
+async fn start_collector() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = listener.local_addr().expect("an address");
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let connection = hyper::server::conn::http2::Builder::new(TokioExecutor::new());
-            tokio::spawn(connection.serve_connection(TokioIo::new(stream), hyper::service::service_fn(take)));
+            tokio::spawn(connection.serve_connection(TokioIo::new(stream), hyper::service::service_fn(discard_export)));
         }
     });
     address
 }
 
-async fn take(
+async fn discard_export(
     request: Request<Incoming>,
 ) -> Result<Response<impl hyper::body::Body<Data = Bytes, Error = std::convert::Infallible>>, hyper::Error> {
     let mut body = request.into_body();
@@ -76,14 +76,14 @@ async fn take(
     let mut status = HeaderMap::new();
     status.insert("grpc-status", hyper::header::HeaderValue::from_static("0"));
     // Five zero bytes are the gRPC frame of an empty message.
-    let answer = Full::new(Bytes::from_static(&[0; 5])).with_trailers(std::future::ready(Some(Ok(status))));
-    let mut response = Response::new(answer);
+    let message = Full::new(Bytes::from_static(&[0; 5])).with_trailers(std::future::ready(Some(Ok(status))));
+    let mut response = Response::new(message);
     response.headers_mut().insert("content-type", hyper::header::HeaderValue::from_static("application/grpc"));
     Ok(response)
 }
 
 /// Starts a dealer on a new database, and plays at 64 tables for eight seconds.
-fn run(collector: Option<&str>) -> Run {
+fn measure_load(collector: Option<&str>) -> Measurement {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
     let mut serve = Command::new(program());
@@ -100,21 +100,21 @@ fn run(collector: Option<&str>) -> Run {
     std::thread::spawn(move || log.for_each(drop));
     let mut load = Command::new(program());
     load.args(["load", "--connect", &address, "--tables", "64", "--seconds", "8", "--json"]);
-    let told = load.output().expect("it ends");
-    assert!(told.status.success(), "{}", String::from_utf8_lossy(&told.stderr));
-    let report: Value = serde_json::from_slice(&told.stdout).expect("JSON");
+    let output = load.output().expect("it ends");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
     let acts_per_second = report["acts_per_second"].as_f64().expect("a number");
     // The CPU time includes one second of warm-up, so count the actions of nine seconds.
     let acts = acts_per_second * 9.0;
-    let cpu = cpu_of(serve.id()) / acts;
+    let cpu = process_cpu_micros(serve.id()) / acts;
     let stopped = Command::new("sh").args(["-c", &format!("kill -TERM {}", serve.id())]).status();
     assert!(stopped.expect("a shell").success());
     assert!(serve.wait().expect("gone").success());
-    Run { acts_per_second, cpu }
+    Measurement { acts_per_second, cpu }
 }
 
 /// Returns the CPU time of a process so far, in microseconds. Linux counts it in hundredths of a second.
-fn cpu_of(process: u32) -> f64 {
+fn process_cpu_micros(process: u32) -> f64 {
     let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).expect("the process");
     let (_, fields) = stat.rsplit_once(')').expect("a name in parentheses");
     let used = fields.split_whitespace().skip(11).take(2);

@@ -6,7 +6,7 @@ use razz_dealer::engine::{
 };
 use razz_dealer::fairness::{pledge_of, positions_of};
 use razz_dealer::lab::players::Dice;
-use support::world::{NOW, chips, player};
+use support::random_tables::{NOW, chips, player};
 
 /// A hand dealt from a sorted deck.
 #[derive(Clone)]
@@ -26,10 +26,10 @@ impl CutHand {
         let deck = Deck::new(Card::all().collect::<Vec<_>>().try_into().expect("52 cards")).expect("each card once");
         let mut hand = CutHand { table, deck, dealt: Vec::new() };
         for &seat in seats {
-            hand.change(&TableCommand::TakeSeat { seat: Some(seat), player: player(seat), chips: chips(stack) });
+            hand.change_table(&TableCommand::TakeSeat { seat: Some(seat), player: player(seat), chips: chips(stack) });
             if pledges {
                 // Any pledge works, because the engine does not check a cut against its pledge.
-                hand.change(&TableCommand::PledgeCut { player: player(seat), pledge: pledge_of(&Cut([0; 32])) });
+                hand.change_table(&TableCommand::PledgeCut { player: player(seat), pledge: pledge_of(&Cut([0; 32])) });
             }
         }
         let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
@@ -37,7 +37,7 @@ impl CutHand {
         hand
     }
 
-    fn change(&mut self, command: &TableCommand) {
+    fn change_table(&mut self, command: &TableCommand) {
         let event = self.table.decide(command, NOW).expect("accepted").expect("an event");
         self.table.apply(&event, NOW).expect("what was decided");
     }
@@ -66,7 +66,7 @@ impl CutHand {
 
 /// Plays a hand and returns each seat's cards. The players cut in random order, and take each opportunity to leave or
 /// fold with a probability of `percent`.
-fn cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: &mut Dice) -> PerSeat<Vec<Card>> {
+fn play_and_collect_cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: &mut Dice) -> PerSeat<Vec<Card>> {
     let (mut hand, mut order) = (CutHand::open(seats, 100, cut.is_some()), seats.to_vec());
     dice.shuffle(&mut order);
     for seat in order {
@@ -74,7 +74,7 @@ fn cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: &mut Dice) -> Per
             hand.cut(seat, cut);
         }
         if dice.chance(percent) {
-            hand.change(&TableCommand::LeaveSeat { player: player(seat), after_hand: true });
+            hand.change_table(&TableCommand::LeaveSeat { player: player(seat), after_hand: true });
         }
     }
     while let Some(seat) = hand.table.hand().waits_for() {
@@ -87,17 +87,21 @@ fn cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: &mut Dice) -> Per
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn r47_nobody_changes_a_card_by_folding_or_leaving() {
-    let shifts = |number: u8, is_cut: bool| {
+fn r47_folding_or_leaving_after_cut_changes_no_cards() {
+    let changes_cards = |number: u8, is_cut: bool| {
         let (dice, cut) = (&mut Dice::new(47, number.into()), is_cut.then_some(Cut([number; 32])));
         let mut seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
         dice.shuffle(&mut seats);
         seats.truncate(usize::from(2 + number % 6));
-        let whole = cards(&seats, cut, 0, dice);
-        assert!(seats.iter().all(|&seat| whole[seat].len() == 7));
-        (1..=8).any(|run| cards(&seats, cut, 4 * run, dice).iter().any(|(seat, got)| !whole[seat].starts_with(got)))
+        let baseline = play_and_collect_cards(&seats, cut, 0, dice);
+        assert!(seats.iter().all(|&seat| baseline[seat].len() == 7));
+        (1..=8).any(|run| {
+            play_and_collect_cards(&seats, cut, 4 * run, dice)
+                .iter()
+                .any(|(seat, got)| !baseline[seat].starts_with(got))
+        })
     };
-    assert_eq!((0..240).find(|&number| shifts(number, true)), None);
+    assert_eq!((0..240).find(|&number| changes_cards(number, true)), None);
     // Control: without a cut, the same play does change the cards, unless there are only two players.
-    assert!((0..240).filter(|&number| shifts(number, false)).count() > 180);
+    assert!((0..240).filter(|&number| changes_cards(number, false)).count() > 180);
 }

@@ -3,28 +3,28 @@
 use razz_dealer::engine::{Card, View, Viewer};
 use razz_dealer::lab::players::Dice;
 use razz_dealer::pb;
-use support::low_cards::{message, mismatch};
-use support::played::randoms;
+use support::engine_hands::random_hands;
+use support::low_cards::{find_mismatch, hand_message};
 
-fn one_seat() -> View {
-    let played = randoms(33, false, 1).next().expect("a hand");
+fn single_seat_view() -> View {
+    let played = random_hands(33, false, 1).next().expect("a hand");
     let mut view = View::of(&played.ended.hand, &Viewer::Public, None);
     view.seats.truncate(1);
     view
 }
 
 /// Builds the API message for a hand whose only seat was dealt `cards`. `None` is a hidden card.
-fn holding(mut view: View, cards: &[Option<Card>], common: Option<Card>) -> pb::Hand {
+fn message_with_cards(mut view: View, cards: &[Option<Card>], common: Option<Card>) -> pb::Hand {
     let at = |places: &[usize]| places.iter().filter_map(|&place| *cards.get(place)?).collect::<Vec<_>>();
     let seat = &mut view.seats[0];
     (seat.down, seat.board) = (at(&[0, 1, 6]), at(&[2, 3, 4, 5]));
     seat.down_count = cards.len() - seat.board.len();
     view.common = common;
-    message(view)
+    hand_message(view)
 }
 
 #[test]
-fn r33_low_cards_are_in_the_order_of_the_hands_name() {
+fn r33_low_cards_are_ordered_like_hand_description() {
     let cases = [
         ("before the deal", "", "", ""),
         ("third street", "As 7d 3c", "", "7d 3c As"),
@@ -43,23 +43,23 @@ fn r33_low_cards_are_in_the_order_of_the_hands_name() {
     ];
     for (name, dealt, common, expected) in cases {
         let cards: Vec<_> = dealt.split_whitespace().map(|card| card.parse().ok()).collect();
-        let hand = holding(one_seat(), &cards, common.parse().ok());
+        let hand = message_with_cards(single_seat_view(), &cards, common.parse().ok());
         assert_eq!(hand.players[0].cards.join(" "), dealt, "{name}");
         assert_eq!(hand.players[0].low_cards.join(" "), expected, "{name}");
-        assert_eq!(mismatch(&hand), None, "{name}");
+        assert_eq!(find_mismatch(&hand), None, "{name}");
     }
 }
 
 /// Most of these decks have only a few ranks, because hands with many pairs are rare in a full deck.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn r28_low_cards_are_the_best_choice_on_every_street() {
-    let (view, mut dice) = (one_seat(), Dice::new(28, 5));
+fn r28_low_cards_form_best_hand_on_every_street() {
+    let (view, mut dice) = (single_seat_view(), Dice::new(28, 5));
     for round in 0..3_000 {
         let mut deck: Vec<_> = Card::all().take(4 * (2 + round % 12)).map(Some).collect();
         dice.shuffle(&mut deck);
         for (count, common) in [(3, None), (4, None), (5, None), (6, None), (7, None), (6, deck[6])] {
-            assert_eq!(mismatch(&holding(view.clone(), &deck[..count], common)), None);
+            assert_eq!(find_mismatch(&message_with_cards(view.clone(), &deck[..count], common)), None);
         }
     }
 }

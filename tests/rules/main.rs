@@ -20,9 +20,9 @@ mod suspicion;
 
 use std::time::Duration;
 
-use support::command::{Ended, Running, command_of};
+use support::command::{Process, RunOutput, command_for};
 
 /// Runs `razz-dealer` until it exits. The timeout is long because these tests run at low priority alongside the others.
-fn run(args: &[&str]) -> Ended {
-    Running::spawn(command_of(env!("CARGO_BIN_EXE_razz-dealer"), args)).ended(Duration::from_mins(10))
+fn run_cli(args: &[&str]) -> RunOutput {
+    Process::spawn(command_for(env!("CARGO_BIN_EXE_razz-dealer"), args)).finish(Duration::from_mins(10))
 }

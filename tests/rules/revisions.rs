@@ -9,10 +9,10 @@ use razz_dealer::engine::{
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb::record as pb;
 use razz_dealer::record::HandRecord;
-use support::world::{chips, player};
+use support::random_tables::{chips, player};
 
 /// Returns settings with a rake of one chip for each full 20.
-fn settings() -> Settings {
+fn raked_settings() -> Settings {
     let rake = Some(Rake::new(chips(1), chips(20), [None; 7], false).expect("a rake"));
     let rules = HouseRules { rake, losing_hands: LosingHands::MayMuck, ..Preset::Pokerstars.rules() };
     let clock = Clock { time_to_act_ms: 1000, ..Clock::default() };
@@ -29,7 +29,7 @@ fn opening(rules_revision: u32, number: u64, stacks: &[(u8, u64)]) -> Arc<Openin
     Arc::new(Opening {
         number,
         rules_revision,
-        settings: settings(),
+        settings: raked_settings(),
         dealt_in,
         time_used: Vec::new(),
         bond,
@@ -39,7 +39,7 @@ fn opening(rules_revision: u32, number: u64, stacks: &[(u8, u64)]) -> Arc<Openin
     })
 }
 
-fn run(hand: &mut Hand, deck: &Deck, command: &Command) {
+fn apply_command(hand: &mut Hand, deck: &Deck, command: &Command) {
     for event in decide(hand, deck, command).expect("a legal command") {
         hand.apply(&event).expect("what was decided");
     }
@@ -47,22 +47,26 @@ fn run(hand: &mut Hand, deck: &Deck, command: &Command) {
 
 /// Plays a hand to its end, and returns it with the seats that were asked to show or muck. All players check or call,
 /// except that seat 1 folds when it can if `first_folds` is set. Every choice to show or muck times out.
-fn play(opening: Arc<Opening>, first_folds: bool) -> (Hand, Vec<Seat>) {
+fn play_hand(opening: Arc<Opening>, first_folds: bool) -> (Hand, Vec<Seat>) {
     let (mut hand, deck, mut asked) = (Hand::default(), deck(3, opening.number), Vec::new());
-    run(&mut hand, &deck, &Command::Deal(opening));
+    apply_command(&mut hand, &deck, &Command::Deal(opening));
     while let Some(seat) = hand.waits_for() {
         let folds = (first_folds && seat.number() == 1).then_some(Action::Fold);
         let mut wanted = folds.into_iter().chain([Action::Check, Action::Call, Action::BringIn]);
         let action = wanted.find(|&action| hand.legal().offer(action).is_some());
         asked.extend((hand.due() == Due::Choice(seat)).then_some(seat));
-        run(&mut hand, &deck, &action.map_or(Command::TimeOut, |action| Command::Act { seat, action, to: None }));
+        apply_command(
+            &mut hand,
+            &deck,
+            &action.map_or(Command::TimeOut, |action| Command::Act { seat, action, to: None }),
+        );
     }
     (hand, asked)
 }
 
 /// Every player puts 9 chips into every pot.
 #[test]
-fn r37_equal_stakes_pay_equal_rake_in_the_long_run() {
+fn r37_revision_2_spreads_rake_evenly_over_many_hands() {
     #[rustfmt::skip]
     let cases = [
         // seats                 hands  revision 1                revision 2
@@ -74,7 +78,7 @@ fn r37_equal_stakes_pay_equal_rake_in_the_long_run() {
         let stacks: Vec<_> = seats.iter().map(|&seat| (seat, 100)).collect();
         for (revision, expected) in [(1, old), (2, new)] {
             let parts: Vec<_> =
-                (1..=hands).map(|hand| play(opening(revision, hand, &stacks), false).0.rake_parts()).collect();
+                (1..=hands).map(|hand| play_hand(opening(revision, hand, &stacks), false).0.rake_parts()).collect();
             let paid = |&seat: &u8| parts.iter().map(|parts| parts[Seat::new(seat).expect("a seat")].units()).sum();
             assert_eq!(seats.iter().map(paid).collect::<Vec<i64>>(), expected, "revision {revision}, seats {seats:?}");
         }
@@ -83,9 +87,9 @@ fn r37_equal_stakes_pay_equal_rake_in_the_long_run() {
 
 /// Whenever seat 1 can fold, it contributes least to the pot, and so has the smallest remainder.
 #[test]
-fn r37_odd_chips_go_to_the_largest_remainders() {
+fn r37_revision_2_charges_odd_rake_to_largest_remainders() {
     let stacks = [(1, 100), (2, 100), (3, 100)];
-    let hands = |revision| (1..=30).map(move |number| play(opening(revision, number, &stacks), true).0);
+    let hands = |revision| (1..=30).map(move |number| play_hand(opening(revision, number, &stacks), true).0);
     let first = Seat::new(1).expect("a seat");
     for (revision, expected) in [(1, Chips::ONE), (2, Chips::ZERO)] {
         let folded: Vec<_> = hands(revision).filter(|hand| hand.total_pot() == chips(22)).collect();
@@ -98,16 +102,16 @@ fn r37_odd_chips_go_to_the_largest_remainders() {
 }
 
 #[test]
-fn r38_an_unanswered_show_or_muck_is_no_missed_turn() {
+fn r38_showdown_timeout_is_missed_turn_only_in_revision_1() {
     for (revision, expected) in [(1, 1), (2, 0)] {
-        let (hand, asked) = play(opening(revision, 1, &[(1, 100), (2, 100), (3, 100), (4, 100), (5, 100)]), false);
+        let (hand, asked) = play_hand(opening(revision, 1, &[(1, 100), (2, 100), (3, 100), (4, 100), (5, 100)]), false);
         assert!(!asked.is_empty() && asked.iter().all(|&seat| hand.time_used(seat).missed_turns == expected));
     }
 }
 
 /// The format must change with the revision, because a dealer that only knows format 1 ignores the revision.
 #[test]
-fn a_hand_of_revision_2_is_in_format_2() {
+fn revision_2_hand_requires_record_format_2() {
     use prost::Message;
     let record = |revision| HandRecord {
         events: vec![Event::HandOpened(opening(revision, 1, &[(1, 100), (2, 100)]))],

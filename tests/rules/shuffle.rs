@@ -13,10 +13,10 @@ use razz_dealer::fairness::{DeckSecret, KeyId, SaltsKey, SealError, SealingKey, 
 use razz_dealer::keyfile::{KeyFileError, load_or_create};
 use razz_dealer::world::World;
 
-const TABLE: [u8; 16] = counting(0x10);
+const TABLE: [u8; 16] = ascending_bytes(0x10);
 const HAND: u64 = 7;
 
-const fn counting<const N: usize>(from: u8) -> [u8; N] {
+const fn ascending_bytes<const N: usize>(from: u8) -> [u8; N] {
     let mut bytes = [from; N];
     let mut index = 1;
     while index < N {
@@ -26,17 +26,17 @@ const fn counting<const N: usize>(from: u8) -> [u8; N] {
     bytes
 }
 
-fn in_words(deck: &Deck) -> String {
+fn format_deck(deck: &Deck) -> String {
     deck.order().map(|card| card.to_string()).join(" ")
 }
 
 /// The vectors come from an independent Python program. It implements HKDF and `ChaCha20` from RFC 5869 and RFC 8439,
 /// and was checked against the `cryptography` package.
 #[test]
-fn the_order_of_a_seed_is_frozen() {
+fn deck_order_matches_test_vectors() {
     let vectors = [
         (
-            counting(0),
+            ascending_bytes(0),
             "Qc 2c 7d 8d 3c 3d Js 6s Ks Th 8s 9h 9c Jh 3h Kd 2d 5h Qh 3s As Qd 6h 4s 8c 4h Ac Kc Jd Qs 2h Ah Ad 8h 9s \
              2s Jc 5c 5s 7c 6c 6d 9d Td Tc Kh 5d 7s 7h 4d 4c Ts",
         ),
@@ -53,17 +53,17 @@ fn the_order_of_a_seed_is_frozen() {
         ),
     ];
     for (seed, expected) in vectors {
-        assert_eq!(in_words(&order(&Seed::new(seed))), expected);
+        assert_eq!(format_deck(&order(&Seed::new(seed))), expected);
     }
 }
 
 /// Tries every byte with every number of choices. Each choice must occur equally often, and a rejected byte must cause
 /// another draw.
 #[test]
-fn a_bounded_draw_is_exactly_uniform() {
+fn bounded_draw_is_exactly_uniform() {
     for choices in 1..=u8::MAX {
-        let mut met = vec![0u32; usize::from(choices)];
-        let mut in_vain = 0u32;
+        let mut counts = vec![0u32; usize::from(choices)];
+        let mut rejected = 0u32;
         for byte in 0..=u8::MAX {
             let mut drawn = 0;
             let choice = bounded(choices, || {
@@ -72,19 +72,19 @@ fn a_bounded_draw_is_exactly_uniform() {
                 if drawn == 1 { byte } else { 0 }
             });
             if drawn <= 1 {
-                met[usize::from(choice)] += 1;
+                counts[usize::from(choice)] += 1;
             } else {
                 assert_eq!((drawn, choice), (2, 0), "{choices} choices, byte {byte}");
-                in_vain += 1;
+                rejected += 1;
             }
         }
-        assert!(met.iter().all(|&times| times == met[0] && times > 0), "{choices} choices: {met:?}");
-        assert!(in_vain < u32::from(choices), "{choices} choices: {in_vain} of 256 are thrown away");
+        assert!(counts.iter().all(|&times| times == counts[0] && times > 0), "{choices} choices: {counts:?}");
+        assert!(rejected < u32::from(choices), "{choices} choices: {rejected} of 256 are thrown away");
     }
 }
 
 /// Measures, for each deck position, how unevenly the cards are distributed, as chi-square with 51 degrees of freedom.
-fn spread(shuffles: u32, mut deal: impl FnMut(u32) -> [u8; 52]) -> Vec<f64> {
+fn chi_square_per_position(shuffles: u32, mut deal: impl FnMut(u32) -> [u8; 52]) -> Vec<f64> {
     let mut counts = vec![[0u32; 52]; 52];
     for number in 0..shuffles {
         for (position, card) in deal(number).into_iter().enumerate() {
@@ -98,130 +98,132 @@ fn spread(shuffles: u32, mut deal: impl FnMut(u32) -> [u8; 52]) -> Vec<f64> {
 
 /// The chi-square limit. A fair shuffle has a mean of 51 and a standard deviation of 10, so it practically never
 /// reaches 130 at any of the 52 positions.
-const SPREAD_LIMIT: f64 = 130.0;
+const CHI_SQUARE_LIMIT: f64 = 130.0;
 const SHUFFLES: u32 = 100_000;
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn every_card_is_as_likely_at_every_position() {
-    let spreads = spread(SHUFFLES, |number| {
+fn shuffle_is_uniform_at_every_position() {
+    let chi_squares = chi_square_per_position(SHUFFLES, |number| {
         let mut seed = [0; 32];
         seed[..4].copy_from_slice(&number.to_be_bytes());
         order(&Seed::new(seed)).order().map(Card::index)
     });
-    for (position, spread) in spreads.iter().enumerate() {
-        assert!((10.0..SPREAD_LIMIT).contains(spread), "position {position}: chi-square {spread}");
+    for (position, statistic) in chi_squares.iter().enumerate() {
+        assert!((10.0..CHI_SQUARE_LIMIT).contains(statistic), "position {position}: chi-square {statistic}");
     }
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_biased_shuffle_is_found() {
+fn chi_square_detects_biased_shuffle() {
     let mut rng = ChaCha20Rng::seed_from_u64(1);
     // The classic shuffle bug: swap each position with any position, instead of one that is not yet final.
-    let spreads = spread(SHUFFLES, |_| {
-        let mut cards = counting::<52>(0);
+    let chi_squares = chi_square_per_position(SHUFFLES, |_| {
+        let mut cards = ascending_bytes::<52>(0);
         for place in 0..52 {
             let other = bounded(52, || rng.next_u32().to_le_bytes()[0]);
             cards.swap(place, usize::from(other));
         }
         cards
     });
-    assert!(spreads.iter().any(|&spread| spread > SPREAD_LIMIT), "{spreads:?}");
+    assert!(chi_squares.iter().any(|&statistic| statistic > CHI_SQUARE_LIMIT), "{chi_squares:?}");
 }
 
-fn key() -> SealingKey {
-    SealingKey::new(counting(0x80))
+fn sealing_key() -> SealingKey {
+    SealingKey::new(ascending_bytes(0x80))
 }
 
-fn secret() -> DeckSecret {
-    DeckSecret::Seed(Seed::new(counting(0)))
+fn deck_secret() -> DeckSecret {
+    DeckSecret::Seed(Seed::new(ascending_bytes(0)))
 }
 
-fn dealt(secret: &DeckSecret) -> Deck {
+fn deck_from_secret(secret: &DeckSecret) -> Deck {
     secret.dealt().deck
 }
 
-fn sealed() -> Vec<u8> {
-    seal(&key(), counting(0x40), TABLE, HAND, &secret())
+fn sealed_deck() -> Vec<u8> {
+    seal(&sealing_key(), ascending_bytes(0x40), TABLE, HAND, &deck_secret())
 }
 
-fn why_not(key: &SealingKey, table: [u8; 16], hand: u64, sealed: &[u8]) -> SealError {
+fn open_error(key: &SealingKey, table: [u8; 16], hand: u64, sealed: &[u8]) -> SealError {
     open(key, table, hand, sealed).expect_err("it must not open")
 }
 
 #[test]
-fn a_sealed_deck_opens_to_itself() {
-    let opened = open(&key(), TABLE, HAND, &sealed()).expect("opens");
-    assert!(matches!(&opened, DeckSecret::Seed(seed) if seed.bytes() == &counting(0)), "{opened:?}");
-    assert_eq!(dealt(&opened), order(&Seed::new(counting(0))));
+fn sealed_deck_round_trips() {
+    let opened = open(&sealing_key(), TABLE, HAND, &sealed_deck()).expect("opens");
+    assert!(matches!(&opened, DeckSecret::Seed(seed) if seed.bytes() == &ascending_bytes(0)), "{opened:?}");
+    assert_eq!(deck_from_secret(&opened), order(&Seed::new(ascending_bytes(0))));
 
-    let scripted = DeckSecret::Script { deck: dealt(&secret()), salts: SaltsKey::new(counting(0x20)) };
-    let scripted_sealed = seal(&key(), counting(0x40), TABLE, HAND, &scripted);
-    let opened = open(&key(), TABLE, HAND, &scripted_sealed).expect("opens");
+    let scripted =
+        DeckSecret::Script { deck: deck_from_secret(&deck_secret()), salts: SaltsKey::new(ascending_bytes(0x20)) };
+    let scripted_sealed = seal(&sealing_key(), ascending_bytes(0x40), TABLE, HAND, &scripted);
+    let opened = open(&sealing_key(), TABLE, HAND, &scripted_sealed).expect("opens");
     let DeckSecret::Script { deck, salts } = &opened else { panic!("{opened:?}") };
-    assert_eq!((deck, salts.bytes()), (&dealt(&scripted), &counting(0x20)));
-    assert_eq!(scripted_sealed.len(), sealed().len(), "length tells nothing");
+    assert_eq!((deck, salts.bytes()), (&deck_from_secret(&scripted), &ascending_bytes(0x20)));
+    assert_eq!(scripted_sealed.len(), sealed_deck().len(), "length tells nothing");
 }
 
 /// The expected bytes come from an independent Python implementation of `HChaCha20` (draft-irtf-cfrg-xchacha) and
 /// ChaCha20-Poly1305 (RFC 8439), each checked against its published test vector.
 #[test]
-fn the_sealed_bytes_are_frozen() {
-    let hex = sealed().iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
+fn sealed_deck_matches_test_vector() {
+    let hex = sealed_deck().iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
     let expected = "02028fd79cc503162a3f0f61d0747a19d0404142434445464748494a4b4c4d4e4f5051525354555657\
                     f00c72f658f4f15cfc1a7ed9fda2905b3d57637c165089fadda2ec16594910d61f3c107d2b6d9f7d31\
                     d3e1496e935e5ac111aa14ac3ba470aee497577d66943d41e0e28462dbbc65c5721999e4aec9be4b57\
                     c90ba5ac24838c1871e33b4318d9f725c57962";
     assert_eq!(hex, expected);
-    assert_eq!(key().id().to_string(), "028fd79cc503162a3f0f61d0747a19d0");
+    assert_eq!(sealing_key().id().to_string(), "028fd79cc503162a3f0f61d0747a19d0");
 }
 
 #[test]
-fn a_sealed_deck_that_was_changed_does_not_open() {
-    let whole = sealed();
-    for at in 0..whole.len() {
-        let mut changed = whole.clone();
+fn tampered_sealed_deck_fails_to_open() {
+    let original = sealed_deck();
+    for at in 0..original.len() {
+        let mut changed = original.clone();
         changed[at] ^= 1;
-        let why = why_not(&key(), TABLE, HAND, &changed);
+        let why = open_error(&sealing_key(), TABLE, HAND, &changed);
         match at {
             0 => assert_eq!(why, SealError::UnknownVersion(3)),
             1..17 => {
                 let id = KeyId(changed[1..17].try_into().expect("16 bytes"));
-                assert_eq!(why, SealError::WrongKey { id, given: key().id() });
+                assert_eq!(why, SealError::WrongKey { id, given: sealing_key().id() });
             }
             _ => assert_eq!(why, SealError::Damaged, "byte {at}"),
         }
     }
-    for length in 0..whole.len() {
-        assert_eq!(why_not(&key(), TABLE, HAND, &whole[..length]), SealError::WrongLength(length));
+    for length in 0..original.len() {
+        assert_eq!(open_error(&sealing_key(), TABLE, HAND, &original[..length]), SealError::WrongLength(length));
     }
-    let longer = [&whole[..], &[0]].concat();
-    assert_eq!(why_not(&key(), TABLE, HAND, &longer), SealError::WrongLength(longer.len()));
+    let longer = [&original[..], &[0]].concat();
+    assert_eq!(open_error(&sealing_key(), TABLE, HAND, &longer), SealError::WrongLength(longer.len()));
 }
 
 #[test]
-fn a_sealed_deck_opens_for_its_own_hand_and_key_only() {
+fn sealed_deck_rejects_wrong_table_hand_or_key() {
     let mut other_table = TABLE;
     other_table[15] ^= 1;
-    assert_eq!(why_not(&key(), other_table, HAND, &sealed()), SealError::Damaged);
-    assert_eq!(why_not(&key(), TABLE, HAND + 1, &sealed()), SealError::Damaged);
+    assert_eq!(open_error(&sealing_key(), other_table, HAND, &sealed_deck()), SealError::Damaged);
+    assert_eq!(open_error(&sealing_key(), TABLE, HAND + 1, &sealed_deck()), SealError::Damaged);
 
     let other_key = SealingKey::new([9; 32]);
-    let why = why_not(&other_key, TABLE, HAND, &sealed());
-    assert_eq!(why, SealError::WrongKey { id: key().id(), given: other_key.id() });
+    let why = open_error(&other_key, TABLE, HAND, &sealed_deck());
+    assert_eq!(why, SealError::WrongKey { id: sealing_key().id(), given: other_key.id() });
     // Forging the key ID does not let the other key open the deck.
-    let mut forged = sealed();
+    let mut forged = sealed_deck();
     forged[1..17].copy_from_slice(&other_key.id().0);
-    assert_eq!(why_not(&other_key, TABLE, HAND, &forged), SealError::Damaged);
+    assert_eq!(open_error(&other_key, TABLE, HAND, &forged), SealError::Damaged);
 }
 
 #[test]
-fn nothing_secret_can_be_printed() {
-    assert_eq!(format!("{:?}", Seed::new(counting(0))), "Seed(hidden)");
-    assert_eq!(format!("{:?}", key()), "SealingKey(028fd79cc503162a3f0f61d0747a19d0, hidden)");
-    assert_eq!(format!("{:?}", secret()), "Seed(Seed(hidden))");
-    let scripted = DeckSecret::Script { deck: dealt(&secret()), salts: SaltsKey::new(counting(0)) };
+fn debug_output_hides_seeds_keys_and_decks() {
+    assert_eq!(format!("{:?}", Seed::new(ascending_bytes(0))), "Seed(hidden)");
+    assert_eq!(format!("{:?}", sealing_key()), "SealingKey(028fd79cc503162a3f0f61d0747a19d0, hidden)");
+    assert_eq!(format!("{:?}", deck_secret()), "Seed(Seed(hidden))");
+    let scripted =
+        DeckSecret::Script { deck: deck_from_secret(&deck_secret()), salts: SaltsKey::new(ascending_bytes(0)) };
     assert_eq!(format!("{scripted:?}"), "Script { deck: Deck(hidden), salts: SaltsKey(hidden) }");
 }
 
@@ -235,26 +237,29 @@ fn write_key_file(path: &Path, text: &str) {
 }
 
 #[test]
-fn a_key_file_is_made_once_for_its_owner_only() {
+fn key_file_is_created_once_with_mode_0600() {
     let folder = tempfile::tempdir().expect("a folder");
     let (path, world) = (key_path(&folder), World::scripted(0, 1, 1));
-    let made = load_or_create(&path, &world).expect("makes");
+    let created = load_or_create(&path, &world).expect("makes");
     let text = fs::read_to_string(&path).expect("reads");
     assert_eq!(fs::metadata(&path).expect("is there").permissions().mode() & 0o7777, 0o600);
     assert!(
-        text.starts_with(&format!("razz-dealer-key v1 {} ", made.current().id())) && text.ends_with('\n'),
+        text.starts_with(&format!("razz-dealer-key v1 {} ", created.current().id())) && text.ends_with('\n'),
         "one line"
     );
 
     let read = load_or_create(&path, &world).expect("reads");
-    let sealed = seal(made.current(), [1; 24], TABLE, HAND, &secret());
-    assert_eq!(dealt(&read.open(TABLE, HAND, &sealed).expect("is the same key")), dealt(&secret()));
+    let sealed = seal(created.current(), [1; 24], TABLE, HAND, &deck_secret());
+    assert_eq!(
+        deck_from_secret(&read.open(TABLE, HAND, &sealed).expect("is the same key")),
+        deck_from_secret(&deck_secret())
+    );
     assert_eq!(fs::read_to_string(&path).expect("reads"), text, "never written again");
     assert_eq!(fs::read_dir(folder.path()).expect("lists").count(), 1, "nothing else is left");
 }
 
 #[test]
-fn a_key_file_that_others_may_use_is_refused() {
+fn key_file_accessible_to_others_is_rejected() {
     let folder = tempfile::tempdir().expect("a folder");
     let (path, world) = (key_path(&folder), World::scripted(0, 1, 1));
     load_or_create(&path, &world).expect("makes");
@@ -268,24 +273,24 @@ fn a_key_file_that_others_may_use_is_refused() {
 }
 
 #[test]
-fn a_damaged_key_file_is_refused_and_kept() {
+fn damaged_key_file_is_rejected_and_not_overwritten() {
     let folder = tempfile::tempdir().expect("a folder");
     let (path, world) = (key_path(&folder), World::scripted(0, 1, 1));
-    let made = load_or_create(&path, &world).expect("makes");
-    let whole = fs::read_to_string(&path).expect("reads");
-    let hex = whole.split_whitespace().last().expect("a key").to_owned();
+    let created = load_or_create(&path, &world).expect("makes");
+    let original = fs::read_to_string(&path).expect("reads");
+    let hex = original.split_whitespace().last().expect("a key").to_owned();
     let other_digit = if hex.starts_with('0') { "1" } else { "0" };
     let damaged = [
         String::new(),
         "razz-dealer-key".to_owned(),
-        format!("razz-dealer-key v1 {}", made.current().id()),
-        whole.replace(&hex, &hex[1..]),
-        whole.replace(&hex, &format!("x{}", &hex[1..])),
-        whole.replace(&hex, &format!("{other_digit}{}", &hex[1..])),
-        whole.replace("razz-dealer-key", "other-key"),
-        format!("{whole} more"),
+        format!("razz-dealer-key v1 {}", created.current().id()),
+        original.replace(&hex, &hex[1..]),
+        original.replace(&hex, &format!("x{}", &hex[1..])),
+        original.replace(&hex, &format!("{other_digit}{}", &hex[1..])),
+        original.replace("razz-dealer-key", "other-key"),
+        format!("{original} more"),
         format!("razz-dealer-key {hex}"),
-        whole.repeat(600),
+        original.repeat(600),
     ];
     for text in damaged {
         write_key_file(&path, &text);
@@ -294,13 +299,13 @@ fn a_damaged_key_file_is_refused_and_kept() {
         assert!(!why.to_string().contains(&hex[2..10]), "the key is in no error text");
         assert_eq!(fs::read_to_string(&path).expect("reads"), text, "never overwritten");
     }
-    write_key_file(&path, &whole.replace("v1", "v2"));
+    write_key_file(&path, &original.replace("v1", "v2"));
     let why = load_or_create(&path, &world).expect_err("is refused");
     assert!(matches!(why, KeyFileError::UnknownVersion { found, .. } if found == "v2"));
 }
 
 #[test]
-fn no_key_file_without_entropy_or_folder() {
+fn key_file_creation_fails_without_entropy_or_directory() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = key_path(&folder);
     let why = load_or_create(&path, &World::without_entropy()).expect_err("is refused");
@@ -312,18 +317,18 @@ fn no_key_file_without_entropy_or_folder() {
 }
 
 #[test]
-fn a_scripted_world_is_the_same_every_time() {
-    let told = |seed| {
+fn scripted_clock_and_randomness_are_deterministic() {
+    let sample = |seed| {
         let world = World::scripted(1_000, 10, seed);
         let shared = world.clone();
         let random = [world.random::<32>(), shared.random::<32>()].map(|bytes| bytes.expect("draws"));
         (world.now(), shared.now(), random, world.uuid_v7(1_000).expect("makes"))
     };
-    assert_eq!(told(1), told(1));
-    let (first, second, random, _) = told(1);
+    assert_eq!(sample(1), sample(1));
+    let (first, second, random, _) = sample(1);
     assert_eq!((first, second), (1_000, 1_010));
     assert_ne!(random[0], random[1]);
-    assert_ne!(random, told(2).2);
+    assert_ne!(random, sample(2).2);
     // The length of one draw does not affect the next.
     let world = World::scripted(0, 1, 1);
     world.random::<1000>().expect("draws");
@@ -331,7 +336,7 @@ fn a_scripted_world_is_the_same_every_time() {
 }
 
 #[test]
-fn the_system_world_is_now_and_does_not_repeat() {
+fn system_world_has_plausible_time_and_fresh_randomness() {
     let world = World::system();
     let year = 31_556_952_000_000;
     assert!((55 * year..500 * year).contains(&world.now()), "{}", world.now());
@@ -340,7 +345,7 @@ fn the_system_world_is_now_and_does_not_repeat() {
 }
 
 #[test]
-fn a_made_id_is_a_uuid_of_version_7_and_sorts_by_time() {
+fn generated_ids_are_uuid_v7_and_sort_by_time() {
     let world = World::system();
     let id = |micros: i64| world.uuid_v7(1_700_000_000_000_000 + micros).expect("makes");
     let ids: Vec<[u8; 16]> = (0..100).map(|millis| id(millis * 1000)).collect();

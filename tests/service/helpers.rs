@@ -3,17 +3,17 @@
 use std::time::Duration;
 
 use razz_dealer::store::Store;
-use support::faults::{Fault, Faulty};
-use support::house::{Ground, player};
+use support::faults::{Fault, FaultyStore};
+use support::test_dealer::{TestDb, player};
 use support::wait::{eventually_blocking, eventually_within};
 
-const SHORT: Duration = Duration::from_millis(20);
+const SHORT_TIMEOUT: Duration = Duration::from_millis(20);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_faulty_store_keeps_the_signed_log_and_the_check_of_durability() {
-    let ground = Ground::server().await;
-    let store = Faulty::new(ground.store().await, Fault::Waits, 0);
+async fn faulty_store_forwards_signed_log_and_durability_check() {
+    let db = TestDb::postgres().await;
+    let store = FaultyStore::new(db.store().await, Fault::Block, 0);
     let (log, parts) = (store.log().expect("the signed log"), store.parts());
     assert!(parts.log_audit.and(parts.reports).and(parts.webhooks).and(parts.wallet_lists).is_some());
     assert!(log.audit().and(log.reports()).and(log.webhooks()).and(store.wallet_lists()).is_some(), "older accessors");
@@ -25,12 +25,12 @@ async fn a_faulty_store_keeps_the_signed_log_and_the_check_of_durability() {
 
 #[test]
 #[should_panic(expected = "for a flush; last seen: a pair")]
-fn a_wait_ends_and_says_what_it_saw() {
-    eventually_blocking(SHORT, "a flush", || Err::<(), _>("a pair"));
+fn eventually_times_out_and_reports_last_value() {
+    eventually_blocking(SHORT_TIMEOUT, "a flush", || Err::<(), _>("a pair"));
 }
 
 #[tokio::test]
 #[should_panic(expected = "for an answer")]
-async fn a_wait_ends_although_its_check_hangs() {
-    eventually_within(SHORT, "an answer", std::future::pending::<bool>).await;
+async fn eventually_times_out_when_its_check_hangs() {
+    eventually_within(SHORT_TIMEOUT, "an answer", std::future::pending::<bool>).await;
 }

@@ -16,25 +16,26 @@ use tokio::task::{JoinSet, LocalSet};
 
 use crate::caller::Caller;
 use crate::fleet::{Fleet, STEP};
-use crate::scheduler::Connected;
+use crate::scheduler::SimulatedStore;
 use crate::tables::TABLES;
 
 /// Compares each caught-up table with a fully loaded one, for all dealers of a run.
 #[derive(Default)]
-pub struct Checker {
+pub struct CatchUpChecker {
     /// The rows that a full load would have returned at the time of the last completed catch-up read.
     rows: Mutex<Option<(StoredTable, StoredHand)>>,
     pub compared: AtomicU64,
     /// Whether to inject a bug that returns new records without their age.
-    forgets_age: AtomicBool,
+    drops_age: AtomicBool,
 }
 
-impl Checker {
-    pub fn observe(self: &Arc<Checker>, dealer: &Arc<Dealer>) {
+impl CatchUpChecker {
+    pub fn observe(self: &Arc<CatchUpChecker>, dealer: &Arc<Dealer>) {
         let (checker, weak) = (Arc::clone(self), Arc::downgrade(dealer));
         dealer.observe_catch_ups(move |caught_up| {
             let (table, hand) = checker.rows.lock().expect("no panic").take().expect("a read before each catch-up");
-            let loaded = weak.upgrade().expect("a running dealer").table_from(&table, &hand).now_or_never().flatten();
+            let loaded =
+                weak.upgrade().expect("a running dealer").table_from_rows(&table, &hand).now_or_never().flatten();
             assert_eq!(Some(caught_up), loaded, "a caught-up table differs from a loaded one");
             checker.compared.fetch_add(1, Ordering::Relaxed);
         });
@@ -42,7 +43,7 @@ impl Checker {
 }
 
 #[async_trait]
-impl CatchUp for Connected {
+impl CatchUp for SimulatedStore {
     async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
         let read = async {
             let stored = self.store.table(table).await?;
@@ -51,7 +52,7 @@ impl CatchUp for Connected {
         };
         let (mut progress, rows) = self.read(read).await?;
         *self.checker.rows.lock().expect("no panic") = rows;
-        if let Some(progress) = progress.as_mut().filter(|_| self.checker.forgets_age.load(Ordering::Relaxed)) {
+        if let Some(progress) = progress.as_mut().filter(|_| self.checker.drops_age.load(Ordering::Relaxed)) {
             progress.added.idle = std::time::Duration::ZERO;
         }
         Ok(progress)
@@ -59,17 +60,17 @@ impl CatchUp for Connected {
 }
 
 /// Runs three dealers at the cash tables. Returns the number of catch-ups and the number of lost commits.
-fn run(seed: u64, forgets_age: bool) -> (u64, usize) {
+fn run_with_failovers(seed: u64, drops_age: bool) -> (u64, usize) {
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime");
     LocalSet::new().block_on(&runtime, async {
         let (fleet, mut dice) = (Rc::new(Fleet::new(seed, 3)), Dice::new(seed, 0));
-        fleet.checker.forgets_age.store(forgets_age, Ordering::Relaxed);
+        fleet.checker.drops_age.store(drops_age, Ordering::Relaxed);
         fleet.store.data().journal = Some(Vec::new());
         let mut callers = JoinSet::new();
         for (table, kind) in (1..).zip(&TABLES[..3]) {
             let mut caller = Caller::new(&fleet, seed, table, *kind);
-            callers.spawn_local(async move { caller.play_through_losses(400).await });
+            callers.spawn_local(async move { caller.play_with_data_loss(400).await });
         }
         let mut lost = 0;
         while !callers.is_empty() {
@@ -92,15 +93,15 @@ fn run(seed: u64, forgets_age: bool) -> (u64, usize) {
 }
 
 #[test]
-fn a_caught_up_table_equals_a_loaded_one_although_failovers_lose_records() {
+fn caught_up_table_equals_full_load_despite_lossy_failovers() {
     for seed in 1..=support::sample::size("RAZZ_SIMULATION_FAILOVER_RUNS", 1, 5) {
-        let (compared, lost) = run(seed, false);
+        let (compared, lost) = run_with_failovers(seed, false);
         assert!(compared > 100 && lost > 20, "seed {seed} has only {compared} catch-ups and {lost} lost commits");
     }
 }
 
 #[test]
 #[should_panic = "a caught-up table differs from a loaded one"]
-fn a_planted_mistake_is_found() {
-    run(1, true);
+fn catch_up_checker_detects_injected_bug() {
+    run_with_failovers(1, true);
 }

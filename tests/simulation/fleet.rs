@@ -12,10 +12,10 @@ use razz_dealer::tlog::LogError;
 use razz_dealer::world::World;
 use tokio::sync::{Notify, oneshot};
 
-use crate::catch_up::Checker;
+use crate::catch_up::CatchUpChecker;
 use crate::log::KEY;
 use crate::memory::MemoryStore;
-use crate::scheduler::{Connected, Scheduler};
+use crate::scheduler::{Scheduler, SimulatedStore};
 
 /// The time by which the dealers' timers advance in one simulation step.
 pub const STEP: Duration = Duration::from_micros(150);
@@ -24,15 +24,15 @@ pub const STEP: Duration = Duration::from_micros(150);
 pub struct Fleet {
     pub store: Arc<MemoryStore>,
     pub scheduler: Arc<Scheduler>,
-    pub checker: Arc<Checker>,
-    dealers: Vec<Slot>,
+    pub checker: Arc<CatchUpChecker>,
+    dealers: Vec<DealerSlot>,
     seed: u64,
 }
 
 /// A dealer and the calls that are waiting for its response.
-struct Slot {
+struct DealerSlot {
     dealer: Mutex<Arc<Dealer>>,
-    calls: Mutex<Calls>,
+    calls: Mutex<InFlightCalls>,
     tick: Notify,
     log_tick: Notify,
 }
@@ -40,14 +40,14 @@ struct Slot {
 /// A dealer's in-flight calls. If the dealer is killed, they end in the order in which they began, which keeps runs
 /// reproducible.
 #[derive(Default)]
-struct Calls {
-    starts: u64,
-    begun: u64,
+struct InFlightCalls {
+    restarts: u64,
+    last_id: u64,
     open: BTreeMap<u64, oneshot::Sender<()>>,
 }
 
-impl Slot {
-    fn calls(&self) -> MutexGuard<'_, Calls> {
+impl DealerSlot {
+    fn calls(&self) -> MutexGuard<'_, InFlightCalls> {
         self.calls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -59,16 +59,21 @@ impl Fleet {
         let (scheduler, checker) = (Arc::new(Scheduler::new(seed)), Arc::default());
         let mut fleet = Fleet { store, scheduler, checker, dealers: Vec::new(), seed };
         for number in 0..count {
-            let dealer = Mutex::new(fleet.start(number));
-            fleet.dealers.push(Slot { dealer, calls: Mutex::default(), tick: Notify::new(), log_tick: Notify::new() });
+            let dealer = Mutex::new(fleet.new_dealer(number));
+            fleet.dealers.push(DealerSlot {
+                dealer,
+                calls: Mutex::default(),
+                tick: Notify::new(),
+                log_tick: Notify::new(),
+            });
         }
         fleet
     }
 
     /// Creates a dealer with an empty cache.
-    fn start(&self, number: u64) -> Arc<Dealer> {
+    fn new_dealer(&self, number: u64) -> Arc<Dealer> {
         let (store, scheduler) = (Arc::clone(&self.store), Arc::clone(&self.scheduler));
-        let connected = Connected { store, scheduler, checker: Arc::clone(&self.checker) };
+        let connected = SimulatedStore { store, scheduler, checker: Arc::clone(&self.checker) };
         // Derive the dealer's random numbers from the seed, and make them differ from those of all earlier dealers.
         let world = World::scripted(0, 1, Dice::new(self.seed, 100 + number).below(u64::MAX));
         let dealer = Dealer::new(Arc::new(connected), world, SealingKey::new([1; 32]), Decks::OsEntropy);
@@ -81,8 +86,8 @@ impl Fleet {
     pub fn restart(&self, number: u64) {
         let slot = self.slot(number);
         let mut calls = slot.calls();
-        calls.starts += 1;
-        *slot.dealer.lock().unwrap_or_else(PoisonError::into_inner) = self.start(number + 1_000 * calls.starts);
+        calls.restarts += 1;
+        *slot.dealer.lock().unwrap_or_else(PoisonError::into_inner) = self.new_dealer(number + 1_000 * calls.restarts);
         calls.open.clear();
     }
 
@@ -94,33 +99,33 @@ impl Fleet {
         data.log.fail_over();
     }
 
-    fn slot(&self, number: u64) -> &Slot {
+    fn slot(&self, number: u64) -> &DealerSlot {
         &self.dealers[usize::try_from(number).expect("a number") % self.dealers.len()]
     }
 
     /// Calls a dealer. Returns `None` if the dealer is killed before it responds.
-    pub async fn ask<T>(
+    pub async fn call<T>(
         &self,
         number: u64,
-        question: impl AsyncFnOnce(Arc<Dealer>) -> Result<T, DealerError>,
+        request: impl AsyncFnOnce(Arc<Dealer>) -> Result<T, DealerError>,
     ) -> Option<Result<T, DealerError>> {
         let slot = self.slot(number);
         let (open, killed) = oneshot::channel();
-        let call = {
+        let call_id = {
             let mut calls = slot.calls();
-            calls.begun += 1;
-            let call = calls.begun;
-            calls.open.insert(call, open);
-            call
+            calls.last_id += 1;
+            let call_id = calls.last_id;
+            calls.open.insert(call_id, open);
+            call_id
         };
         let dealer = Arc::clone(&slot.dealer.lock().unwrap_or_else(PoisonError::into_inner));
-        let answer = tokio::select! {
+        let response = tokio::select! {
             biased;
             _ = killed => None,
-            answer = question(dealer) => Some(answer),
+            response = request(dealer) => Some(response),
         };
-        slot.calls().open.remove(&call);
-        answer
+        slot.calls().open.remove(&call_id);
+        response
     }
 
     /// Wakes all dealers so that they check their timers.
@@ -129,10 +134,10 @@ impl Fleet {
     }
 
     /// Runs a dealer's due timers on every tick.
-    pub async fn keep_time(&self, number: u64) {
+    pub async fn run_timers(&self, number: u64) {
         loop {
             self.slot(number).tick.notified().await;
-            self.ask(number, async |dealer| {
+            self.call(number, async |dealer| {
                 dealer.do_due().await;
                 Ok(())
             })
@@ -146,17 +151,17 @@ impl Fleet {
     }
 
     /// Makes a dealer advance the signed log on every log tick, and checks that it never sees a fork.
-    pub async fn keep_log(&self, number: u64) {
+    pub async fn run_log_job(&self, number: u64) {
         loop {
             self.slot(number).log_tick.notified().await;
-            let turned = self.ask(number, async |dealer| Ok(dealer.log().turn().await)).await;
-            assert!(!matches!(turned, Some(Ok(Err(LogError::Forked(_))))), "{turned:?}");
+            let result = self.call(number, async |dealer| Ok(dealer.log().turn().await)).await;
+            assert!(!matches!(result, Some(Ok(Err(LogError::Forked(_))))), "{result:?}");
         }
     }
 
     /// Starts the signed log and signs all stored records. No other task may run concurrently.
     pub async fn sign_log(&self) {
-        let log = Arc::clone(self.start(0).log());
+        let log = Arc::clone(self.new_dealer(0).log());
         let signed = async {
             // Retry, because the scheduler makes some store calls fail.
             while let Err(error) = log.start().await.and(log.catch_up().await) {
@@ -176,7 +181,7 @@ impl Fleet {
 
     /// Starts a new dealer that finishes the pending work at all tables, as if all other dealers had died. No faults
     /// are injected into its calls.
-    pub async fn take_over(&self) {
+    pub async fn finish_pending_work(&self) {
         let world = World::scripted(0, 1, Dice::new(self.seed, 99).below(u64::MAX));
         let store = Arc::clone(&self.store);
         let dealer = Dealer::new(store, world, SealingKey::new([1; 32]), Decks::OsEntropy);
@@ -186,17 +191,17 @@ impl Fleet {
     }
 
     /// Makes one of the dealers settle all overdue hands.
-    pub async fn settle(&self, number: u64) {
-        let settled = self.ask(number, async |dealer| dealer.settle_overdue(&mut IdleHands::default()).await).await;
+    pub async fn settle_overdue(&self, number: u64) {
+        let settled = self.call(number, async |dealer| dealer.settle_overdue(&mut IdleHands::default()).await).await;
         if let Some(Ok(round)) = settled {
-            let failed: Vec<_> = round.failed.iter().filter(|(.., error)| !may_pass(error)).collect();
+            let failed: Vec<_> = round.failed.iter().filter(|(.., error)| !is_retryable(error)).collect();
             assert!(failed.is_empty(), "{failed:?}");
         }
     }
 }
 
 /// Returns whether a retry of the same request may succeed.
-pub const fn may_pass(error: &DealerError) -> bool {
+pub const fn is_retryable(error: &DealerError) -> bool {
     matches!(
         error,
         DealerError::Busy

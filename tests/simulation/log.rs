@@ -10,12 +10,12 @@ use razz_dealer::evidence::{Checkpoint, Frontier, Leaf, Signer, Subject, Subtree
 use razz_dealer::store::{Advance, LinkedRecord, LogStore, StoreError, StoredLeaf, StoredLog};
 
 use crate::memory::Data;
-use crate::scheduler::Connected;
+use crate::scheduler::SimulatedStore;
 
 pub static KEY: LazyLock<Signer> = LazyLock::new(|| Signer::new("simulation/1", &[7; 32]).expect("a key"));
 
 #[async_trait]
-impl LogStore for Connected {
+impl LogStore for SimulatedStore {
     async fn state(&self) -> Result<StoredLog, StoreError> {
         self.read(async {
             let Data { epoch, log, .. } = &*self.store.data();
@@ -94,7 +94,7 @@ fn expected_leaves(data: &Data) -> Vec<Vec<u8>> {
 }
 
 /// Checks the leaves and checkpoints of a log that has caught up with all records.
-pub fn check(data: &Data) {
+pub fn check_log(data: &Data) {
     let mut by_stream = data.log.leaves.clone();
     by_stream.sort_by_key(|leaf| leaf[..2 + usize::from(leaf[1])].to_vec());
     assert!(by_stream == expected_leaves(data), "each record has one leaf, in the order of its stream");

@@ -30,7 +30,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use razz_dealer::audit;
 use razz_dealer::engine::Currency;
-use razz_dealer::evidence::answer;
+use razz_dealer::evidence::verdict_with_warnings;
 use razz_dealer::fairness::Root;
 use razz_dealer::lab::players::Dice;
 use razz_dealer::record::{Hash, Seq, Stream, chain};
@@ -42,18 +42,18 @@ use fleet::{Fleet, STEP};
 use tables::TABLES;
 
 /// The number of records that one run writes. The next run uses the next seed.
-const RUN: u64 = 20_000;
+const RECORDS_PER_RUN: u64 = 20_000;
 
 /// The total number of records in a full sample. `tests/run --long` raises it to a million.
-const ACTIONS: u64 = 250_000;
+const FULL_SAMPLE_RECORDS: u64 = 250_000;
 
 /// The number of steps between two attempts to advance the signed log.
-const LOG_STEPS: u64 = 400;
+const STEPS_PER_LOG_TICK: u64 = 400;
 
 /// The number of consecutive idle steps after which the simulation is considered deadlocked.
-const PATIENCE: u32 = 10_000;
+const MAX_IDLE_STEPS: u32 = 10_000;
 
-fn number(name: &str) -> Option<u64> {
+fn number_from_env(name: &str) -> Option<u64> {
     let text = std::env::var(name).ok()?;
     Some(text.parse().unwrap_or_else(|_| panic!("{name} is {text:?}, and must be a number")))
 }
@@ -62,13 +62,13 @@ fn number(name: &str) -> Option<u64> {
 type Callers = JoinSet<(Currency, i64, BTreeSet<&'static str>)>;
 
 /// Runs one simulation with a caller for each of the [`TABLES`].
-fn run(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
+fn run_all_tables(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
     simulate(seed, &|fleet, callers| {
         for (table, kind) in (1..).zip(TABLES) {
             let mut caller = Caller::new(fleet, seed, table, kind);
             callers.spawn_local(async move {
                 caller.play(records).await;
-                (caller.settings.currency, caller.deposited, caller.cuts.met)
+                (caller.settings.currency, caller.deposited, caller.cuts.covered)
             });
         }
     })
@@ -90,14 +90,14 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
         let mut clocks = JoinSet::new();
         for number in 0..dealers {
             let fleet = Rc::clone(&fleet);
-            clocks.spawn_local(async move { fleet.keep_time(number).await });
+            clocks.spawn_local(async move { fleet.run_timers(number).await });
         }
         // Only two dealers advance the signed log. A third, if present, simulates an older version that does not.
         for number in 0..2 {
             let fleet = Rc::clone(&fleet);
-            clocks.spawn_local(async move { fleet.keep_log(number).await });
+            clocks.spawn_local(async move { fleet.run_log_job(number).await });
         }
-        let (mut deposited, mut met, mut idle, mut steps) = (BTreeMap::new(), BTreeSet::new(), 0, 0_u64);
+        let (mut deposited, mut covered, mut idle, mut steps) = (BTreeMap::new(), BTreeSet::new(), 0, 0_u64);
         while !callers.is_empty() {
             // Let all runnable tasks continue until they block on the store.
             tokio::time::advance(STEP).await;
@@ -105,27 +105,27 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
                 let (currency, chips, cases) =
                     ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
                 *deposited.entry(currency).or_default() += chips;
-                met.extend(cases);
+                covered.extend(cases);
             }
             if let Some(Err(error)) = clocks.try_join_next() {
                 std::panic::resume_unwind(error.into_panic());
             }
             idle = if fleet.scheduler.step() { 0 } else { idle + 1 };
-            assert!(idle < PATIENCE, "everybody waits for somebody else");
-            disturb(&fleet, &mut dice, dealers);
+            assert!(idle < MAX_IDLE_STEPS, "everybody waits for somebody else");
+            inject_faults(&fleet, &mut dice, dealers);
             steps += 1;
             if steps.is_multiple_of(10) {
                 fleet.tick();
             }
-            if steps.is_multiple_of(LOG_STEPS) {
+            if steps.is_multiple_of(STEPS_PER_LOG_TICK) {
                 fleet.tick_log();
             }
         }
         clocks.shutdown().await;
-        fleet.take_over().await;
-        met.extend(seats::check(&fleet.store.data()));
+        fleet.finish_pending_work().await;
+        covered.extend(seats::check_tables(&fleet.store.data()));
         fleet.sign_log().await;
-        log::check(&fleet.store.data());
+        log::check_log(&fleet.store.data());
         assert_eq!(fleet.store.data().deposited, deposited, "each deposit and withdrawal was carried out once");
         let audited = audit::reconcile(&*fleet.store, None, &mut |_| {}).await.expect("it can be read");
         let findings: Vec<_> = audited.findings.iter().map(ToString::to_string).collect();
@@ -135,7 +135,7 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
         assert!(fleet.checker.compared.load(Ordering::Relaxed) > 0, "no table was caught up");
         verify_hands(&fleet);
         let hash = fingerprint(&fleet);
-        (fleet.store.data().records, hash, met)
+        (fleet.store.data().records, hash, covered)
     })
 }
 
@@ -144,22 +144,23 @@ fn verify_hands(fleet: &Fleet) {
     let (data, keys) = (fleet.store.data(), [forger::signer().verifier().clone()]);
     for id in &data.ended {
         let records = data.hands[id].records.iter().map(|stored| stored.record.bytes.clone()).collect();
-        let (word, mut warnings) = answer(forger::signed(*id, records).to_json(Root([0; 32])).into(), &keys);
+        let (verdict, mut warnings) =
+            verdict_with_warnings(forger::signed_evidence(*id, records).to_json(Root([0; 32])).into(), &keys);
         warnings.retain(|name| !["time runs backwards", "voided after the win"].contains(name));
-        assert_eq!((word, warnings), ("PROVED", vec![]), "hand {id}");
+        assert_eq!((verdict, warnings), ("PROVED", vec![]), "hand {id}");
     }
 }
 
 /// Advances the database clock, or occasionally injects a fault: a dealer restart, a database restart or a clock jump.
-fn disturb(fleet: &Fleet, dice: &mut Dice, dealers: u64) {
+fn inject_faults(fleet: &Fleet, dice: &mut Dice, dealers: u64) {
     // Advancing the log takes few steps, so inject extra faults while it is in progress.
-    let is_in_turn = {
+    let is_log_advancing = {
         let log = &fleet.store.data().log;
         log.leaves.len() as u64 > log.hashed.head.size
     };
     match dice.below(20_000) {
-        100..130 if is_in_turn => fleet.restart(dice.below(dealers)),
-        130..160 if is_in_turn => fleet.restart_database(),
+        100..130 if is_log_advancing => fleet.restart(dice.below(dealers)),
+        130..160 if is_log_advancing => fleet.restart_database(),
         0..4 => fleet.restart(dice.below(dealers)),
         4 => fleet.restart_database(),
         5 => fleet.store.data().clock += 3_600_000_000,
@@ -182,36 +183,36 @@ fn fingerprint(fleet: &Fleet) -> Hash {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn many_dealers_play_as_one_whatever_goes_wrong() {
-    let actions = support::sample::size("RAZZ_SIMULATION_ACTIONS", 1, ACTIONS);
-    let first = number("RAZZ_SIMULATION_SEED").unwrap_or(1);
+fn concurrent_dealers_keep_invariants_under_random_faults() {
+    let actions = support::sample::size("RAZZ_SIMULATION_ACTIONS", 1, FULL_SAMPLE_RECORDS);
+    let first = number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1);
     let (next, done) = (AtomicU64::new(first), AtomicU64::new(0));
-    let met = Mutex::new(BTreeSet::new());
+    let covered = Mutex::new(BTreeSet::new());
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
             scope.spawn(|| {
                 while done.load(Ordering::Relaxed) < actions {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
-                    let played = std::panic::catch_unwind(|| run(seed, RUN));
+                    let played = std::panic::catch_unwind(|| run_all_tables(seed, RECORDS_PER_RUN));
                     let (records, _, cases) = played.unwrap_or_else(|failure| {
                         eprintln!("RAZZ_SIMULATION_SEED={seed} RAZZ_SIMULATION_ACTIONS=1 repeats this failure");
                         std::panic::resume_unwind(failure)
                     });
-                    met.lock().expect("no panic under this lock").extend(cases);
+                    covered.lock().expect("no panic under this lock").extend(cases);
                     done.fetch_add(records, Ordering::Relaxed);
                 }
             });
         }
     });
-    let met = met.into_inner().expect("no panic under this lock");
-    println!("{} records in {} runs, with {met:?}", done.into_inner(), next.into_inner() - first);
-    let all: BTreeSet<_> = seats::CASES.into_iter().chain(caller::cuts::CASES).collect();
-    assert!(actions < ACTIONS || met == all, "only these cases were met: {met:?}");
+    let covered = covered.into_inner().expect("no panic under this lock");
+    println!("{} records in {} runs, with {covered:?}", done.into_inner(), next.into_inner() - first);
+    let all: BTreeSet<_> = seats::REQUIRED_CASES.into_iter().chain(caller::cuts::REQUIRED_CASES).collect();
+    assert!(actions < FULL_SAMPLE_RECORDS || covered == all, "only these cases were met: {covered:?}");
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn the_same_seed_gives_the_same_run() {
-    assert_eq!(run(7, 3_000), run(7, 3_000));
-    assert_ne!(run(7, 3_000).1, run(8, 3_000).1);
+fn same_seed_reproduces_simulation_run() {
+    assert_eq!(run_all_tables(7, 3_000), run_all_tables(7, 3_000));
+    assert_ne!(run_all_tables(7, 3_000).1, run_all_tables(8, 3_000).1);
 }

@@ -18,44 +18,44 @@ use razz_dealer::store::{
 };
 use tokio::sync::oneshot;
 
-use crate::catch_up::Checker;
+use crate::catch_up::CatchUpChecker;
 use crate::memory::MemoryStore;
 
 /// The outcome that the scheduler assigns to a store call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Fate {
+pub enum CallOutcome {
     /// The call succeeds.
-    Works,
+    Success,
     /// The database is unreachable, so the call has no effect.
     Refused,
     /// A write loses its connection after the commit, or a read gets a delayed response.
-    AnswerLost,
+    ResponseLost,
     /// The connection is lost before the commit.
-    Lost,
+    RequestLost,
 }
 
 /// Holds pending store calls, and releases them one at a time in a seeded random order.
-pub struct Scheduler(Mutex<State>);
+pub struct Scheduler(Mutex<SchedulerState>);
 
-struct State {
+struct SchedulerState {
     dice: Dice,
-    waiting: Vec<oneshot::Sender<Fate>>,
+    waiting: Vec<oneshot::Sender<CallOutcome>>,
 }
 
 impl Scheduler {
     pub fn new(seed: u64) -> Scheduler {
-        Scheduler(Mutex::new(State { dice: Dice::new(seed, 1), waiting: Vec::new() }))
+        Scheduler(Mutex::new(SchedulerState { dice: Dice::new(seed, 1), waiting: Vec::new() }))
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, SchedulerState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits until the scheduler releases this call, and returns the call's outcome.
-    async fn turn(&self) -> Fate {
-        let (go, fate) = oneshot::channel();
-        self.state().waiting.push(go);
-        fate.await.unwrap_or(Fate::Lost)
+    async fn wait_for_turn(&self) -> CallOutcome {
+        let (sender, outcome) = oneshot::channel();
+        self.state().waiting.push(sender);
+        outcome.await.unwrap_or(CallOutcome::RequestLost)
     }
 
     /// Releases one waiting call at random. Returns `false` if no call was waiting.
@@ -66,52 +66,54 @@ impl Scheduler {
         }
         let count = state.waiting.len() as u64;
         let index = usize::try_from(state.dice.below(count)).expect("an index");
-        let fate = match state.dice.below(400) {
-            0 => Fate::Refused,
-            1..=3 => Fate::AnswerLost,
-            4 => Fate::Lost,
-            _ => Fate::Works,
+        let outcome = match state.dice.below(400) {
+            0 => CallOutcome::Refused,
+            1..=3 => CallOutcome::ResponseLost,
+            4 => CallOutcome::RequestLost,
+            _ => CallOutcome::Success,
         };
         // Ignore a send error, because the caller may have stopped waiting.
-        let _ = state.waiting.swap_remove(index).send(fate);
+        let _ = state.waiting.swap_remove(index).send(outcome);
         true
     }
 }
 
 /// One dealer's connection to the store. The scheduler orders its calls and injects faults into them.
-pub struct Connected {
+pub struct SimulatedStore {
     pub store: Arc<MemoryStore>,
     pub scheduler: Arc<Scheduler>,
-    pub checker: Arc<Checker>,
+    pub checker: Arc<CatchUpChecker>,
 }
 
-impl Connected {
+impl SimulatedStore {
     /// Runs a read when the scheduler releases it. The response may be delayed, and thus be stale when it arrives.
     pub async fn read<T>(&self, read: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
-        match self.scheduler.turn().await {
-            Fate::Works => read.await,
-            Fate::AnswerLost => {
-                let answer = read.await;
-                self.scheduler.turn().await;
-                answer
+        match self.scheduler.wait_for_turn().await {
+            CallOutcome::Success => read.await,
+            CallOutcome::ResponseLost => {
+                let response = read.await;
+                self.scheduler.wait_for_turn().await;
+                response
             }
-            Fate::Refused | Fate::Lost => Err(StoreError::Unreachable("the simulation".to_owned())),
+            CallOutcome::Refused | CallOutcome::RequestLost => {
+                Err(StoreError::Unreachable("the simulation".to_owned()))
+            }
         }
     }
 
     /// Runs a write when the scheduler releases it.
     pub async fn write<T>(&self, write: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
-        match self.scheduler.turn().await {
-            Fate::Works => write.await,
-            Fate::Refused => Err(StoreError::Unreachable("the simulation".to_owned())),
-            Fate::AnswerLost => write.await.and(Err(StoreError::OutcomeUnknown)),
-            Fate::Lost => Err(StoreError::OutcomeUnknown),
+        match self.scheduler.wait_for_turn().await {
+            CallOutcome::Success => write.await,
+            CallOutcome::Refused => Err(StoreError::Unreachable("the simulation".to_owned())),
+            CallOutcome::ResponseLost => write.await.and(Err(StoreError::OutcomeUnknown)),
+            CallOutcome::RequestLost => Err(StoreError::OutcomeUnknown),
         }
     }
 }
 
 #[async_trait]
-impl Store for Connected {
+impl Store for SimulatedStore {
     fn is_shared(&self) -> bool {
         true
     }
@@ -247,7 +249,7 @@ impl Store for Connected {
 }
 
 #[async_trait]
-impl AuditReads for Connected {
+impl AuditReads for SimulatedStore {
     async fn table_records(&self, table: TableId, after: Seq, limit: u32) -> Result<Vec<StoredRecord>, StoreError> {
         self.store.table_records(table, after, limit).await
     }
@@ -270,7 +272,7 @@ impl AuditReads for Connected {
 }
 
 #[async_trait]
-impl DeckKeys for Connected {
+impl DeckKeys for SimulatedStore {
     async fn decks(&self, after: Option<HandId>, limit: u32) -> Result<Vec<StoredDeck>, StoreError> {
         self.store.decks(after, limit).await
     }
@@ -293,7 +295,7 @@ impl DeckKeys for Connected {
 }
 
 #[async_trait]
-impl HandLists for Connected {
+impl HandLists for SimulatedStore {
     async fn hands(&self, query: &HandQuery, after: Option<HandId>, limit: u32) -> Result<Vec<HandId>, StoreError> {
         self.store.hands(query, after, limit).await
     }

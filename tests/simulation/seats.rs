@@ -12,9 +12,9 @@ use crate::memory::Data;
 type Elimination = (u64, Seat, Chips);
 
 /// The rare cases that a full sample of runs must cover. Without them, the checks would pass vacuously.
-pub const CASES: [&str; 5] = ["closed", "eliminated", "idle", "moved", "out of chips"];
+pub const REQUIRED_CASES: [&str; 5] = ["closed", "eliminated", "idle", "moved", "out of chips"];
 
-fn case(event: &TableEvent) -> Option<&'static str> {
+fn rare_case(event: &TableEvent) -> Option<&'static str> {
     Some(match event {
         TableEvent::SeatLeft { cause: LeaveCause::Closed, .. } => "closed",
         TableEvent::SeatLeft { cause: LeaveCause::Eliminated { .. }, .. } => "eliminated",
@@ -25,13 +25,13 @@ fn case(event: &TableEvent) -> Option<&'static str> {
     })
 }
 
-/// Checks all tables after a dealer has finished their pending work. Returns the [`CASES`] that occurred.
-pub fn check(data: &Data) -> BTreeSet<&'static str> {
-    let mut met = BTreeSet::new();
+/// Checks all tables after a dealer has finished their pending work. Returns the [`REQUIRED_CASES`] that occurred.
+pub fn check_tables(data: &Data) -> BTreeSet<&'static str> {
+    let mut covered = BTreeSet::new();
     for (id, table) in &data.tables {
         let records = table.records.iter().map(|stored| TableRecord::decode(&stored.record.bytes).expect("a record"));
         let records: Vec<TableRecord> = records.collect();
-        met.extend(records.iter().filter_map(|record| case(&record.event)));
+        covered.extend(records.iter().filter_map(|record| rare_case(&record.event)));
         if records.iter().any(|record| record.event == TableEvent::ClosesAfterHand) {
             let is_empty = table.bank == 0 && table.players.iter().all(|(_, player)| player.is_none());
             assert!(table.is_closed && is_empty, "table {id} was to close after the hand");
@@ -50,7 +50,7 @@ pub fn check(data: &Data) -> BTreeSet<&'static str> {
         let due: BTreeSet<_> = (1..=table.hands).flat_map(|hand| check_hand(data, *id, &records, hand)).collect();
         assert_eq!(recorded.collect::<BTreeSet<_>>(), due, "the eliminations at table {id}");
     }
-    met
+    covered
 }
 
 /// Checks one tournament hand. Returns the eliminations that the hand must have caused.
@@ -60,8 +60,11 @@ fn check_hand(data: &Data, table: TableId, records: &[TableRecord], number: u64)
     let Some(Event::HandOpened(opening)) = first.events.first() else { panic!("a hand opens") };
     let seq = usize::try_from(first.start.expect("a first record").table_tip.seq.0).expect("an index");
     let state = &records[seq - 1].state;
-    let staying = state.seats.iter().filter(|(_, occupant)| occupant.as_ref().is_some_and(|it| !it.leaving));
-    assert!(staying.map(|(seat, _)| seat).eq(opening.dealt_in.iter().map(|it| it.seat)), "R42 in hand {number}");
+    let staying = state.seats.iter().filter(|(_, occupant)| occupant.as_ref().is_some_and(|player| !player.leaving));
+    assert!(
+        staying.map(|(seat, _)| seat).eq(opening.dealt_in.iter().map(|player| player.seat)),
+        "R42 in hand {number}"
+    );
     let stops = state.settings.stops();
     assert_eq!(stops.pause_time, None, "hand {number} was dealt in a pause");
     let on_clock = Micros(first.origin.at.0 - stops.paused_ms * 1000);
@@ -77,9 +80,10 @@ fn check_hand(data: &Data, table: TableId, records: &[TableRecord], number: u64)
         });
         next == Some(true)
     };
-    let has_lost = |seat, stack: Chips| hand.results.iter().any(|it| it.seat == seat && it.gain() == -stack.units());
-    let out = opening.dealt_in.iter().filter(|it| has_lost(it.seat, it.stack) && !has_added(it.seat));
-    out.map(|it| (number, it.seat, it.stack)).collect()
+    let has_lost =
+        |seat, stack: Chips| hand.results.iter().any(|player| player.seat == seat && player.gain() == -stack.units());
+    let out = opening.dealt_in.iter().filter(|player| has_lost(player.seat, player.stack) && !has_added(player.seat));
+    out.map(|player| (number, player.seat, player.stack)).collect()
 }
 
 /// Returns the number and stakes of the level at the given time, or `None` before the start and during a break.

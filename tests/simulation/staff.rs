@@ -20,18 +20,18 @@ use razz_dealer::store::staff::StaffKind::{self, Freeze, Pause, Reinstate, Resum
 use razz_dealer::store::staff::{StaffRecord, StaffRequest};
 
 use crate::caller::context;
-use crate::fleet::{Fleet, may_pass};
+use crate::fleet::{Fleet, is_retryable};
 use crate::tables::{TABLES, chips, schedule};
 
 const CASH: TableId = TableId([1; 16]);
-const CUP: [TableId; 2] = [TableId([2; 16]), TableId([3; 16])];
+const TOURNAMENT: [TableId; 2] = [TableId([2; 16]), TableId([3; 16])];
 const PLAYERS: [&str; 5] = ["ann", "bob", "cat", "dan", "eve"];
 
 /// The number of records that one run writes.
 const RECORDS: u64 = 1_500;
-/// The number of runs in a full sample. Together they must cover all [`SITUATIONS`].
+/// The number of runs in a full sample. Together they must cover all [`REQUIRED_CASES`].
 const RUNS: u64 = 8;
-const SITUATIONS: [&str; 6] = [
+const REQUIRED_CASES: [&str; 6] = [
     "another case stays open",
     "buy-in refused",
     "late retry",
@@ -40,21 +40,21 @@ const SITUATIONS: [&str; 6] = [
     "unfinished suspension",
 ];
 
-struct Room {
+struct StaffSimulation {
     fleet: Rc<Fleet>,
     currency: Currency,
     dice: RefCell<Dice>,
     requests: Cell<u64>,
     deposited: Cell<i64>,
-    met: RefCell<BTreeSet<&'static str>>,
+    covered: RefCell<BTreeSet<&'static str>>,
 }
 
-fn id(name: &str) -> PlayerId {
+fn player_id(name: &str) -> PlayerId {
     PlayerId::new(name).expect("an id")
 }
 
-impl Room {
-    fn below(&self, limit: u64) -> u64 {
+impl StaffSimulation {
+    fn random_below(&self, limit: u64) -> u64 {
         self.dice.borrow_mut().below(limit)
     }
 
@@ -66,28 +66,28 @@ impl Room {
         context(&self.requests.replace(self.requests.get() + 1).to_string())
     }
 
-    fn note(&self, situation: &'static str, is_met: bool) {
-        self.met.borrow_mut().extend(is_met.then_some(situation));
+    fn mark_covered(&self, case: &'static str, occurred: bool) {
+        self.covered.borrow_mut().extend(occurred.then_some(case));
     }
 
     /// Sleeps for a random time of up to `millis` while the other tasks run. Returns whether the run should continue.
     async fn wait(&self, millis: u64) -> bool {
-        tokio::time::sleep(Duration::from_millis(self.below(millis))).await;
+        tokio::time::sleep(Duration::from_millis(self.random_below(millis))).await;
         self.fleet.store.data().records < RECORDS
     }
 
     /// Calls random dealers until one returns a success or a permanent error.
     async fn call<T>(&self, call: impl AsyncFn(Arc<Dealer>) -> Result<T, DealerError>) -> Result<T, DealerError> {
         loop {
-            match Box::pin(self.fleet.ask(self.below(8), &call)).await {
-                Some(Err(error)) if may_pass(&error) => {}
-                Some(answer) => return answer,
+            match Box::pin(self.fleet.call(self.random_below(8), &call)).await {
+                Some(Err(error)) if is_retryable(&error) => {}
+                Some(response) => return response,
                 None => {}
             }
         }
     }
 
-    fn state(&self, table: TableId) -> TableState {
+    fn table_state(&self, table: TableId) -> TableState {
         let data = self.fleet.store.data();
         TableRecord::decode(&data.tables[&table].records.last().expect("a record").record.bytes).expect("valid").state
     }
@@ -97,34 +97,34 @@ impl Room {
     }
 
     fn is_suspended(&self, player: &str) -> bool {
-        self.fleet.store.data().staff.cases(player).any(|case| case.request.kind.suspends())
+        self.fleet.store.data().staff.cases(player).any(|case| case.request.kind.is_suspension())
     }
 
-    fn plays_at(&self, table: TableId, player: &str) -> bool {
-        let seats = self.state(table).seats;
+    fn is_playing_at(&self, table: TableId, player: &str) -> bool {
+        let seats = self.table_state(table).seats;
         seats
             .iter()
-            .filter_map(|(_, it)| it.as_ref())
-            .any(|it| it.player == id(player) && !it.leaving && !it.sitting_out)
+            .filter_map(|(_, occupant)| occupant.as_ref())
+            .any(|occupant| occupant.player == player_id(player) && !occupant.leaving && !occupant.sitting_out)
     }
 
     /// Sends a table command. Returns its event, or `None` if the command was rejected.
-    async fn change(&self, table: TableId, command: TableCommand) -> Option<TableEvent> {
+    async fn change_table(&self, table: TableId, command: TableCommand) -> Option<TableEvent> {
         let context = self.context();
         match self.call(async |dealer| dealer.change_table(table, command.clone(), &context).await).await {
             Ok(changed) => return changed.event,
-            Err(DealerError::Store(StoreError::Suspended)) => self.note("buy-in refused", table == CASH),
+            Err(DealerError::Store(StoreError::Suspended)) => self.mark_covered("buy-in refused", table == CASH),
             Err(DealerError::Rejected { .. }) => {}
             Err(error) => panic!("{command:?}: {error:?}"),
         }
         None
     }
 
-    async fn open(&self) {
+    async fn set_up(&self) {
         let now = Micros(self.fleet.store.data().clock);
         let timed = TABLES[3].settings(&mut self.dice.borrow_mut(), now);
         let levels = Arc::new(Arc::unwrap_or_clone(schedule(now)).with_clock(true, Stops::default()));
-        for table in [CASH, CUP[0], CUP[1]] {
+        for table in [CASH, TOURNAMENT[0], TOURNAMENT[1]] {
             let (tournament, context) = ((table != CASH).then(|| Arc::clone(&levels)), self.context());
             let settings = TableSettings { tournament, deal_after_ms: Some(2), cut_time_ms: 0, ..timed.clone() };
             self.call(async |dealer| dealer.create_table(table, settings.clone(), &context).await)
@@ -132,45 +132,53 @@ impl Room {
                 .expect("a table");
         }
         for player in PLAYERS {
-            let (wallet, amount, context) = (id(player).wallet_key(&self.currency), chips(1_000_000), self.context());
+            let (wallet, amount, context) =
+                (player_id(player).wallet_key(&self.currency), chips(1_000_000), self.context());
             self.call(async |dealer| dealer.deposit(wallet.clone(), amount, &context).await).await.expect("chips");
             self.deposited.set(self.deposited.get() + amount.units());
         }
     }
 
     /// Makes random players take a seat, sit in and move between tables, even while they are suspended.
-    async fn play(&self) {
+    async fn run_players(&self) {
         while self.wait(5).await {
-            let (name, table) = (self.pick(&PLAYERS), self.pick(&[CASH, CUP[0], CUP[1]]));
-            let command = match self.below(3) {
-                0 => TableCommand::TakeSeat { seat: None, player: id(name), chips: chips(200) },
-                1 => TableCommand::SetSittingOut { player: id(name), sitting_out: false },
-                _ => TableCommand::LeaveSeat { player: id(name), after_hand: false },
+            let (name, table) = (self.pick(&PLAYERS), self.pick(&[CASH, TOURNAMENT[0], TOURNAMENT[1]]));
+            let command = match self.random_below(3) {
+                0 => TableCommand::TakeSeat { seat: None, player: player_id(name), chips: chips(200) },
+                1 => TableCommand::SetSittingOut { player: player_id(name), sitting_out: false },
+                _ => TableCommand::LeaveSeat { player: player_id(name), after_hand: false },
             };
-            if let Some(TableEvent::SeatLeft { player, chips, .. }) = self.change(table, command).await
+            if let Some(TableEvent::SeatLeft { player, chips, .. }) = self.change_table(table, command).await
                 && !chips.is_zero()
             {
                 let was_suspended = self.is_suspended(name);
-                let seated = self.change(self.pick(&CUP), TableCommand::TakeSeat { seat: None, player, chips }).await;
-                self.note("moved while suspended", was_suspended && seated.is_some() && self.is_suspended(name));
+                let seated = self
+                    .change_table(self.pick(&TOURNAMENT), TableCommand::TakeSeat { seat: None, player, chips })
+                    .await;
+                self.mark_covered(
+                    "moved while suspended",
+                    was_suspended && seated.is_some() && self.is_suspended(name),
+                );
             }
         }
     }
 
     async fn change_case(&self, request: &StaffRequest) -> (StaffRecord, Vec<StaffRecord>) {
-        let player = id(&request.subject);
+        let player = player_id(&request.subject);
         self.call(async |dealer| dealer.change_suspension(&player, request, false).await).await.expect("a record")
     }
 
     /// Repeatedly opens and ends cases with this ID. No other task uses the ID, so each case must stay as this task
     /// left it.
-    async fn work_on(&self, case_id: &str) {
+    async fn manage_cases(&self, case_id: &str) {
         let (mut kinds, mut done) = (BTreeMap::<&str, StaffKind>::new(), Vec::<StaffRecord>::new());
         while self.wait(60).await {
             let player = self.pick(&PLAYERS[..3]);
-            if let Some(first) = done.iter().find(|it| it.request.subject == player).filter(|_| self.below(4) == 0) {
+            if let Some(first) =
+                done.iter().find(|earlier| earlier.request.subject == player).filter(|_| self.random_below(4) == 0)
+            {
                 assert_eq!(self.change_case(&first.request).await.0, *first);
-                self.note("late retry", true);
+                self.mark_covered("late retry", true);
             }
             if let Some(kind) = kinds.get(player) {
                 self.check_case(player, *kind).await;
@@ -178,8 +186,8 @@ impl Room {
             let choices = [Suspend, Freeze, Reinstate, Reinstate, Reinstate];
             let kind = self.pick(if kinds.contains_key(player) { &choices[..] } else { &choices[..2] });
             let (record, open) = self.change_case(&self.context().staff_request(kind, player, "why", case_id)).await;
-            assert_eq!(open.contains(&record), kind.suspends(), "{record:?} in {open:?}");
-            self.note("another case stays open", kind == Reinstate && !open.is_empty());
+            assert_eq!(open.contains(&record), kind.is_suspension(), "{record:?} in {open:?}");
+            self.mark_covered("another case stays open", kind == Reinstate && !open.is_empty());
             self.check_case(player, kind).await;
             kinds.insert(player, kind);
             done.push(record);
@@ -187,8 +195,8 @@ impl Room {
     }
 
     async fn check_case(&self, player: &str, kind: StaffKind) {
-        assert!(kind == Reinstate || !self.plays_at(CASH, player), "{player} plays while suspended");
-        let (wallet, context) = (id(player).wallet_key(&self.currency), self.context());
+        assert!(kind == Reinstate || !self.is_playing_at(CASH, player), "{player} plays while suspended");
+        let (wallet, context) = (player_id(player).wallet_key(&self.currency), self.context());
         match self.call(async |dealer| dealer.withdraw(wallet.clone(), chips(1), &context).await).await {
             Ok(_) if kind != Freeze => self.deposited.set(self.deposited.get() - 1),
             Err(DealerError::Store(StoreError::Suspended)) => {}
@@ -197,23 +205,27 @@ impl Room {
     }
 
     async fn change_pause(&self, kind: StaffKind) {
-        let table = self.pick(&CUP);
+        let table = self.pick(&TOURNAMENT);
         let request = self.context().staff_request(kind, &table.to_string(), "why", "");
-        self.call(async |dealer| dealer.change_pause(table, &request).await).await.expect("a record");
-        assert_eq!(CUP.map(|table| self.state(table).settings.stops().pause_time.is_some()), [kind == Pause; 2]);
+        self.call(async |dealer| dealer.pause_or_resume(table, &request).await).await.expect("a record");
+        assert_eq!(
+            TOURNAMENT.map(|table| self.table_state(table).settings.stops().pause_time.is_some()),
+            [kind == Pause; 2]
+        );
     }
 
-    async fn direct(&self) {
-        let hands = || CUP.map(|table| self.fleet.store.data().tables[&table].hands);
+    async fn run_director(&self) {
+        let hands = || TOURNAMENT.map(|table| self.fleet.store.data().tables[&table].hands);
         while self.wait(300).await {
-            if self.below(3) == 0 {
-                self.outage().await;
+            if self.random_below(3) == 0 {
+                self.simulate_outage().await;
             }
             self.change_pause(Pause).await;
             let (dealt, stops, context) = (hands(), self.clock().stops, self.context());
             self.wait(100).await;
             let deal = TableRequest::Deal { hand: dealt[0] + 1 };
-            let refused = self.call(async |dealer| dealer.play(CUP[0], &context, &deal, &Viewer::Public).await).await;
+            let refused =
+                self.call(async |dealer| dealer.play(TOURNAMENT[0], &context, &deal, &Viewer::Public).await).await;
             assert!(matches!(refused, Err(DealerError::Rejected { .. })), "{refused:?}");
             assert_eq!((hands(), self.clock().stops), (dealt, stops), "a pause stops the deals and the clock");
             self.change_pause(Resume).await;
@@ -222,7 +234,7 @@ impl Room {
 
     /// Simulates a minute in which no dealer runs, and checks that the tournament clock counts the outage once, however
     /// many dealers notice it.
-    async fn outage(&self) {
+    async fn simulate_outage(&self) {
         let before = self.clock();
         self.fleet.store.data().clock += 60_000_000;
         self.run_jobs().await;
@@ -231,7 +243,7 @@ impl Room {
         if (60_000_000..70_000_000).contains(&gap) {
             let counted = self.clock().stops.paused_ms - before.stops.paused_ms;
             assert!((59_000..70_000).contains(&counted), "an outage of a minute counts as {counted} ms");
-            self.note("outage", true);
+            self.mark_covered("outage", true);
         }
     }
 
@@ -248,47 +260,72 @@ impl Room {
 
     /// Interrupts a final suspension and a final pause, and never retries them. The background jobs must finish both.
     async fn abandon_requests(&self) {
-        let player = id(PLAYERS[4]);
+        let player = player_id(PLAYERS[4]);
         let suspend = self.context().staff_request(Suspend, player.as_str(), "why", "last");
-        let pause = self.context().staff_request(Pause, &CUP[0].to_string(), "why", "");
+        let pause = self.context().staff_request(Pause, &TOURNAMENT[0].to_string(), "why", "");
         tokio::join!(
-            Box::pin(self.fleet.ask(0, async |dealer| dealer.change_suspension(&player, &suspend, false).await)),
-            Box::pin(self.fleet.ask(0, async |dealer| dealer.change_pause(CUP[0], &pause).await)),
+            Box::pin(self.fleet.call(0, async |dealer| dealer.change_suspension(&player, &suspend, false).await)),
+            Box::pin(self.fleet.call(0, async |dealer| dealer.pause_or_resume(TOURNAMENT[0], &pause).await)),
             async {
                 self.wait(6).await;
                 self.fleet.restart(0);
             }
         );
         let is_pending = || !self.fleet.store.data().staff.pending.is_empty();
-        self.note("unfinished suspension", is_pending());
+        self.mark_covered("unfinished suspension", is_pending());
         // Run several rounds, because the job for pending suspensions retries a failed call only in its next round.
         for _ in 0..10 {
             self.run_jobs().await;
         }
         assert!(!is_pending());
-        assert_eq!(CUP.map(|table| self.state(table).settings.stops()), [self.clock().stops; 2]);
+        assert_eq!(TOURNAMENT.map(|table| self.table_state(table).settings.stops()), [self.clock().stops; 2]);
         for player in PLAYERS.into_iter().filter(|player| self.is_suspended(player)) {
-            assert_eq!([CASH, CUP[0], CUP[1]].map(|table| self.plays_at(table, player)), [false; 3], "{player}");
+            assert_eq!(
+                [CASH, TOURNAMENT[0], TOURNAMENT[1]].map(|table| self.is_playing_at(table, player)),
+                [false; 3],
+                "{player}"
+            );
         }
     }
 }
 
-async fn run(fleet: Rc<Fleet>, seed: u64) -> (Currency, i64, BTreeSet<&'static str>) {
+async fn run_staff_simulation(fleet: Rc<Fleet>, seed: u64) -> (Currency, i64, BTreeSet<&'static str>) {
     let (currency, dice) = (Currency::new("cup").expect("a currency"), RefCell::new(Dice::new(seed, 10)));
-    let room = Room { fleet, currency, dice, requests: Cell::new(1), deposited: Cell::new(0), met: RefCell::default() };
-    room.open().await;
-    tokio::join!(room.play(), room.work_on(""), room.work_on("card"), room.direct(), room.keep_running_jobs());
-    room.abandon_requests().await;
-    (room.currency, room.deposited.get(), room.met.into_inner())
+    let simulation = StaffSimulation {
+        fleet,
+        currency,
+        dice,
+        requests: Cell::new(1),
+        deposited: Cell::new(0),
+        covered: RefCell::default(),
+    };
+    simulation.set_up().await;
+    tokio::join!(
+        simulation.run_players(),
+        simulation.manage_cases(""),
+        simulation.manage_cases("card"),
+        simulation.run_director(),
+        simulation.keep_running_jobs()
+    );
+    simulation.abandon_requests().await;
+    (simulation.currency, simulation.deposited.get(), simulation.covered.into_inner())
 }
 
 #[test]
-fn suspensions_and_pauses_hold_whatever_goes_wrong() {
+fn suspensions_and_pauses_hold_under_random_faults() {
     let runs = support::sample::size("RAZZ_SIMULATION_STAFF_RUNS", 1, RUNS);
-    let (first, mut met) = (crate::number("RAZZ_SIMULATION_SEED").unwrap_or(1), BTreeSet::new());
+    let (first, mut covered) = (crate::number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1), BTreeSet::new());
     for seed in first..first + runs {
         println!("RAZZ_SIMULATION_SEED={seed}");
-        met.extend(crate::simulate(seed, &|fleet, callers| drop(callers.spawn_local(run(Rc::clone(fleet), seed)))).2);
+        covered.extend(
+            crate::simulate(seed, &|fleet, callers| {
+                drop(callers.spawn_local(run_staff_simulation(Rc::clone(fleet), seed)));
+            })
+            .2,
+        );
     }
-    assert!(runs < RUNS || SITUATIONS.iter().all(|it| met.contains(it)), "only these were met: {met:?}");
+    assert!(
+        runs < RUNS || REQUIRED_CASES.iter().all(|case| covered.contains(case)),
+        "only these were met: {covered:?}"
+    );
 }

@@ -10,25 +10,25 @@ use razz_dealer::lab::players::Dice;
 
 /// The properties that distinguish one simulated table from the others.
 #[derive(Clone, Copy)]
-pub struct Kind {
+pub struct TableSpec {
     currency: &'static str,
     /// The prefix of the players' IDs. Group `a` plays in every currency, and reuses the same request IDs in each.
     group: &'static str,
     is_tournament: bool,
 }
 
-pub const TABLES: [Kind; 4] = [
-    Kind { currency: "", group: "a", is_tournament: false },
-    Kind { currency: "", group: "b", is_tournament: false },
-    Kind { currency: "play", group: "a", is_tournament: false },
-    Kind { currency: "cup", group: "a", is_tournament: true },
+pub const TABLES: [TableSpec; 4] = [
+    TableSpec { currency: "", group: "a", is_tournament: false },
+    TableSpec { currency: "", group: "b", is_tournament: false },
+    TableSpec { currency: "play", group: "a", is_tournament: false },
+    TableSpec { currency: "cup", group: "a", is_tournament: true },
 ];
 
 pub fn chips(units: u64) -> Chips {
     Chips::new(i64::try_from(units).expect("few chips")).expect("chips")
 }
 
-impl Kind {
+impl TableSpec {
     pub fn player(self, seat: Seat) -> PlayerId {
         PlayerId::new(&format!("{}{seat}", self.group)).expect("an id")
     }

@@ -20,7 +20,7 @@ fn context(id: &str) -> RequestContext {
 /// A retry or a proof must not read the table records that were written after its hand was dealt.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn thirty_thousand_toggles_are_not_read_again() {
+async fn retry_and_proofs_do_not_reread_30000_table_changes() {
     let chips = |units| Chips::new(units).expect("chips");
     let store = Arc::new(MemoryStore::default());
     let start = || {
@@ -45,11 +45,11 @@ async fn thirty_thousand_toggles_are_not_read_again() {
     }
     // The first dealer has the table cached, and the second has just started.
     for dealer in [&dealer, &start()] {
-        let before = store.data().read;
+        let before = store.data().records_read;
         dealer.play(TABLE, &context("deal"), &deal, &Viewer::Public).await.expect("a repeat");
         let viewer = Viewer::Player(players[0].1.clone());
         dealer.card_proofs(hand, &viewer).await.expect("proofs");
-        let read = store.data().read - before;
+        let read = store.data().records_read - before;
         assert!(read < 10, "{read} records were read");
     }
 }

@@ -23,16 +23,16 @@ use tonic::{Request, Response, Status};
 
 /// The traces, metrics and logs that the collector has received so far.
 #[derive(Clone, Default)]
-pub struct Received {
+pub struct Collector {
     pub traces: Arc<Mutex<Vec<ExportTraceServiceRequest>>>,
     pub metrics: Arc<Mutex<Vec<ExportMetricsServiceRequest>>>,
     pub logs: Arc<Mutex<Vec<ExportLogsServiceRequest>>>,
 }
 
-macro_rules! receives {
+macro_rules! impl_export_service {
     ($service:ident, $request:ident, $response:ident, $kept:ident) => {
         #[tonic::async_trait]
-        impl $service for Received {
+        impl $service for Collector {
             async fn export(&self, request: Request<$request>) -> Result<Response<$response>, Status> {
                 self.$kept.lock().expect("kept").push(request.into_inner());
                 Ok(Response::new($response { partial_success: None }))
@@ -41,27 +41,27 @@ macro_rules! receives {
     };
 }
 
-receives!(TraceService, ExportTraceServiceRequest, ExportTraceServiceResponse, traces);
-receives!(MetricsService, ExportMetricsServiceRequest, ExportMetricsServiceResponse, metrics);
-receives!(LogsService, ExportLogsServiceRequest, ExportLogsServiceResponse, logs);
+impl_export_service!(TraceService, ExportTraceServiceRequest, ExportTraceServiceResponse, traces);
+impl_export_service!(MetricsService, ExportMetricsServiceRequest, ExportMetricsServiceResponse, metrics);
+impl_export_service!(LogsService, ExportLogsServiceRequest, ExportLogsServiceResponse, logs);
 
-impl Received {
+impl Collector {
     /// Starts a collector that runs until the test ends. Returns a handle to the received data, and the address.
-    pub async fn start() -> (Received, SocketAddr) {
-        Received::over(Server::builder()).await
+    pub async fn start() -> (Collector, SocketAddr) {
+        Collector::start_with(Server::builder()).await
     }
 
     /// Starts a collector with a custom server configuration, such as TLS.
-    pub async fn over(mut transport: Server) -> (Received, SocketAddr) {
-        let received = Received::default();
+    pub async fn start_with(mut transport: Server) -> (Collector, SocketAddr) {
+        let collector = Collector::default();
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("an address");
         let server = transport
-            .add_service(TraceServiceServer::new(received.clone()))
-            .add_service(MetricsServiceServer::new(received.clone()))
-            .add_service(LogsServiceServer::new(received.clone()));
+            .add_service(TraceServiceServer::new(collector.clone()))
+            .add_service(MetricsServiceServer::new(collector.clone()))
+            .add_service(LogsServiceServer::new(collector.clone()));
         tokio::spawn(server.serve_with_incoming(TcpIncoming::from(listener)));
-        (received, address)
+        (collector, address)
     }
 
     pub fn spans(&self) -> Vec<Span> {
@@ -70,7 +70,7 @@ impl Received {
         scopes.flat_map(|scope| scope.spans.clone()).collect()
     }
 
-    pub fn lines(&self) -> Vec<LogRecord> {
+    pub fn log_records(&self) -> Vec<LogRecord> {
         let requests = self.logs.lock().expect("kept");
         let scopes = requests.iter().flat_map(|one| &one.resource_logs).flat_map(|one| &one.scope_logs);
         scopes.flat_map(|scope| scope.log_records.clone()).collect()
@@ -85,12 +85,12 @@ impl Received {
 }
 
 /// Returns the value of the attribute `name` as text, or an empty string if the attribute is missing.
-pub fn told(attributes: &[KeyValue], name: &str) -> String {
-    attributes.iter().find(|one| one.key == name).map(|one| text(one.value.as_ref())).unwrap_or_default()
+pub fn attribute_text(attributes: &[KeyValue], name: &str) -> String {
+    attributes.iter().find(|one| one.key == name).map(|one| value_text(one.value.as_ref())).unwrap_or_default()
 }
 
 /// Formats an OpenTelemetry value as text.
-pub fn text(value: Option<&AnyValue>) -> String {
+pub fn value_text(value: Option<&AnyValue>) -> String {
     match value.and_then(|value| value.value.as_ref()) {
         Some(Value::StringValue(text)) => text.clone(),
         Some(Value::IntValue(number)) => number.to_string(),

@@ -13,16 +13,16 @@ use razz_dealer::client::Client;
 use razz_dealer::world::World;
 
 pub use crate::program::program;
-use crate::wait::{PATIENCE, eventually_blocking};
+use crate::wait::{TIMEOUT, eventually_blocking};
 
 /// How long `serve` may take to exit. This is shorter than the tests' webhook timeout, so a shutdown that waits for a
 /// webhook fails the test.
-const SHUTDOWN: Duration = Duration::from_mins(1);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_mins(1);
 /// How long an external tool may run. Some tools check thousands of hands or install a server.
-const TOOL: Duration = Duration::from_mins(10);
+const TOOL_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// The exit code and output of a finished command.
-pub struct Ended {
+pub struct RunOutput {
     pub code: Option<i32>,
     pub out: String,
     pub err: String,
@@ -30,11 +30,11 @@ pub struct Ended {
 
 /// Builds a `razz-dealer` command with `args`, and removes the environment variables that would configure it.
 pub fn command(args: &[&str]) -> Command {
-    command_of(&program(), args)
+    command_for(&program(), args)
 }
 
 /// Builds a command like `command` does, but for the binary at the path `program`.
-pub fn command_of(program: &str, args: &[&str]) -> Command {
+pub fn command_for(program: &str, args: &[&str]) -> Command {
     let mut command = Command::new(program);
     for name in std::env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
         if name.starts_with("RAZZ_") || name.starts_with("OTEL_") || name.to_lowercase().ends_with("_proxy") {
@@ -46,20 +46,20 @@ pub fn command_of(program: &str, args: &[&str]) -> Command {
 }
 
 /// Runs `razz-dealer` with `args` and waits for it to exit.
-pub fn run(args: &[&str]) -> Ended {
-    Running::start(args).ended(PATIENCE)
+pub fn run(args: &[&str]) -> RunOutput {
+    Process::start(args).finish(TIMEOUT)
 }
 
 /// A child process that is expected to exit. It is killed if it is still running when dropped.
-pub struct Running(Child);
+pub struct Process(Child);
 
-impl Running {
-    pub fn start(args: &[&str]) -> Running {
-        Running::spawn(command(args))
+impl Process {
+    pub fn start(args: &[&str]) -> Process {
+        Process::spawn(command(args))
     }
 
-    pub fn spawn(mut command: Command) -> Running {
-        Running(command.spawn().expect("the command starts"))
+    pub fn spawn(mut command: Command) -> Process {
+        Process(command.spawn().expect("the command starts"))
     }
 
     /// Sends a signal to the process. `name` has no `SIG` prefix, as in `TERM`.
@@ -79,39 +79,39 @@ impl Running {
 
     /// Waits for the process to exit, and returns its exit code and output. Panics after `within`.
     #[track_caller]
-    pub fn ended(self, within: Duration) -> Ended {
-        let Output { status, stdout, stderr } = self.output(within);
+    pub fn finish(self, within: Duration) -> RunOutput {
+        let Output { status, stdout, stderr } = self.wait_with_output(within);
         let [out, err] = [stdout, stderr].map(|bytes| String::from_utf8(bytes).expect("text"));
-        Ended { code: status.code(), out, err }
+        RunOutput { code: status.code(), out, err }
     }
 
     #[track_caller]
-    fn output(mut self, within: Duration) -> Output {
+    fn wait_with_output(mut self, within: Duration) -> Output {
         // Read the pipes while waiting, because a full pipe would block the process. Output that is redirected to a
         // file has no pipe.
         let pipes = [self.0.stdout.take().map(read_all), self.0.stderr.take().map(read_all)];
         let status = wait(&mut self.0, within);
-        let read = |pipe: mpsc::Receiver<_>| pipe.recv_timeout(PATIENCE).expect("the end of the output");
+        let read = |pipe: mpsc::Receiver<_>| pipe.recv_timeout(TIMEOUT).expect("the end of the output");
         let [stdout, stderr] = pipes.map(|pipe| pipe.map(read).unwrap_or_default());
         Output { status, stdout, stderr }
     }
 }
 
-impl From<Child> for Running {
-    fn from(child: Child) -> Running {
-        Running(child)
+impl From<Child> for Process {
+    fn from(child: Child) -> Process {
+        Process(child)
     }
 }
 
-pub trait OutputInTime {
+pub trait OutputWithTimeout {
     /// Runs the command like [`Command::output`], but with a timeout. Always captures stdout and stderr.
-    fn output_in_time(&mut self) -> std::io::Result<Output>;
+    fn output_with_timeout(&mut self) -> std::io::Result<Output>;
 }
 
-impl OutputInTime for Command {
+impl OutputWithTimeout for Command {
     #[track_caller]
-    fn output_in_time(&mut self) -> std::io::Result<Output> {
-        Ok(Running(self.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?).output(TOOL))
+    fn output_with_timeout(&mut self) -> std::io::Result<Output> {
+        Ok(Process(self.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?).wait_with_output(TOOL_TIMEOUT))
     }
 }
 
@@ -128,17 +128,17 @@ fn read_all(mut pipe: impl Read + Send + 'static) -> mpsc::Receiver<Vec<u8>> {
 
 /// Iterates over the lines of `pipe`, with a timeout for each line. After the iterator is dropped, the pipe is closed
 /// when the next line arrives.
-pub fn lines_in_time(pipe: impl Read + Send + 'static) -> impl Iterator<Item = String> {
+pub fn lines_with_timeout(pipe: impl Read + Send + 'static) -> impl Iterator<Item = String> {
     let (sender, lines) = mpsc::channel();
     thread::spawn(move || BufReader::new(pipe).lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
     std::iter::from_fn(move || {
-        let line = lines.recv_timeout(PATIENCE);
-        assert!(line != Err(mpsc::RecvTimeoutError::Timeout), "waited {PATIENCE:?} for a line of a process");
+        let line = lines.recv_timeout(TIMEOUT);
+        assert!(line != Err(mpsc::RecvTimeoutError::Timeout), "waited {TIMEOUT:?} for a line of a process");
         line.ok()
     })
 }
 
-impl Drop for Running {
+impl Drop for Process {
     fn drop(&mut self) {
         // Both calls do nothing if the process has already exited and been waited for.
         let _ = self.0.kill();
@@ -153,25 +153,25 @@ pub fn wait(child: &mut Child, within: Duration) -> ExitStatus {
 }
 
 /// A running `razz-dealer serve` process. Dropping this value kills the process with SIGKILL.
-pub struct Serve {
+pub struct ServeProcess {
     child: Child,
     addr: SocketAddr,
     log: Arc<Mutex<String>>,
 }
 
-impl Serve {
+impl ServeProcess {
     /// Starts a dealer on a free port, with the SQLite file `database`.
-    pub fn start(database: &Path) -> Serve {
+    pub fn start(database: &Path) -> ServeProcess {
         let url = format!("sqlite:{}", database.display());
-        Serve::spawn(command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]))
+        ServeProcess::spawn(command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]))
     }
 
     /// Spawns `command`, which must log JSON, and waits until the process logs its address.
-    pub fn spawn(mut command: Command) -> Serve {
+    pub fn spawn(mut command: Command) -> ServeProcess {
         let mut child = command.spawn().expect("serve starts");
         let log = BufReader::new(child.stderr.take().expect("piped"));
-        let said = Arc::new(Mutex::new(String::new()));
-        let lines = Arc::clone(&said);
+        let output = Arc::new(Mutex::new(String::new()));
+        let lines = Arc::clone(&output);
         // Read the log to its end, so that the process never blocks on a full pipe.
         let reader = thread::spawn(move || {
             for line in log.lines().map_while(Result::ok) {
@@ -179,10 +179,10 @@ impl Serve {
             }
         });
         // Construct the value before waiting, so that the process is killed if the wait panics.
-        let mut serve = Serve { child, addr: ([127, 0, 0, 1], 0).into(), log: said };
-        serve.addr = eventually_blocking(PATIENCE, "the address of serve", || {
+        let mut serve = ServeProcess { child, addr: ([127, 0, 0, 1], 0).into(), log: output };
+        serve.addr = eventually_blocking(TIMEOUT, "the address of serve", || {
             let (has_ended, log) = (reader.is_finished(), serve.log());
-            address(&log).ok_or(log).inspect_err(|log| assert!(!has_ended, "serve ended: {log}"))
+            address_in_log(&log).ok_or(log).inspect_err(|log| assert!(!has_ended, "serve ended: {log}"))
         });
         serve
     }
@@ -202,8 +202,8 @@ impl Serve {
 
     /// Waits until the log of the process contains `text`.
     #[track_caller]
-    pub fn logs(&self, text: &str) {
-        eventually_blocking(PATIENCE, text, || self.log().contains(text).then_some(()).ok_or_else(|| self.log()));
+    pub fn wait_for_log(&self, text: &str) {
+        eventually_blocking(TIMEOUT, text, || self.log().contains(text).then_some(()).ok_or_else(|| self.log()));
     }
 
     pub async fn client(&self) -> Client {
@@ -219,12 +219,12 @@ impl Serve {
     /// Sends SIGTERM, waits for the process to exit, and returns its exit code.
     pub fn terminate(self) -> Option<i32> {
         self.signal("TERM");
-        self.ended()
+        self.wait_for_exit()
     }
 
     /// Waits for the process to exit, and returns its exit code. The caller must already have triggered the shutdown.
-    pub fn ended(mut self) -> Option<i32> {
-        wait(&mut self.child, SHUTDOWN).code()
+    pub fn wait_for_exit(mut self) -> Option<i32> {
+        wait(&mut self.child, SHUTDOWN_TIMEOUT).code()
     }
 
     /// Sends a signal to the process. `name` has no `SIG` prefix, as in `TERM`.
@@ -234,11 +234,11 @@ impl Serve {
 }
 
 fn signal(child: &Child, name: &str) {
-    let order = format!("kill -{name} {}", child.id());
-    assert!(Command::new("sh").args(["-c", &order]).status().expect("a shell").success(), "{order}");
+    let kill_command = format!("kill -{name} {}", child.id());
+    assert!(Command::new("sh").args(["-c", &kill_command]).status().expect("a shell").success(), "{kill_command}");
 }
 
-impl Drop for Serve {
+impl Drop for ServeProcess {
     fn drop(&mut self) {
         // Both calls do nothing if `kill` or `terminate` has already stopped the process.
         let _ = self.child.kill();
@@ -247,7 +247,7 @@ impl Drop for Serve {
 }
 
 /// Finds the listening address in a dealer's JSON log.
-fn address(log: &str) -> Option<SocketAddr> {
+fn address_in_log(log: &str) -> Option<SocketAddr> {
     let mut lines = log.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
     lines.find_map(|line| Some(line["fields"]["address"].as_str()?.parse().expect("an address")))
 }

@@ -11,14 +11,14 @@ use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection, SqliteConnection};
 use tokio::sync::OnceCell;
 
-use crate::command::OutputInTime;
-use crate::wait::PATIENCE;
+use crate::command::OutputWithTimeout;
+use crate::wait::TIMEOUT;
 
 /// The environment variable with the URL of the server's superuser. `tests/run` sets it.
-const SERVER: &str = "RAZZ_TEST_POSTGRES_URL";
+const SERVER_URL_VAR: &str = "RAZZ_TEST_POSTGRES_URL";
 
 /// How long a dealer waits for a database connection, except in the tests of that timeout.
-pub const CONNECTION_WAIT: Duration = Duration::from_secs(30);
+pub const ACQUIRE_TIMEOUT: Duration = Duration::from_secs(30);
 
 static TEMPLATE: OnceCell<String> = OnceCell::const_new();
 
@@ -28,9 +28,9 @@ pub struct Database {
     name: String,
 }
 
-fn server() -> String {
-    std::env::var(SERVER)
-        .unwrap_or_else(|_| panic!("{SERVER} is not set: this test needs Postgres, which tests/run starts"))
+fn server_url() -> String {
+    std::env::var(SERVER_URL_VAR)
+        .unwrap_or_else(|_| panic!("{SERVER_URL_VAR} is not set: this test needs Postgres, which tests/run starts"))
 }
 
 /// Builds the URL with which `role` connects to `database` on `server`. A `role` of `None` means the superuser.
@@ -54,13 +54,13 @@ pub async fn run(url: &str, sql: &str) {
     conn.close().await.expect("closed");
 }
 
-fn fresh_name() -> String {
+fn random_database_name() -> String {
     let random: [u8; 8] = World::system().random().expect("randomness");
     format!("razz_test_{:016x}", u64::from_be_bytes(random))
 }
 
 /// Creates the test roles and a template database that `owner` has migrated. Returns the template's name.
-async fn template(server: &str) -> String {
+async fn create_template(server: &str) -> String {
     let password = server.split_once("://").and_then(|(_, rest)| rest.split_once('@')).map(|(user, _)| user);
     let password = password.and_then(|user| user.split_once(':')).map(|(_, password)| password);
     let password = password.map(|password| format!("PASSWORD '{password}'")).unwrap_or_default();
@@ -75,7 +75,7 @@ async fn template(server: &str) -> String {
         .await;
     }
     run(server, "ALTER ROLE dealer NOCREATEROLE; ALTER ROLE clerk NOCREATEROLE").await;
-    let name = format!("{}_template", fresh_name());
+    let name = format!("{}_template", random_database_name());
     run(server, &format!("CREATE DATABASE {name} OWNER owner")).await;
     run(&url(server, None, &name), "ALTER SCHEMA public OWNER TO owner").await;
     migrate(&PostgresSettings::new(&url(server, Some("owner"), &name))).await.expect("migrated");
@@ -85,10 +85,10 @@ async fn template(server: &str) -> String {
 
 impl Database {
     /// Creates a migrated database on the shared test server.
-    pub async fn fresh() -> Database {
-        let server = server();
-        let template = TEMPLATE.get_or_init(async || template(&server).await).await;
-        let name = fresh_name();
+    pub async fn create() -> Database {
+        let server = server_url();
+        let template = TEMPLATE.get_or_init(async || create_template(&server).await).await;
+        let name = random_database_name();
         run(&server, &format!("CREATE DATABASE {name} TEMPLATE {template} OWNER owner")).await;
         Database { server, name }
     }
@@ -100,14 +100,14 @@ impl Database {
 
     /// Creates a copy of this database. The original must have no open connections.
     pub async fn copy(&self) -> Database {
-        let name = fresh_name();
+        let name = random_database_name();
         run(&self.server, &format!("CREATE DATABASE {name} TEMPLATE {} OWNER owner", self.name)).await;
         Database { server: self.server.clone(), name }
     }
 
     /// Returns the superuser's URL for the shared test server.
-    pub fn server() -> String {
-        server()
+    pub fn server_url() -> String {
+        server_url()
     }
 
     /// The name of the database.
@@ -116,17 +116,17 @@ impl Database {
     }
 
     /// Returns the URL with which dealers connect.
-    pub fn dealer(&self) -> String {
+    pub fn dealer_url(&self) -> String {
         url(&self.server, Some("dealer"), &self.name)
     }
 
     /// Returns the URL for the role `clerk`, which cannot deposit or withdraw chips.
-    pub fn clerk(&self) -> String {
+    pub fn clerk_url(&self) -> String {
         url(&self.server, Some("clerk"), &self.name)
     }
 
     /// Returns the URL with which the schema's owner connects.
-    pub fn owner(&self) -> String {
+    pub fn owner_url(&self) -> String {
         url(&self.server, Some("owner"), &self.name)
     }
 
@@ -143,7 +143,7 @@ impl Database {
     /// Returns the default store settings with a longer connection timeout, because a busy machine can need more than
     /// the default two seconds.
     pub fn settings(&self) -> PostgresSettings {
-        PostgresSettings { acquire_timeout: CONNECTION_WAIT, ..PostgresSettings::new(&self.dealer()) }
+        PostgresSettings { acquire_timeout: ACQUIRE_TIMEOUT, ..PostgresSettings::new(&self.dealer_url()) }
     }
 }
 
@@ -165,7 +165,7 @@ impl Drop for Database {
 pub struct Cluster {
     folder: PathBuf,
     url: String,
-    keeper: Child,
+    cleanup: Child,
 }
 
 impl Cluster {
@@ -175,23 +175,23 @@ impl Cluster {
     }
 
     /// Starts a server with the Postgres version in `RAZZ_TEST_NEWER_POSTGRES`, or the usual version if that is unset.
-    pub fn newer() -> Cluster {
+    pub fn start_newer() -> Cluster {
         Cluster::new("newer", &[])
     }
 
     /// Returns the directory that contains this server's Postgres binaries.
-    pub fn programs(&self) -> String {
-        script("programs", &[&self.folder])
+    pub fn bin_dir(&self) -> String {
+        run_script("programs", &[&self.folder])
     }
 
     /// Starts a synchronous standby of this server. Later commits wait for the standby.
-    pub fn standby(&self) -> Cluster {
+    pub fn start_standby(&self) -> Cluster {
         Cluster::new("standby", &[&self.folder])
     }
 
     /// Takes a base backup and starts archiving the write-ahead log. This restarts the server.
-    pub fn archive(&self) {
-        script("archive", &[&self.folder]);
+    pub fn start_archiving(&self) {
+        run_script("archive", &[&self.folder]);
     }
 
     /// Starts a new server from this server's backup, recovered to the point in time `time`.
@@ -202,17 +202,17 @@ impl Cluster {
     fn new(verb: &str, more: &[&Path]) -> Cluster {
         // Panic unless `tests/run` has set up the environment. Otherwise a test that lacks its `#[ignore]` would pass
         // `cargo test` wherever Postgres is installed.
-        server();
+        server_url();
         let folder = tempfile::Builder::new().prefix("razz-cluster-").tempdir().expect("a folder").keep();
-        let keeper = tests_postgres("keep", &[&folder]).stdin(Stdio::piped()).spawn().expect("the keeper starts");
-        let mut cluster = Cluster { folder, url: String::new(), keeper };
-        cluster.url = script(verb, &[&[&*cluster.folder], more].concat());
+        let cleanup = script_command("keep", &[&folder]).stdin(Stdio::piped()).spawn().expect("the keeper starts");
+        let mut cluster = Cluster { folder, url: String::new(), cleanup };
+        cluster.url = run_script(verb, &[&[&*cluster.folder], more].concat());
         cluster
     }
 
     /// Creates a database on this server, migrated by the role `owner`.
-    pub async fn database(&self) -> Database {
-        Database { server: self.url.clone(), name: template(&self.url).await }
+    pub async fn create_database(&self) -> Database {
+        Database { server: self.url.clone(), name: create_template(&self.url).await }
     }
 
     /// The superuser's URL for this server.
@@ -227,40 +227,40 @@ impl Cluster {
 
     /// Stops the server abruptly, as a power cut would.
     pub fn crash(&self) {
-        script("crash", &[&self.folder]);
+        run_script("crash", &[&self.folder]);
     }
 
     /// Promotes this standby to primary.
     pub fn promote(&self) {
-        script("promote", &[&self.folder]);
+        run_script("promote", &[&self.folder]);
     }
 
     /// Restarts the server at the same address after a crash, and returns its URL.
-    pub fn start_again(&self) -> String {
-        script("start", &[&self.folder])
+    pub fn restart(&self) -> String {
+        run_script("start", &[&self.folder])
     }
 }
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        drop(self.keeper.stdin.take());
+        drop(self.cleanup.stdin.take());
         // Ignore the cleanup script's exit code, because the folder is checked below.
-        crate::command::wait(&mut self.keeper, PATIENCE);
+        crate::command::wait(&mut self.cleanup, TIMEOUT);
         let is_gone = !self.folder.exists();
         assert!(is_gone || std::thread::panicking(), "{} was not removed", self.folder.display());
     }
 }
 
-fn tests_postgres(verb: &str, folders: &[&Path]) -> Command {
+fn script_command(verb: &str, folders: &[&Path]) -> Command {
     let mut command = Command::new(crate::root().join("tests/postgres"));
     command.arg(verb).args(folders);
     command
 }
 
-fn script(verb: &str, folders: &[&Path]) -> String {
-    let ended = tests_postgres(verb, folders).output_in_time().expect("tests/postgres starts");
-    assert!(ended.status.success(), "tests/postgres {verb}: {}", String::from_utf8_lossy(&ended.stderr));
-    String::from_utf8(ended.stdout).expect("text").trim().to_owned()
+fn run_script(verb: &str, folders: &[&Path]) -> String {
+    let output = script_command(verb, folders).output_with_timeout().expect("tests/postgres starts");
+    assert!(output.status.success(), "tests/postgres {verb}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).expect("text").trim().to_owned()
 }
 
 /// Runs SQL on an SQLite file with its triggers and constraints disabled, as the file's owner could.
@@ -268,17 +268,17 @@ pub async fn tamper(path: &Path, changes: &str) {
     let options = sqlx::sqlite::SqliteConnectOptions::new().filename(path).foreign_keys(false);
     let options = options.synchronous(sqlx::sqlite::SqliteSynchronous::Off);
     let mut connection = SqliteConnection::connect_with(&options).await.expect("the file");
-    let guards: Vec<(String, String)> = sqlx::query_as("SELECT name, sql FROM sqlite_schema WHERE type = 'trigger'")
+    let triggers: Vec<(String, String)> = sqlx::query_as("SELECT name, sql FROM sqlite_schema WHERE type = 'trigger'")
         .fetch_all(&mut connection)
         .await
         .expect("names");
-    for (guard, _) in &guards {
-        connection.execute(AssertSqlSafe(format!("DROP TRIGGER {guard}"))).await.expect("no guard");
+    for (trigger, _) in &triggers {
+        connection.execute(AssertSqlSafe(format!("DROP TRIGGER {trigger}"))).await.expect("no guard");
     }
     let changes = format!("PRAGMA ignore_check_constraints = ON; {changes}");
     connection.execute(AssertSqlSafe(changes)).await.expect("the change");
-    for (_, guard) in guards {
-        connection.execute(AssertSqlSafe(guard)).await.expect("the guard again");
+    for (_, trigger) in triggers {
+        connection.execute(AssertSqlSafe(trigger)).await.expect("the guard again");
     }
     connection.close().await.expect("closed");
 }

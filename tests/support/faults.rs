@@ -19,186 +19,186 @@ use razz_dealer::store::{
 use razz_dealer::world::World;
 use tokio::sync::Notify;
 
-use crate::wait::InTime;
+use crate::wait::WithTimeout;
 
 /// A fault to inject into a commit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fault {
     /// The commit never reaches the store, and the call never returns.
-    DeathBefore,
+    HangBefore,
     /// The commit succeeds, but the call never returns.
-    DeathAfter,
+    HangAfter,
     /// The commit succeeds, but the call returns `StoreError::OutcomeUnknown`.
-    AnswerLost,
+    ResponseLost,
     /// The commit succeeds, but later reads from the store fail.
     UnreadableAfter,
-    /// The commit blocks until [`Faulty::release`] is called.
-    Waits,
+    /// The commit blocks until [`FaultyStore::release`] is called.
+    Block,
 }
 
 /// A wrapper around a real store that injects faults and counts calls.
-pub struct Faulty {
+pub struct FaultyStore {
     store: Arc<dyn Store>,
     fault: Fault,
     /// The number of commits up to and including the faulty one. 0 means that no fault is pending.
-    until: AtomicU64,
-    struck: Notify,
+    countdown: AtomicU64,
+    triggered: Notify,
     released: Notify,
     unreadable: AtomicBool,
     /// The number of times that a table's position was read.
-    pub positions: AtomicU64,
+    pub position_reads: AtomicU64,
     /// The number of calls to `Store::hand`.
-    pub hands: AtomicU64,
+    pub hand_reads: AtomicU64,
     /// The number of calls to `records_of`, which reads several hands by ID.
-    pub hand_lists: AtomicU64,
+    pub hand_list_reads: AtomicU64,
     /// The number of `Commit::Table` commits attempted.
-    pub changes: AtomicU64,
+    pub table_commits: AtomicU64,
     /// The number of `Commit::End` commits attempted.
-    pub ends: AtomicU64,
+    pub end_commits: AtomicU64,
     /// How far the database's clock is ahead of real time, in microseconds.
-    pub ahead: AtomicI64,
+    pub clock_offset: AtomicI64,
     /// The table for which reads return `StoreError::Corrupt`.
-    pub damaged: OnceLock<TableId>,
+    pub corrupt_table: OnceLock<TableId>,
 }
 
-impl Faulty {
+impl FaultyStore {
     /// Wraps `store`, and injects `fault` into the `nth` commit. An `nth` of 0 injects no fault.
-    pub fn new(store: Arc<dyn Store>, fault: Fault, nth: u64) -> Faulty {
-        Faulty {
+    pub fn new(store: Arc<dyn Store>, fault: Fault, nth: u64) -> FaultyStore {
+        FaultyStore {
             store,
             fault,
-            until: AtomicU64::new(nth),
-            struck: Notify::new(),
+            countdown: AtomicU64::new(nth),
+            triggered: Notify::new(),
             released: Notify::new(),
             unreadable: AtomicBool::new(false),
-            positions: AtomicU64::new(0),
-            hands: AtomicU64::new(0),
-            hand_lists: AtomicU64::new(0),
-            changes: AtomicU64::new(0),
-            ends: AtomicU64::new(0),
-            ahead: AtomicI64::new(0),
-            damaged: OnceLock::new(),
+            position_reads: AtomicU64::new(0),
+            hand_reads: AtomicU64::new(0),
+            hand_list_reads: AtomicU64::new(0),
+            table_commits: AtomicU64::new(0),
+            end_commits: AtomicU64::new(0),
+            clock_offset: AtomicI64::new(0),
+            corrupt_table: OnceLock::new(),
         }
     }
 
-    /// Unblocks the commit that is held by `Fault::Waits`.
+    /// Unblocks the commit that is held by `Fault::Block`.
     pub fn release(&self) {
         self.released.notify_one();
     }
 
     /// Makes the store readable again after `Fault::UnreadableAfter`.
-    pub fn heal(&self) {
+    pub fn restore_reads(&self) {
         self.unreadable.store(false, Ordering::Relaxed);
     }
 
-    fn readable(&self) -> Result<(), StoreError> {
+    fn check_readable(&self) -> Result<(), StoreError> {
         let unreachable = || StoreError::Unreachable("a test".to_owned());
         if self.unreadable.load(Ordering::Relaxed) { Err(unreachable()) } else { Ok(()) }
     }
 
     /// Injects the fault into the next commit.
-    pub fn next(&self) {
-        self.until.store(1, Ordering::Relaxed);
+    pub fn fail_next_commit(&self) {
+        self.countdown.store(1, Ordering::Relaxed);
     }
 
     /// Whether the fault has yet to be injected.
     pub fn is_pending(&self) -> bool {
-        self.until.load(Ordering::Relaxed) > 0
+        self.countdown.load(Ordering::Relaxed) > 0
     }
 
     /// Waits until a commit hangs or blocks because of the fault.
-    pub async fn dies(&self) {
-        self.struck.notified().in_time("the fault").await;
+    pub async fn wait_for_fault(&self) {
+        self.triggered.notified().with_timeout("the fault").await;
     }
 }
 
 #[async_trait]
-impl CatchUp for Faulty {
+impl CatchUp for FaultyStore {
     async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
-        self.positions.fetch_add(1, Ordering::Relaxed);
-        self.readable()?;
+        self.position_reads.fetch_add(1, Ordering::Relaxed);
+        self.check_readable()?;
         self.store.parts().catch_up.expect("a store that can catch up").progress(table, hand, seen).await
     }
 }
 
 #[async_trait]
-impl Store for Faulty {
+impl Store for FaultyStore {
     fn is_shared(&self) -> bool {
         self.store.is_shared()
     }
 
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError> {
-        self.ends.fetch_add(u64::from(matches!(commit, Commit::End(_))), Ordering::Relaxed);
-        self.changes.fetch_add(u64::from(matches!(commit, Commit::Table(_))), Ordering::Relaxed);
-        let less = |until: u64| until.checked_sub(1);
-        if self.until.fetch_update(Ordering::Relaxed, Ordering::Relaxed, less) != Ok(1) {
+        self.end_commits.fetch_add(u64::from(matches!(commit, Commit::End(_))), Ordering::Relaxed);
+        self.table_commits.fetch_add(u64::from(matches!(commit, Commit::Table(_))), Ordering::Relaxed);
+        let decrement = |until: u64| until.checked_sub(1);
+        if self.countdown.fetch_update(Ordering::Relaxed, Ordering::Relaxed, decrement) != Ok(1) {
             return self.store.commit(epoch, commit).await;
         }
-        if self.fault == Fault::Waits {
-            self.struck.notify_one();
+        if self.fault == Fault::Block {
+            self.triggered.notify_one();
             self.released.notified().await;
         }
-        if self.fault != Fault::DeathBefore {
+        if self.fault != Fault::HangBefore {
             self.store.commit(epoch, commit).await?;
         }
         match self.fault {
-            Fault::Waits => Ok(()),
-            Fault::AnswerLost => Err(StoreError::OutcomeUnknown),
+            Fault::Block => Ok(()),
+            Fault::ResponseLost => Err(StoreError::OutcomeUnknown),
             Fault::UnreadableAfter => {
                 self.unreadable.store(true, Ordering::Relaxed);
                 Ok(())
             }
-            Fault::DeathBefore | Fault::DeathAfter => {
-                self.struck.notify_one();
+            Fault::HangBefore | Fault::HangAfter => {
+                self.triggered.notify_one();
                 std::future::pending().await
             }
         }
     }
 
     fn now(&self) -> Option<Micros> {
-        let ahead = self.ahead.load(Ordering::Relaxed);
+        let ahead = self.clock_offset.load(Ordering::Relaxed);
         // The SQLite store has no clock, so use the system's clock if the test has set an offset.
         let now = self.store.now().or_else(|| (ahead != 0).then(|| Micros(World::system().now())));
         now.map(|now| Micros(now.0 + ahead))
     }
 
     async fn table(&self, table: TableId) -> Result<Option<StoredTable>, StoreError> {
-        self.readable()?;
-        if self.damaged.get() == Some(&table) {
+        self.check_readable()?;
+        if self.corrupt_table.get() == Some(&table) {
             return Err(StoreError::Corrupt("a test".to_owned()));
         }
         self.store.table(table).await
     }
 
     async fn position(&self, table: TableId, latest: Option<HandId>) -> Result<Option<Position>, StoreError> {
-        self.positions.fetch_add(1, Ordering::Relaxed);
-        self.readable()?;
+        self.position_reads.fetch_add(1, Ordering::Relaxed);
+        self.check_readable()?;
         self.store.position(table, latest).await
     }
 
     async fn hand(&self, hand: HandId) -> Result<StoredHand, StoreError> {
-        self.hands.fetch_add(1, Ordering::Relaxed);
-        self.readable()?;
+        self.hand_reads.fetch_add(1, Ordering::Relaxed);
+        self.check_readable()?;
         self.store.hand(hand).await
     }
 
     async fn hand_id(&self, table: TableId, number: u64) -> Result<Option<HandId>, StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         self.store.hand_id(table, number).await
     }
 
     async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         self.store.wallet(player).await
     }
 
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         self.store.table_request(table, key).await
     }
 
     async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         self.store.wallet_request(player, key).await
     }
 
@@ -208,7 +208,7 @@ impl Store for Faulty {
         after: Option<Seq>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         self.store.transfers(query, after, limit).await
     }
 
@@ -218,16 +218,16 @@ impl Store for Faulty {
         before: Option<(Micros, TableId)>,
         limit: u32,
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         let mut tables = self.store.lobby(filter, before, limit).await?;
-        for table in tables.iter_mut().filter(|table| self.damaged.get() == Some(&table.key.1)) {
+        for table in tables.iter_mut().filter(|table| self.corrupt_table.get() == Some(&table.key.1)) {
             table.row = Err(StoreError::Corrupt("a test".to_owned()));
         }
         Ok(tables)
     }
 
     async fn tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<Row<TableId, StoredTable>>, StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         self.store.tables(after, limit).await
     }
 
@@ -248,7 +248,7 @@ impl Store for Faulty {
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         self.store.deck(hand).await
     }
 
@@ -257,7 +257,7 @@ impl Store for Faulty {
     }
 
     async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         self.store.confirm(epoch).await
     }
 
@@ -278,7 +278,7 @@ impl Store for Faulty {
     }
 
     async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
-        self.readable()?;
+        self.check_readable()?;
         self.store.moved(seen).await
     }
 
@@ -302,7 +302,7 @@ impl Store for Faulty {
 }
 
 #[async_trait]
-impl DeckKeys for Faulty {
+impl DeckKeys for FaultyStore {
     async fn decks(&self, after: Option<HandId>, limit: u32) -> Result<Vec<StoredDeck>, StoreError> {
         self.store.decks(after, limit).await
     }
@@ -325,7 +325,7 @@ impl DeckKeys for Faulty {
 }
 
 #[async_trait]
-impl AuditReads for Faulty {
+impl AuditReads for FaultyStore {
     async fn table_records(&self, table: TableId, after: Seq, limit: u32) -> Result<Vec<StoredRecord>, StoreError> {
         self.store.table_records(table, after, limit).await
     }
@@ -348,7 +348,7 @@ impl AuditReads for Faulty {
 }
 
 #[async_trait]
-impl HandLists for Faulty {
+impl HandLists for FaultyStore {
     async fn hands(&self, query: &HandQuery, after: Option<HandId>, limit: u32) -> Result<Vec<HandId>, StoreError> {
         self.store.hands(query, after, limit).await
     }
@@ -362,7 +362,7 @@ impl HandLists for Faulty {
     }
 
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
-        self.hand_lists.fetch_add(1, Ordering::Relaxed);
+        self.hand_list_reads.fetch_add(1, Ordering::Relaxed);
         self.store.records_of(hands).await
     }
 }

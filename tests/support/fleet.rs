@@ -15,9 +15,9 @@ use razz_dealer::world::World;
 use sqlx::{Connection, PgConnection};
 use tempfile::TempDir;
 
-use crate::command::{Serve, command, run};
-use crate::database::{CONNECTION_WAIT, Database};
-use crate::scene::{Scene, decks};
+use crate::command::{ServeProcess, command, run};
+use crate::database::{ACQUIRE_TIMEOUT, Database};
+use crate::test_server::{TestServer, seeded_decks};
 use crate::wait::eventually;
 
 /// A Postgres database and the key file that its dealers share.
@@ -27,15 +27,15 @@ pub struct Fleet {
 }
 
 impl Fleet {
-    pub async fn fresh() -> Fleet {
-        Fleet::over(Database::fresh().await)
+    pub async fn create() -> Fleet {
+        Fleet::with_database(Database::create().await)
     }
 
     /// Creates a fleet on `database`, with a new key file.
-    pub fn over(database: Database) -> Fleet {
+    pub fn with_database(database: Database) -> Fleet {
         let fleet = Fleet { database, folder: tempfile::tempdir().expect("a folder") };
-        let made = run(&["keys", "new", &fleet.key_file()]);
-        assert_eq!(made.code, Some(0), "{}", made.err);
+        let created = run(&["keys", "new", &fleet.key_file()]);
+        assert_eq!(created.code, Some(0), "{}", created.err);
         fleet
     }
 
@@ -46,10 +46,10 @@ impl Fleet {
     /// Creates a signing key and starts the signed log. Returns the path for `--tlog-key-file`, and the verifier key.
     pub fn start_log(&self) -> (String, String) {
         let file = self.path("razz.tlog-key").display().to_string();
-        let made = run(&["tlog", "new-key", &file, "--name", "test.example/razz/1"]);
-        let started = run(&["tlog", "start", "--database", &self.database.dealer(), "--tlog-key-file", &file]);
-        assert_eq!((made.code, started.code), (Some(0), Some(0)), "{}{}", made.err, started.err);
-        (file, made.out.trim().to_owned())
+        let created = run(&["tlog", "new-key", &file, "--name", "test.example/razz/1"]);
+        let started = run(&["tlog", "start", "--database", &self.database.dealer_url(), "--tlog-key-file", &file]);
+        assert_eq!((created.code, started.code), (Some(0), Some(0)), "{}{}", created.err, started.err);
+        (file, created.out.trim().to_owned())
     }
 
     /// Returns a path in the fleet's temporary folder.
@@ -58,34 +58,34 @@ impl Fleet {
     }
 
     /// Starts a dealer process on the fleet's database.
-    pub fn serve(&self) -> Serve {
-        self.serve_at(&self.database.dealer(), &["--database-wait-ms", &CONNECTION_WAIT.as_millis().to_string()])
+    pub fn serve(&self) -> ServeProcess {
+        self.serve_with(&self.database.dealer_url(), &["--database-wait-ms", &ACQUIRE_TIMEOUT.as_millis().to_string()])
     }
 
     /// Starts a dealer process like [`Fleet::serve`], but with the database URL `url` and the extra arguments `more`.
-    pub fn serve_at(&self, url: &str, more: &[&str]) -> Serve {
+    pub fn serve_with(&self, url: &str, more: &[&str]) -> ServeProcess {
         let key = self.key_file();
         let args = ["serve", "--listen", "127.0.0.1:0", "--database", url, "--key-file", &key, "--log-json"];
-        Serve::spawn(command(&[&args[..], more].concat()))
+        ServeProcess::spawn(command(&[&args[..], more].concat()))
     }
 
     /// Starts an in-process dealer whose decks are derived from `seed`.
-    pub async fn member(&self, seed: u64) -> Scene {
-        self.member_by(self.database.settings(), seed).await
+    pub async fn start_member(&self, seed: u64) -> TestServer {
+        self.start_member_with(self.database.settings(), seed).await
     }
 
-    /// Starts an in-process dealer like [`Fleet::member`], but with custom store settings.
-    pub async fn member_by(&self, settings: PostgresSettings, seed: u64) -> Scene {
+    /// Starts an in-process dealer like [`Fleet::start_member`], but with custom store settings.
+    pub async fn start_member_with(&self, settings: PostgresSettings, seed: u64) -> TestServer {
         let store = Arc::new(PostgresStore::open(settings).await.expect("a store"));
         let key = keyfile::load(&self.path("razz.key")).expect("a key file").expect("a key");
-        let dealer = Dealer::new(store.clone(), World::system(), key, decks(seed));
-        Scene::serve(store, Arc::new(dealer), Incoming::from).await
+        let dealer = Dealer::new(store.clone(), World::system(), key, seeded_decks(seed));
+        TestServer::serve(store, Arc::new(dealer), Incoming::from).await
     }
 
-    pub async fn members(&self, count: usize, seed: u64) -> Vec<Scene> {
+    pub async fn start_members(&self, count: usize, seed: u64) -> Vec<TestServer> {
         let mut members = Vec::new();
         for _ in 0..count {
-            members.push(self.member(seed).await);
+            members.push(self.start_member(seed).await);
         }
         members
     }
@@ -105,11 +105,11 @@ impl Fleet {
     }
 }
 
-pub fn clients(members: &[Scene]) -> Vec<Client> {
+pub fn clients(members: &[TestServer]) -> Vec<Client> {
     members.iter().map(|member| member.client.clone()).collect()
 }
 
-pub async fn shut_down(members: Vec<Scene>) {
+pub async fn shut_down(members: Vec<TestServer>) {
     for member in members {
         member.stop().await;
     }
@@ -117,8 +117,8 @@ pub async fn shut_down(members: Vec<Scene>) {
 
 /// Returns the number of deadlocks that Postgres has detected in the fleet's database. Stop all dealers first, because
 /// a session reports its statistics when it ends.
-pub async fn deadlocks(fleet: &Fleet) -> i64 {
-    let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
+pub async fn count_deadlocks(fleet: &Fleet) -> i64 {
+    let mut conn = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
     let sql = "SELECT deadlocks, xact_commit FROM pg_stat_database WHERE datname = current_database()";
     let deadlocks = eventually("the counts of the sessions", async || {
         let (deadlocks, commits) = sqlx::query_as::<_, (i64, i64)>(sql).fetch_one(&mut conn).await.expect("the counts");

@@ -8,14 +8,14 @@ use razz_dealer::engine::{
     Clock, Command, DeckBond, DeckOrigin, Event, Hand, Micros, Opening, Seat, Table, TableEvent, Viewer, decide,
 };
 use razz_dealer::evidence::tree::inclusion_ranges;
-use razz_dealer::evidence::{Checkpoint, Evidence, Frontier, Inclusion, Leaf, Signer, Subject, first_word};
+use razz_dealer::evidence::{Checkpoint, Evidence, Frontier, Inclusion, Leaf, Signer, Subject, verdict_name};
 use razz_dealer::fairness::{Commitment, DeckSecret, HandRef, OpenedDeck, OpenedFrom, SaltsKey, Seed};
 use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::pb::record as pb;
 use razz_dealer::record::{HandRecord, HandStart, Hash, OpenDeck, Origin, Proof, Sealed, Stream, Tip};
 
-use crate::{played, world};
+use crate::{engine_hands, random_tables};
 
 /// The ID that all forged hands share.
 pub const HAND: HandId = HandId([1; 16]);
@@ -28,10 +28,10 @@ pub fn signer() -> Signer {
 
 /// Verifies an evidence file against the forger's key, and returns the first word of the verdict.
 pub fn verdict(file: impl Into<Vec<u8>>) -> &'static str {
-    first_word(file.into(), &[signer().verifier().clone()])
+    verdict_name(file.into(), &[signer().verifier().clone()])
 }
 
-pub fn chained(hand: HandId, records: &[Vec<u8>]) -> Vec<Sealed> {
+pub fn chain_records(hand: HandId, records: &[Vec<u8>]) -> Vec<Sealed> {
     let next = |tip: &mut Tip, bytes: &Vec<u8>| {
         let sealed = Sealed::next(&Stream::Hand(hand), *tip, bytes.clone());
         *tip = sealed.tip();
@@ -41,19 +41,19 @@ pub fn chained(hand: HandId, records: &[Vec<u8>]) -> Vec<Sealed> {
 }
 
 /// Encodes the log leaf for a hand's records, even if the records are invalid.
-pub fn leaf(hand: HandId, records: &[Vec<u8>]) -> Vec<u8> {
+pub fn encode_leaf(hand: HandId, records: &[Vec<u8>]) -> Vec<u8> {
     let first = records.first().and_then(|bytes| pb::HandRecord::decode(&bytes[..]).ok()).unwrap_or_default();
     let table = first.start.and_then(|start| start.table_id.try_into().ok()).map_or(TABLE, TableId);
     let number = match first.events.first().and_then(|event| event.kind.as_ref()) {
         Some(pb::hand_event::Kind::HandOpened(opened)) => opened.number,
         _ => 1,
     };
-    let hash = chained(hand, records).last().map(|last| last.hash).unwrap_or_default();
+    let hash = chain_records(hand, records).last().map(|last| last.hash).unwrap_or_default();
     Leaf { subject: Subject::Hand { table, number, hand }, hash }.encode()
 }
 
 /// Returns a signed inclusion proof for the leaf at `index` in a log of `leaves`.
-pub fn inclusion(leaves: &[Vec<u8>], index: usize, signer: Signer) -> String {
+pub fn inclusion_proof(leaves: &[Vec<u8>], index: usize, signer: Signer) -> String {
     let head = |range: std::ops::Range<u64>| {
         let mut tree = Frontier::default();
         for (_, leaf) in (0..).zip(leaves).filter(|(index, _)| range.contains(index)) {
@@ -68,40 +68,43 @@ pub fn inclusion(leaves: &[Vec<u8>], index: usize, signer: Signer) -> String {
 }
 
 /// Builds signed evidence for arbitrary records, without hidden cards. The log also contains four unrelated leaves.
-pub fn signed(hand: HandId, records: Vec<Vec<u8>>) -> Evidence {
+pub fn signed_evidence(hand: HandId, records: Vec<Vec<u8>>) -> Evidence {
     let mut leaves = vec![b"another leaf".to_vec(); 5];
-    leaves[2] = leaf(hand, &records);
-    let ended = inclusion(&leaves, 2, signer());
+    leaves[2] = encode_leaf(hand, &records);
+    let ended = inclusion_proof(&leaves, 2, signer());
     Evidence { hand, player: None, records, ended, cards: vec![], sealed_cards: None, sealed_paths: vec![], deck: None }
 }
 
 /// The records and deck of a hand, which a test can modify before they are signed.
 #[derive(Clone)]
-pub struct Forged {
+pub struct ForgedHand {
     pub secret: DeckSecret,
     pub records: Vec<HandRecord>,
 }
 
-impl Forged {
+impl ForgedHand {
     /// Plays an honest hand with random rules. The hand may have a clock, a scripted deck, rules revision 1 or a
     /// separate settlement record, and it may be voided. Returns `None` if too few players have chips.
-    pub fn random(index: u64) -> Option<Forged> {
+    pub fn random(index: u64) -> Option<ForgedHand> {
         let dice = &mut Dice::new(3001, index);
-        let (mut table, temper) = (world::table(dice), world::temper(dice));
+        let (mut table, style) = (random_tables::table(dice), random_tables::play_style(dice));
         let mut key = [7; 32];
         key[..8].copy_from_slice(&index.to_be_bytes());
         let (secret, origin) = if dice.chance(50) {
             (DeckSecret::Seed(Seed::new(key)), DeckOrigin::OsEntropy)
         } else {
-            (DeckSecret::Script { deck: world::deck(3001, index), salts: SaltsKey::new(key) }, DeckOrigin::Scripted)
+            (
+                DeckSecret::Script { deck: random_tables::deck(3001, index), salts: SaltsKey::new(key) },
+                DeckOrigin::Scripted,
+            )
         };
         let deck = secret.dealt().deck;
         if dice.chance(50) {
             let mut settings = table.state().settings.clone();
             settings.hand.clock = Clock { time_to_act_ms: 10_000, time_bank_ms: 60_000, reconnect_ms: 0 };
-            table.apply(&TableEvent::SettingsChanged(settings), world::NOW).expect("settings");
+            table.apply(&TableEvent::SettingsChanged(settings), random_tables::NOW).expect("settings");
         }
-        let mut forged = Forged { secret, records: Vec::new() };
+        let mut forged = ForgedHand { secret, records: Vec::new() };
         let mut events = table.deal(1, &deck, DeckBond { origin, root: [0; 32] }).ok()?;
         loop {
             if events.len() > 1 && matches!(events.last(), Some(Event::HandSettled { .. })) && dice.chance(30) {
@@ -111,20 +114,20 @@ impl Forged {
                 table.apply_to_hand(event).expect("what was decided");
             }
             forged.records.push(record(events));
-            let Some(next) = next_events(&table, &forged.secret, &temper, dice) else { break };
+            let Some(next) = next_events(&table, &forged.secret, &style, dice) else { break };
             events = next;
         }
         forged.records[0].start =
             Some(HandStart { table: TABLE, table_tip: Tip::default(), previous_hand: Hash::default() });
         forged.opening().rules_revision = 1 + u32::from(dice.chance(70));
-        forged.prove();
+        forged.write_proofs();
         Some(forged)
     }
 
     /// Iterates over the honest hands of the first 5,000 seeds. The limit makes a search for a matching hand fail
     /// rather than hang.
-    pub fn randoms() -> impl Iterator<Item = Forged> {
-        (0..5_000).filter_map(Forged::random)
+    pub fn random_hands() -> impl Iterator<Item = ForgedHand> {
+        (0..5_000).filter_map(ForgedHand::random)
     }
 
     pub fn opening(&mut self) -> &mut Opening {
@@ -141,7 +144,7 @@ impl Forged {
     }
 
     /// Fills in the deck root and the card proofs that a real dealer would record for the current events.
-    pub fn prove(&mut self) {
+    pub fn write_proofs(&mut self) {
         let (commitment, deck) = (self.commitment(), self.secret.dealt());
         self.opening().bond.root = commitment.root().0;
         let opens = self.opening().settings.open_decks;
@@ -165,7 +168,7 @@ impl Forged {
     }
 
     /// Replays the events and returns the hand, or `None` if the engine rejects an event.
-    pub fn replayed(&self) -> Option<Hand> {
+    pub fn replay(&self) -> Option<Hand> {
         let mut hand = Hand::default();
         let mut events = self.records.iter().flat_map(|record| &record.events);
         events.try_for_each(|event| hand.apply(event)).ok().map(|()| hand)
@@ -173,11 +176,11 @@ impl Forged {
 
     /// Builds the signed evidence for `viewer`. If the viewer is a player, the events must replay without error.
     pub fn evidence(&self, viewer: &Viewer) -> Evidence {
-        let mut evidence = signed(HAND, self.records.iter().map(HandRecord::encode).collect());
+        let mut evidence = signed_evidence(HAND, self.records.iter().map(HandRecord::encode).collect());
         match viewer {
             Viewer::Public => {}
             Viewer::Player(player) => {
-                let (hand, commitment) = (self.replayed().expect("a hand"), self.commitment());
+                let (hand, commitment) = (self.replay().expect("a hand"), self.commitment());
                 let hidden = hand.visible(viewer).into_iter().filter(|&it| hand.revealed().all(|open| open != it));
                 evidence.cards = hidden.map(|position| commitment.card_proof(position).expect("a card")).collect();
                 evidence.player = Some(player.clone());
@@ -199,8 +202,8 @@ impl Forged {
 }
 
 /// Returns the `Viewer` for the player in `seat`.
-pub fn view_of(seat: Seat) -> Viewer {
-    Viewer::Player(world::player(seat))
+pub fn viewer_in_seat(seat: Seat) -> Viewer {
+    Viewer::Player(random_tables::player(seat))
 }
 
 pub fn open_deck(secret: &DeckSecret) -> OpenDeck {
@@ -213,19 +216,24 @@ pub fn open_deck(secret: &DeckSecret) -> OpenDeck {
 }
 
 pub fn record(events: Vec<Event>) -> HandRecord {
-    let is_of_clock = |event: &Event| matches!(event, Event::TimedOut { .. } | Event::ClockRestarted { .. });
-    let actor = if events.iter().any(is_of_clock) { "dealer" } else { "platform" }.into();
+    let is_clock_event = |event: &Event| matches!(event, Event::TimedOut { .. } | Event::ClockRestarted { .. });
+    let actor = if events.iter().any(is_clock_event) { "dealer" } else { "platform" }.into();
     let origin = Origin { at: Micros(1_797_516_303_000_000), actor, ..Origin::default() };
     HandRecord { origin, start: None, events, proof: Proof::default() }
 }
 
 /// Picks a random command and returns its events, or `None` if the hand has ended.
-fn next_events(table: &Table, secret: &DeckSecret, temper: &world::Temper, dice: &mut Dice) -> Option<Vec<Event>> {
+fn next_events(
+    table: &Table,
+    secret: &DeckSecret,
+    style: &random_tables::PlayStyle,
+    dice: &mut Dice,
+) -> Option<Vec<Event>> {
     let hand = table.hand();
     let timed = hand.waits_for().filter(|_| hand.opening().settings.clock.is_on());
-    let command = match played::random_command(table, temper, dice)? {
+    let command = match engine_hands::random_command(table, style, dice)? {
         Command::Settle if dice.chance(5) => Command::Void { reason: "too late".into() },
-        _ if dice.below(1000) < temper.voids => Command::Void { reason: "a test".into() },
+        _ if dice.below(1000) < style.voids => Command::Void { reason: "a test".into() },
         _ if timed.is_some() && dice.chance(3) => Command::RestartClock,
         command => command,
     };

@@ -11,16 +11,16 @@ use sqlx::types::Uuid;
 use sqlx::{ConnectOptions, Connection};
 
 /// One journal entry: a stream, such as `hand ID`, and a request ID that is unique within that stream.
-pub type Line = (String, String);
+pub type JournalEntry = (String, String);
 
 /// Reads a journal, which lists the requests that the dealer has acknowledged.
-pub fn read(path: &Path) -> Vec<Line> {
+pub fn read(path: &Path) -> Vec<JournalEntry> {
     let text = std::fs::read_to_string(path).expect("the journal");
     assert!(text.is_empty() || text.ends_with('\n'), "the last line is whole");
-    text.lines().map(|line| parse(line).unwrap_or_else(|| panic!("{line:?}"))).collect()
+    text.lines().map(|line| parse_entry(line).unwrap_or_else(|| panic!("{line:?}"))).collect()
 }
 
-fn parse(line: &str) -> Option<Line> {
+fn parse_entry(line: &str) -> Option<JournalEntry> {
     let (kind, rest) = line.split_once(' ')?;
     let (id, request) = rest.split_once(' ')?;
     ["hand", "table", "wallet"].contains(&kind).then(|| (format!("{kind} {id}"), request.to_owned()))
@@ -52,23 +52,23 @@ pub struct Records(Vec<Record>);
 
 impl Records {
     /// Reads the records from an SQLite file. No process may have the file open.
-    pub async fn in_file(path: &Path) -> Records {
+    pub async fn from_sqlite(path: &Path) -> Records {
         let mut file = SqliteConnectOptions::new().filename(path).connect().await.expect("a file that nobody holds");
         let rows: Vec<Row> = sqlx::query_as(RECORDS).fetch_all(&mut file).await.expect("the records");
         file.close().await.expect("closed");
-        Records(rows.into_iter().map(record).collect())
+        Records(rows.into_iter().map(decode_row).collect())
     }
 
     /// Reads the records from a Postgres database.
-    pub async fn on_server(url: &str) -> Records {
+    pub async fn from_postgres(url: &str) -> Records {
         let mut conn = PgConnection::connect(url).await.expect("a connection");
         let rows: Vec<Row> = sqlx::query_as(RECORDS).fetch_all(&mut conn).await.expect("the records");
         conn.close().await.expect("closed");
-        Records(rows.into_iter().map(record).collect())
+        Records(rows.into_iter().map(decode_row).collect())
     }
 
     /// Asserts that no stream has a gap or a duplicate request, and that every journal entry has a record.
-    pub fn bear_out(&self, journal: &[Line]) {
+    pub fn assert_contains(&self, journal: &[JournalEntry]) {
         let (mut requests, mut last) = (BTreeSet::new(), BTreeMap::new());
         for Record { stream, seq, request } in &self.0 {
             let before = last.insert(stream, *seq).unwrap_or(0);
@@ -83,33 +83,36 @@ impl Records {
         }
     }
 
-    /// Runs the checks of [`Records::bear_out`], and also asserts that every recorded request is in the journal, which
-    /// means that every caller got a response.
-    pub fn are_all_in(&self, journal: &[Line]) {
-        self.bear_out(journal);
-        let answered: BTreeSet<(&String, &String)> = journal.iter().map(|(stream, id)| (stream, id)).collect();
+    /// Runs the checks of [`Records::assert_contains`], and also asserts that every recorded request is in the journal,
+    /// which means that every caller got a response.
+    pub fn assert_matches(&self, journal: &[JournalEntry]) {
+        self.assert_contains(journal);
+        let acknowledged: BTreeSet<(&String, &String)> = journal.iter().map(|(stream, id)| (stream, id)).collect();
         // Skip the dealer's records: it settles a hand without a request if no player can act.
-        let asked = |record: &&Record| record.request.as_ref().is_some_and(|(actor, _)| actor != "dealer");
-        for Record { stream, request, .. } in self.0.iter().filter(asked) {
+        let is_from_caller = |record: &&Record| record.request.as_ref().is_some_and(|(actor, _)| actor != "dealer");
+        for Record { stream, request, .. } in self.0.iter().filter(is_from_caller) {
             let Some((_, id)) = request else { continue };
-            assert!(answered.contains(&(stream, id)), "request {id} is recorded in {stream:?}, but not in the journal");
+            assert!(
+                acknowledged.contains(&(stream, id)),
+                "request {id} is recorded in {stream:?}, but not in the journal"
+            );
         }
     }
 
     /// Returns the number of distinct streams.
-    pub fn streams(&self) -> usize {
+    pub fn stream_count(&self) -> usize {
         self.0.iter().map(|record| &record.stream).collect::<BTreeSet<_>>().len()
     }
 }
 
-fn record((kind, id, player, seq, bytes, is_named): Row) -> Record {
-    let origin = origin(&kind, &bytes);
+fn decode_row((kind, id, player, seq, bytes, owns_request): Row) -> Record {
+    let origin = decode_origin(&kind, &bytes);
     let stream = format!("{kind} {}", id.map_or(player, |id| id.to_string()));
-    Record { stream, seq, request: (is_named == 1).then_some((origin.actor, origin.request_id)) }
+    Record { stream, seq, request: (owns_request == 1).then_some((origin.actor, origin.request_id)) }
 }
 
 /// Decodes a record and returns its origin, which identifies the request that caused it.
-fn origin(kind: &str, bytes: &[u8]) -> Origin {
+fn decode_origin(kind: &str, bytes: &[u8]) -> Origin {
     match kind {
         "hand" => HandRecord::decode(bytes).expect("a record of a hand").origin,
         "table" => TableRecord::decode(bytes).expect("a record of a table").origin,

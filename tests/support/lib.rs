@@ -2,9 +2,11 @@
 //! helpers belong here too.
 //!
 //! Most service tests start with one of these fixtures:
-//! - [`scene::Scene`]: an in-process dealer on a real socket, with a client. [`requests`] builds its requests.
-//! - [`house::House`]: a dealer that the test calls directly. [`on_both`] runs a test on SQLite and on Postgres.
-//! - [`command::Serve`]: a `razz-dealer serve` child process. [`sixes`] plays at its tables.
+//! - [`test_server::TestServer`]: an in-process dealer on a real socket, with a client. [`requests`] builds its
+//!   requests.
+//! - [`test_dealer::TestDealer`]: a dealer that the test calls directly. [`on_both_stores`] runs a test on SQLite and
+//!   on Postgres.
+//! - [`command::ServeProcess`]: a `razz-dealer serve` child process. [`six_max`] plays at its tables.
 //! - [`fleet::Fleet`]: several test servers or processes that share one Postgres database.
 //!
 //! Use [`wait::eventually`] to wait for a condition.
@@ -17,36 +19,36 @@
     reason = "only tests use this, and a helper fails its test by a panic"
 )]
 
-pub mod books;
 pub mod codec;
 pub mod collector;
 pub mod command;
 pub mod database;
+pub mod engine_hands;
 pub mod faults;
 pub mod fleet;
+pub mod forged_db;
 pub mod forger;
 pub mod fuzz;
-pub mod house;
 pub mod http2;
 pub mod journal;
-pub mod logs;
+pub mod log_diff;
 pub mod low_cards;
 pub mod model;
 pub mod phh;
-pub mod played;
 pub mod pooler;
 mod program;
+pub mod random_tables;
 pub mod records;
 pub mod relay;
 pub mod requests;
 pub mod sample;
-pub mod scene;
-pub mod search;
-pub mod sixes;
+pub mod secret_search;
+pub mod six_max;
+pub mod test_dealer;
+pub mod test_server;
 pub mod verifiers;
 pub mod wait;
 pub mod witness;
-pub mod world;
 
 use std::path::Path;
 

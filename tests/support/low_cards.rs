@@ -11,18 +11,18 @@ use razz_dealer::record::Tip;
 use razz_dealer::{grpc, pb};
 
 /// Describes the first seat whose `low_cards` are not the best low of its visible cards, if there is such a seat.
-pub fn mismatch(hand: &pb::Hand) -> Option<String> {
+pub fn find_mismatch(hand: &pb::Hand) -> Option<String> {
     hand.players.iter().find_map(|player| {
         let held = player.cards.iter().chain([&hand.common_card]).map(String::as_str);
         let visible: Vec<&str> = held.filter(|card| !matches!(*card, "" | "??")).collect();
-        let (seat, found, expected) = (player.seat, &player.low_cards, best(&visible));
+        let (seat, found, expected) = (player.seat, &player.low_cards, best_low(&visible));
         (*found != expected).then(|| format!("low_cards of seat {seat}: {found:?}, but {visible:?} make {expected:?}"))
     })
 }
 
 /// Finds the best low by trying every choice of five cards, or uses all cards if there are fewer. Ties go to the
 /// earliest cards.
-fn best<'a>(cards: &[&'a str]) -> Vec<&'a str> {
+fn best_low<'a>(cards: &[&'a str]) -> Vec<&'a str> {
     let rank = |card: &str| "A23456789TJQK".find(&card[..1]).expect("a rank");
     let masks = (0..1_u32 << cards.len()).filter(|mask| mask.count_ones() as usize == cards.len().min(5));
     let choices = masks.map(|mask| {
@@ -37,7 +37,7 @@ fn best<'a>(cards: &[&'a str]) -> Vec<&'a str> {
 }
 
 /// Converts a view to the API's `Hand` message, for tests that run no server.
-pub fn message(view: View) -> pb::Hand {
+pub fn hand_message(view: View) -> pb::Hand {
     let hand = HandAnswer {
         id: HandId([0; 16]),
         table: TableId([0; 16]),

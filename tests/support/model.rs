@@ -18,7 +18,7 @@ use razz_dealer::store::{
 };
 use razz_dealer::world::World;
 
-use crate::house::AN_HOUR;
+use crate::test_dealer::HOUR_MS;
 
 /// The expected state of a table, its latest hand and its players' wallets in the store.
 #[derive(Clone)]
@@ -34,7 +34,7 @@ pub struct Model {
 }
 
 /// A function that builds a commit from a model and a request ID.
-pub type Make = fn(&Model, &str) -> Commit;
+pub type BuildCommit = fn(&Model, &str) -> Commit;
 
 /// The latest hand of a table.
 #[derive(Clone, Copy)]
@@ -44,7 +44,7 @@ pub struct Hand {
 }
 
 /// Returns the deterministic deck secret for the hand with this number.
-fn secret(number: u64) -> DeckSecret {
+fn deck_secret(number: u64) -> DeckSecret {
     DeckSecret::Seed(Seed::new([u8::try_from(number).expect("a small number"); 32]))
 }
 
@@ -65,7 +65,7 @@ pub fn seat(number: u8) -> Seat {
 }
 
 /// Builds the idempotency key for a request ID, with the actor that all of the model's commits use.
-pub fn key(request: &str) -> RequestKey {
+pub fn request_key(request: &str) -> RequestKey {
     RequestKey { actor: "tester".to_owned(), id: request.to_owned() }
 }
 
@@ -80,7 +80,7 @@ pub fn settings() -> Settings {
     let mut rules = Preset::Romanian.rules();
     rules.rake = Some(Rake::new(chips(1), chips(5), [None; 7], false).expect("a rake"));
     let stakes = Stakes::new(chips(2), chips(3), chips(10)).expect("stakes");
-    Settings { settle_after_ms: AN_HOUR, ..Settings::new(stakes, rules) }
+    Settings { settle_after_ms: HOUR_MS, ..Settings::new(stakes, rules) }
 }
 
 /// Builds the next transfer of `wallet`, without checking that the balance covers it.
@@ -104,12 +104,12 @@ impl Model {
     }
 
     /// Creates a table in the store, and seats one player for each of `stacks`, starting at seat 1.
-    pub async fn seated(store: &dyn Store, number: u16, stacks: &[i64]) -> Model {
-        Model::seated_in(store, number, Currency::default(), stacks).await
+    pub async fn with_players(store: &dyn Store, number: u16, stacks: &[i64]) -> Model {
+        Model::with_players_in(store, number, Currency::default(), stacks).await
     }
 
-    /// Creates a table like `seated` does, but in `currency`.
-    pub async fn seated_in(store: &dyn Store, number: u16, currency: Currency, stacks: &[i64]) -> Model {
+    /// Creates a table like `with_players` does, but in `currency`.
+    pub async fn with_players_in(store: &dyn Store, number: u16, currency: Currency, stacks: &[i64]) -> Model {
         let mut model = Model::new(store, number).await;
         model.table = Table::new(TableSettings { currency, ..settings().into() }, model.table.state().created_at);
         model.commit(store, model.create("create")).await.expect("created");
@@ -122,21 +122,21 @@ impl Model {
     }
 
     /// Creates a table with two players and deals a hand.
-    pub async fn dealt(store: &dyn Store, number: u16) -> Model {
-        let mut model = Model::seated(store, number, &[1_000, 1_000]).await;
+    pub async fn with_open_hand(store: &dyn Store, number: u16) -> Model {
+        let mut model = Model::with_players(store, number, &[1_000, 1_000]).await;
         model.commit(store, model.deal("deal")).await.expect("dealt");
         model
     }
 
     /// Creates a table with two players and plays out a hand, but does not settle it.
-    pub async fn played(store: &dyn Store, number: u16) -> Model {
-        let mut model = Model::dealt(store, number).await;
-        model.play(store).await;
+    pub async fn with_played_hand(store: &dyn Store, number: u16) -> Model {
+        let mut model = Model::with_open_hand(store, number).await;
+        model.play_out(store).await;
         model
     }
 
     /// Plays the open hand until only the settlement is left.
-    pub async fn play(&mut self, store: &dyn Store) {
+    pub async fn play_out(&mut self, store: &dyn Store) {
         while !self.table.hand().is_played_out() {
             let request = format!("act {}", self.hand.map_or(0, |hand| hand.tip.seq.0));
             self.commit(store, self.act(&request)).await.expect("acted");
@@ -146,33 +146,33 @@ impl Model {
     /// Sends `commit` to the store, and applies it to the model if the store accepts it.
     pub async fn commit(&mut self, store: &dyn Store, commit: Commit) -> Result<(), StoreError> {
         store.commit(self.epoch, commit.clone()).await?;
-        self.take(&commit);
+        self.apply(&commit);
         Ok(())
     }
 
     /// Updates the model with a commit that the store has accepted.
-    pub fn take(&mut self, commit: &Commit) {
+    pub fn apply(&mut self, commit: &Commit) {
         match commit {
-            Commit::Act(act) => self.take_hand_record(&act.record),
+            Commit::Act(act) => self.apply_hand_record(&act.record),
             Commit::Deal(deal) => {
                 self.hand = Some(Hand { id: deal.hand, tip: Tip::default() });
-                self.take_hand_record(&deal.record);
-                deal.end.iter().for_each(|end| self.take_hand_record(&end.record));
+                self.apply_hand_record(&deal.record);
+                deal.end.iter().for_each(|end| self.apply_hand_record(&end.record));
             }
-            Commit::End(end) => self.take_hand_record(&end.record),
+            Commit::End(end) => self.apply_hand_record(&end.record),
             Commit::Table(change) => {
                 let TableRecord { origin, event, .. } = TableRecord::decode(&change.record.bytes).expect("a record");
                 if event != TableEvent::TableCreated {
                     self.table.apply(&event, origin.at).expect("an event of the engine");
                 }
                 self.tip = change.record.tip();
-                change.transfer.iter().for_each(|transfer| self.take_transfer(transfer));
+                change.transfer.iter().for_each(|transfer| self.apply_transfer(transfer));
             }
-            Commit::Transfer(transfer) => self.take_transfer(transfer),
+            Commit::Transfer(transfer) => self.apply_transfer(transfer),
         }
     }
 
-    fn take_hand_record(&mut self, record: &Sealed) {
+    fn apply_hand_record(&mut self, record: &Sealed) {
         let events = HandRecord::decode(&record.bytes).expect("a record").events;
         for event in &events {
             self.table.apply_to_hand(event).expect("an event of the engine");
@@ -180,7 +180,7 @@ impl Model {
         self.hand.as_mut().expect("a hand").tip = record.tip();
     }
 
-    fn take_transfer(&mut self, new: &NewTransfer) {
+    fn apply_transfer(&mut self, new: &NewTransfer) {
         let mut wallet = self.wallet(&new.transfer.wallet());
         wallet.take(&new.record).expect("the next transfer");
         self.wallets.insert(wallet.player.clone(), wallet);
@@ -202,16 +202,16 @@ impl Model {
 
     pub fn deposit(&self, seat: u8, request: &str, amount: i64) -> Commit {
         let wallet = self.wallet(&self.player(seat).wallet_key(&self.currency()));
-        Commit::Transfer(Box::new(transfer(&wallet, &key(request), chips(amount), TransferKind::Deposit)))
+        Commit::Transfer(Box::new(transfer(&wallet, &request_key(request), chips(amount), TransferKind::Deposit)))
     }
 
     pub fn withdraw(&self, seat: u8, request: &str, amount: i64) -> Commit {
         let wallet = self.wallet(&self.player(seat).wallet_key(&self.currency()));
-        Commit::Transfer(Box::new(transfer(&wallet, &key(request), chips(amount), TransferKind::Withdrawal)))
+        Commit::Transfer(Box::new(transfer(&wallet, &request_key(request), chips(amount), TransferKind::Withdrawal)))
     }
 
     pub fn create(&self, request: &str) -> Commit {
-        self.changed(request, TableEvent::TableCreated)
+        self.commit_for_event(request, TableEvent::TableCreated)
     }
 
     pub fn take_seat(&self, number: u8, request: &str, amount: i64) -> Commit {
@@ -235,11 +235,11 @@ impl Model {
     /// Builds the commit for any legal table command.
     pub fn change(&self, request: &str, command: &TableCommand) -> Commit {
         let event = self.table.decide(command, Micros(World::system().now())).expect("a legal command");
-        self.changed(request, event.expect("an event"))
+        self.commit_for_event(request, event.expect("an event"))
     }
 
-    fn changed(&self, request: &str, event: TableEvent) -> Commit {
-        let (mut next, request) = (self.table.clone(), key(request));
+    fn commit_for_event(&self, request: &str, event: TableEvent) -> Commit {
+        let (mut next, request) = (self.table.clone(), request_key(request));
         let mut origin = origin(&request);
         if event == TableEvent::TableCreated {
             origin.at = next.state().created_at;
@@ -266,7 +266,7 @@ impl Model {
         });
         let players = PerSeat::from_fn(|seat| state.seats[seat].as_ref().map(|occupant| occupant.player.clone()));
         let small_bet = state.settings.hand.stakes.small_bet().units();
-        let (previous, latest, closed) = (self.tip.hash, self.latest(), state.closed);
+        let (previous, latest, closed) = (self.tip.hash, self.latest_hand(), state.closed);
         Commit::Table(Box::new(TableChange {
             table,
             previous,
@@ -286,7 +286,7 @@ impl Model {
         }))
     }
 
-    pub fn latest(&self) -> Option<LatestHand> {
+    pub fn latest_hand(&self) -> Option<LatestHand> {
         self.hand.as_ref().map(|hand| LatestHand { id: hand.id, is_open: self.table.hand().is_open() })
     }
 
@@ -297,7 +297,7 @@ impl Model {
             HandId(World::system().uuid_v7(World::system().now()).expect("an id")),
             World::system().random().expect("a nonce"),
         );
-        let deck = secret(number).dealt();
+        let deck = deck_secret(number).dealt();
         let root = deck.commit(HandRef(id.0)).root().0;
         let bond = DeckBond { origin: DeckOrigin::OsEntropy, root };
         let events = self.table.deal(number, &deck.deck, bond).expect("a legal deal");
@@ -305,7 +305,7 @@ impl Model {
         let start = HandStart { table: self.id, table_tip: self.tip, previous_hand };
         let mut next = self.clone();
         next.hand = Some(Hand { id, tip: Tip::default() });
-        let record = next.play_on(request, events, Some(start));
+        let record = next.record_events(request, events, Some(start));
         let is_over = next.table.hand().is_played_out();
         let end = is_over.then(|| next.settle("settle")).map(|end| match end {
             Commit::End(end) => *end,
@@ -313,7 +313,7 @@ impl Model {
         });
         let sealed = SealedDeck {
             key_id: self.key.id().to_vec(),
-            sealed: seal(&self.key, nonce, id.0, number, &secret(number)),
+            sealed: seal(&self.key, nonce, id.0, number, &deck_secret(number)),
         };
         let (table_hash, wake_after_ms) = (self.tip.hash, self.table.settings().settle_after_ms);
         Commit::Deal(Box::new(Deal {
@@ -334,42 +334,42 @@ impl Model {
         let offer = legal.offers().find(|offer| offer.action != Action::Fold).expect("an action");
         let command = Command::Act { seat: legal.seat.expect("a seat"), action: offer.action, to: None };
         let number = self.table.hand().number();
-        let events = self.table.play(&secret(number).dealt().deck, number, &command).expect("a legal action");
-        let record = self.clone().play_on(request, events, None);
+        let events = self.table.play(&deck_secret(number).dealt().deck, number, &command).expect("a legal action");
+        let record = self.clone().record_events(request, events, None);
         Commit::Act(Act { hand: self.hand.expect("a hand").id, record })
     }
 
     pub fn settle(&self, request: &str) -> Commit {
-        self.end(request, &Command::Settle)
+        self.end_hand(request, &Command::Settle)
     }
 
     pub fn void(&self, request: &str) -> Commit {
-        self.end(request, &Command::Void { reason: "a test".into() })
+        self.end_hand(request, &Command::Void { reason: "a test".into() })
     }
 
-    fn end(&self, request: &str, command: &Command) -> Commit {
+    fn end_hand(&self, request: &str, command: &Command) -> Commit {
         let events = self.table.end(self.table.hand().number(), command).expect("a legal end");
         let mut next = self.clone();
-        let record = next.play_on(request, events, None);
+        let record = next.record_events(request, events, None);
         let (hand, results) = (next.hand.expect("a hand").id, results(next.table.hand()));
         Commit::End(Box::new(End { table: self.id, hand, record, results }))
     }
 
     /// Applies the events of a command to the hand, and returns their record.
-    fn play_on(&mut self, request: &str, events: Vec<Event>, start: Option<HandStart>) -> Sealed {
+    fn record_events(&mut self, request: &str, events: Vec<Event>, start: Option<HandStart>) -> Sealed {
         let was_over = start.is_none() && self.table.hand().is_played_out();
         for event in &events {
             self.table.apply_to_hand(event).expect("an event of the engine");
         }
         let (played, hand) = (self.table.hand(), self.hand.as_mut().expect("a hand"));
-        let deck = secret(played.number()).dealt();
+        let deck = deck_secret(played.number()).dealt();
         let revealed: Vec<u8> = events.iter().flat_map(Event::revealed).map(|(position, _)| position).collect();
         let mut proof = Proof { salts: deck.salts(&revealed), ..Proof::default() };
         if played.is_played_out() && !was_over {
             let commitment = deck.commit(HandRef(hand.id.0));
             proof.nodes = commitment.multiproof(&played.revealed().collect::<Vec<_>>()).expect("revealed cards").nodes;
         }
-        let record = HandRecord { origin: origin(&key(request)), start, events, proof };
+        let record = HandRecord { origin: origin(&request_key(request)), start, events, proof };
         let sealed = Sealed::next(&Stream::Hand(hand.id), hand.tip, record.encode());
         hand.tip = sealed.tip();
         sealed

@@ -3,14 +3,14 @@
 use razz_dealer::history::phh::{self, RecordedHand};
 
 /// Parses the first hand in `text`.
-pub fn read(text: &str) -> Result<RecordedHand, String> {
+pub fn parse_hand(text: &str) -> Result<RecordedHand, String> {
     let entry = phh::read("hand.phh", text).next().expect("a hand");
     entry.hand.map_err(|error| error.to_string())
 }
 
 /// A hand in which the second player brings in with a king and folds to the completion. The first player wins 1 + 1 + 2
 /// + 2.
-pub const STOLEN: &str = "\
+pub const ANTE_STEAL: &str = "\
 variant = 'FR'
 ante_trimming_status = true
 antes = [1, 1]
@@ -52,14 +52,14 @@ finishing_stacks = [103, 97]
 ";
 
 /// Replaces `from` with `to` in `text`, and asserts that `from` occurs exactly once.
-pub fn changed(text: &str, from: &str, to: &str) -> String {
+pub fn replace_once(text: &str, from: &str, to: &str) -> String {
     assert_eq!(text.matches(from).count(), 1, "{from:?} in\n{text}");
     text.replace(from, to)
 }
 
 /// A hand in which the first player is all-in on third street, so both hands are shown before the remaining cards are
 /// dealt (R41).
-pub const TABLED: &str = "\
+pub const ALL_IN_SHOWN: &str = "\
 variant = 'FR'
 antes = [1, 1]
 bring_in = 2
@@ -77,7 +77,7 @@ _show_order = 'p1 p2'
 
 /// Builds a hand that eight players check down. `seventh` is the action that deals the last street. The first player
 /// has the wheel on sixth street.
-pub fn eight_players(seventh: &str) -> String {
+pub fn eight_player_hand(seventh: &str) -> String {
     let first = ["5c", "6c", "Ac", "2c", "3c", "4c"];
     let king = "Ks";
     let names = "A23456789TJQK".chars().flat_map(|rank| "cdhs".chars().map(move |suit| format!("{rank}{suit}")));

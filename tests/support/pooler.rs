@@ -7,9 +7,9 @@ use sqlx::postgres::PgConnectOptions;
 use sqlx::{Connection, PgConnection};
 use tempfile::TempDir;
 
-use crate::command::OutputInTime;
+use crate::command::OutputWithTimeout;
 use crate::database::{Database, url};
-use crate::relay::server_of;
+use crate::relay::host_and_port;
 
 /// A pgbouncer for one test, in front of the tests' Postgres server.
 pub struct Pooler {
@@ -18,34 +18,34 @@ pub struct Pooler {
 }
 
 /// Runs `tests/postgres` with these arguments and returns its output.
-pub fn script(args: &[&str]) -> String {
+pub fn run_postgres_script(args: &[&str]) -> String {
     let script = crate::root().join("tests/postgres");
-    let ended = Command::new(script).args(args).output_in_time().expect("the script");
-    assert!(ended.status.success(), "{args:?}: {}", String::from_utf8_lossy(&ended.stderr));
-    String::from_utf8(ended.stdout).expect("text").trim().to_owned()
+    let output = Command::new(script).args(args).output_with_timeout().expect("the script");
+    assert!(output.status.success(), "{args:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).expect("text").trim().to_owned()
 }
 
 impl Pooler {
     pub fn start() -> Pooler {
-        Pooler::before(&Database::server())
+        Pooler::start_for(&Database::server_url())
     }
 
     /// Starts a pgbouncer in front of the Postgres server at the URL `server`.
-    pub fn before(server: &str) -> Pooler {
+    pub fn start_for(server: &str) -> Pooler {
         let folder = tempfile::tempdir().expect("a folder");
-        let url = script(&["pooler", &folder.path().display().to_string(), server]);
+        let url = run_postgres_script(&["pooler", &folder.path().display().to_string(), server]);
         Pooler { folder, url }
     }
 
     /// Rewrites `url` to connect through the pooler.
-    pub fn through(&self, url: &str) -> String {
-        url.replace(&server_of(url), &server_of(&self.url))
+    pub fn proxied_url(&self, url: &str) -> String {
+        url.replace(&host_and_port(url), &host_and_port(&self.url))
     }
 
     /// Makes the pooler open several server sessions for the role and database in `url`. The pooler then uses the
     /// sessions in turn.
-    pub async fn fill(&self, url: &str) {
-        let url = self.through(url);
+    pub async fn open_sessions(&self, url: &str) {
+        let url = self.proxied_url(url);
         let mut open = Vec::new();
         for _ in 0..3 {
             let options = url.parse::<PgConnectOptions>().expect("a URL").extra_float_digits(None);
@@ -67,6 +67,6 @@ impl Pooler {
 
 impl Drop for Pooler {
     fn drop(&mut self) {
-        script(&["stop", &self.folder.path().display().to_string()]);
+        run_postgres_script(&["stop", &self.folder.path().display().to_string()]);
     }
 }

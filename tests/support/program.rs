@@ -6,14 +6,15 @@ use std::sync::LazyLock;
 
 /// Returns the path of `razz-dealer`. Uses `RAZZ_DEALER` if it is set, and otherwise builds the current source.
 pub fn program() -> String {
-    static PATH: LazyLock<Result<String, String>> = LazyLock::new(|| env::var("RAZZ_DEALER").or_else(|_| build()));
+    static PATH: LazyLock<Result<String, String>> =
+        LazyLock::new(|| env::var("RAZZ_DEALER").or_else(|_| build_binary()));
     PATH.clone().unwrap_or_else(|errors| panic!("cannot build razz-dealer:\n{errors}"))
 }
 
 /// Builds the binary with this test's profile, and returns its path. `cargo test --test service` does not build another
 /// package's binary, so the one in the target folder could be stale. After a plain `cargo test`, there is nothing to
 /// compile.
-fn build() -> Result<String, String> {
+fn build_binary() -> Result<String, String> {
     // The path of the test binary is TARGET/PROFILE/deps/NAME.
     let test = env::current_exe().expect("the path of this test");
     let folder = test.ancestors().nth(2).expect("the folder of the profile");

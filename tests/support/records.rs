@@ -9,13 +9,13 @@ use razz_dealer::pb;
 use razz_dealer::record::{HandRecord, Micros, Origin, Seq, TableRecord, WalletRecord};
 use razz_dealer::store::{Store, TransferQuery, TransfersOf};
 
-use crate::sixes::{Done, Request, hand_id, player_id, table_id};
+use crate::six_max::{Reply, Request, hand_id, player_id, table_id};
 
 /// A normalised record: the request that caused it, and its effect.
-pub type Said = (Origin, Happened);
+pub type ComparableRecord = (Origin, RecordEffect);
 
 #[derive(Clone, PartialEq, Debug)]
-pub enum Happened {
+pub enum RecordEffect {
     /// The number of a hand, and the record's events in that hand.
     Hand(u64, Vec<Event>),
     /// A table event, and the resulting state of the table.
@@ -25,92 +25,92 @@ pub enum Happened {
 }
 
 /// Reads all records of a table, followed by the records of its hands.
-pub async fn of_table_and_hands(store: &dyn Store, table: TableId) -> Vec<Said> {
-    let mut records = of_table(store, table).await;
+pub async fn read_table_and_hands(store: &dyn Store, table: TableId) -> Vec<ComparableRecord> {
+    let mut records = read_table(store, table).await;
     for hand in store.hands_of(table, 0, u32::MAX).await.expect("the hands") {
         let bytes = hand.records.iter().map(|stored| &stored.record.bytes);
-        records.extend(bytes.map(|bytes| in_hand(hand.number, bytes)));
+        records.extend(bytes.map(|bytes| normalise_hand_record(hand.number, bytes)));
     }
     records
 }
 
 /// Reads the records of the hand, table or wallet that `request` targets.
-pub async fn of_named(store: &dyn Store, request: &Request) -> Vec<Said> {
+pub async fn read_request_stream(store: &dyn Store, request: &Request) -> Vec<ComparableRecord> {
     let table = match request {
-        Request::Deposit(asked) => return of_wallet(store, &player_id(&asked.player_id)).await,
-        Request::Act(asked) => return of_hand(store, hand_id(&asked.hand_id)).await,
-        Request::Settle(asked) => return of_hand(store, hand_id(&asked.hand_id)).await,
-        Request::Deal(asked) => {
-            let number = asked.hand_number.try_into().expect("a number");
-            let hand = store.hand_id(table_id(&asked.table_id), number).await.expect("an answer");
-            return if let Some(hand) = hand { of_hand(store, hand).await } else { Vec::new() };
+        Request::Deposit(message) => return read_wallet(store, &player_id(&message.player_id)).await,
+        Request::Act(message) => return read_hand(store, hand_id(&message.hand_id)).await,
+        Request::Settle(message) => return read_hand(store, hand_id(&message.hand_id)).await,
+        Request::Deal(message) => {
+            let number = message.hand_number.try_into().expect("a number");
+            let hand = store.hand_id(table_id(&message.table_id), number).await.expect("an answer");
+            return if let Some(hand) = hand { read_hand(store, hand).await } else { Vec::new() };
         }
-        Request::Create(asked) => &asked.table_id,
-        Request::Update(asked) => &asked.table_id,
-        Request::Sit(asked) => &asked.table_id,
-        Request::AddChips(asked) => &asked.table_id,
-        Request::Leave(asked) => &asked.table_id,
+        Request::Create(message) => &message.table_id,
+        Request::Update(message) => &message.table_id,
+        Request::Sit(message) => &message.table_id,
+        Request::AddChips(message) => &message.table_id,
+        Request::Leave(message) => &message.table_id,
     };
-    of_table(store, table_id(table)).await
+    read_table(store, table_id(table)).await
 }
 
-async fn of_hand(store: &dyn Store, hand: HandId) -> Vec<Said> {
+async fn read_hand(store: &dyn Store, hand: HandId) -> Vec<ComparableRecord> {
     let records = store.hand(hand).await.expect("the records").records;
     let first = HandRecord::decode(&records.first().expect("a hand").bytes).expect("a record");
     let [Event::HandOpened(opening), ..] = &first.events[..] else { panic!("{first:?} opens no hand") };
     let number = opening.number;
-    records.iter().map(|record| in_hand(number, &record.bytes)).collect()
+    records.iter().map(|record| normalise_hand_record(number, &record.bytes)).collect()
 }
 
-pub async fn of_wallet(store: &dyn Store, player: &PlayerId) -> Vec<Said> {
+pub async fn read_wallet(store: &dyn Store, player: &PlayerId) -> Vec<ComparableRecord> {
     let records = store
         .transfers(&TransferQuery::all(TransfersOf::wallet(player.clone())), None, u32::MAX)
         .await
         .expect("the records");
-    let said = records.iter().map(|stored| {
+    let normalised = records.iter().map(|stored| {
         let record = WalletRecord::decode(&stored.stored.record.bytes).expect("a record");
-        (request(record.origin), Happened::Wallet(record.transfer, record.balance))
+        (normalise_origin(record.origin), RecordEffect::Wallet(record.transfer, record.balance))
     });
-    said.collect()
+    normalised.collect()
 }
 
-async fn of_table(store: &dyn Store, table: TableId) -> Vec<Said> {
+async fn read_table(store: &dyn Store, table: TableId) -> Vec<ComparableRecord> {
     let records = store.table_records(table, Seq(0), u32::MAX).await.expect("the records");
-    let said = records.iter().map(|stored| {
+    let normalised = records.iter().map(|stored| {
         let TableRecord { origin, event, mut state } = TableRecord::decode(&stored.record.bytes).expect("a record");
         state.created_at = Micros(0);
-        (request(origin), Happened::Table(Box::new((event, state))))
+        (normalise_origin(origin), RecordEffect::Table(Box::new((event, state))))
     });
-    said.collect()
+    normalised.collect()
 }
 
-fn in_hand(number: u64, bytes: &[u8]) -> Said {
+fn normalise_hand_record(number: u64, bytes: &[u8]) -> ComparableRecord {
     let HandRecord { origin, mut events, .. } = HandRecord::decode(bytes).expect("a record");
     for event in &mut events {
         if let Event::HandOpened(opening) = event {
             Arc::make_mut(opening).bond = DeckBond { origin: DeckOrigin::OsEntropy, root: [0; 32] };
         }
     }
-    (request(origin), Happened::Hand(number, events))
+    (normalise_origin(origin), RecordEffect::Hand(number, events))
 }
 
-fn request(origin: Origin) -> Origin {
+fn normalise_origin(origin: Origin) -> Origin {
     Origin { at: Micros(0), trace: String::new(), ..origin }
 }
 
 /// Clears the fields of a response that differ between runs: hand IDs, timestamps, hashes and deck roots.
-pub fn comparable(done: &Done) -> Done {
-    let wallet = done.wallet.clone().map(|wallet| pb::Wallet { record_hash: Vec::new(), ..wallet });
-    let table = done.table.clone().map(|table| pb::Table {
+pub fn comparable_response(response: &Reply) -> Reply {
+    let wallet = response.wallet.clone().map(|wallet| pb::Wallet { record_hash: Vec::new(), ..wallet });
+    let table = response.table.clone().map(|table| pb::Table {
         hand: table.hand.as_ref().map(comparable_hand),
         record_hash: Vec::new(),
         create_time: None,
         ..table
     });
-    Done { seq: done.seq, hand: done.hand.as_ref().map(comparable_hand), table, wallet }
+    Reply { seq: response.seq, hand: response.hand.as_ref().map(comparable_hand), table, wallet }
 }
 
-/// Clears the fields of a hand that differ between runs, as [`comparable`] does for a whole response.
+/// Clears the fields of a hand that differ between runs, as [`comparable_response`] does for a whole response.
 pub fn comparable_hand(hand: &pb::Hand) -> pb::Hand {
     pb::Hand {
         hand_id: String::new(),

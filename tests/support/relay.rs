@@ -12,7 +12,7 @@ use tokio::sync::watch;
 
 /// The faults that the relay is currently injecting.
 #[derive(Clone, Debug, Default)]
-struct State {
+struct Faults {
     /// Whether new connections are closed immediately.
     refuses: bool,
     /// Whether all traffic is held back while the connections stay open.
@@ -20,9 +20,9 @@ struct State {
     /// Connections numbered below this value are cut.
     cut_before: u64,
     /// Connections numbered below this value stay open, but forward nothing.
-    lost_before: u64,
+    silent_before: u64,
     /// If a client sends these bytes, the relay drops the server's response and cuts the connection.
-    keeps_answer_to: Option<Vec<u8>>,
+    drops_response_to: Option<Vec<u8>>,
     /// If a client sends these bytes, the relay forwards neither them nor anything that the client sends later.
     stops_at: Option<Vec<u8>>,
     has_stopped: Arc<AtomicBool>,
@@ -30,8 +30,8 @@ struct State {
 
 pub struct Relay {
     pub addr: SocketAddr,
-    state: watch::Sender<State>,
-    made: watch::Receiver<u64>,
+    state: watch::Sender<Faults>,
+    accepted: watch::Receiver<u64>,
 }
 
 impl Relay {
@@ -39,30 +39,30 @@ impl Relay {
     pub async fn start(server: String) -> Relay {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let addr = listener.local_addr().expect("a port");
-        let (state, watched) = watch::channel(State::default());
-        let (count, made) = watch::channel(0);
+        let (state, watched) = watch::channel(Faults::default());
+        let (count, accepted) = watch::channel(0);
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
                 let connection = count.borrow().to_owned();
                 count.send_replace(connection + 1);
                 if !watched.borrow().refuses {
-                    tokio::spawn(relay(connection, client, server.clone(), watched.clone()));
+                    tokio::spawn(relay_connection(connection, client, server.clone(), watched.clone()));
                 }
             }
         });
-        Relay { addr, state, made }
+        Relay { addr, state, accepted }
     }
 
     /// Rewrites `url` to connect through the relay.
-    pub fn before(&self, url: &str) -> String {
-        let (server, addr) = (server_of(url), self.addr.to_string());
+    pub fn proxied_url(&self, url: &str) -> String {
+        let (server, addr) = (host_and_port(url), self.addr.to_string());
         url.replace(&server, &addr)
     }
 
     /// Cuts every connection, and refuses new ones.
     pub fn cut(&self) {
         // Read the connection count under the lock, so that no new connection escapes the cut.
-        self.state.send_modify(|state| (state.refuses, state.cut_before) = (true, *self.made.borrow()));
+        self.state.send_modify(|state| (state.refuses, state.cut_before) = (true, *self.accepted.borrow()));
     }
 
     /// Stops forwarding traffic, but keeps the connections open.
@@ -71,8 +71,8 @@ impl Relay {
     }
 
     /// Drops the response to any message that contains `bytes`, and cuts that connection.
-    pub fn keep_answer_to(&self, bytes: &[u8]) {
-        self.state.send_modify(|state| state.keeps_answer_to = Some(bytes.to_vec()));
+    pub fn drop_response_to(&self, bytes: &[u8]) {
+        self.state.send_modify(|state| state.drops_response_to = Some(bytes.to_vec()));
     }
 
     /// Simulates a client that freezes just before it sends `bytes`: neither those bytes nor any later ones are
@@ -88,29 +88,29 @@ impl Relay {
 
     /// Clears all faults. Stalled connections resume.
     pub fn restore(&self) {
-        self.state.send_modify(|state| *state = State { cut_before: state.cut_before, ..State::default() });
+        self.state.send_modify(|state| *state = Faults { cut_before: state.cut_before, ..Faults::default() });
     }
 
     /// Clears all faults for new connections. Existing connections stay open, but forward nothing.
     pub fn restore_for_new_connections(&self) {
-        let made = *self.made.borrow();
-        self.state.send_modify(|state| *state = State { lost_before: made, ..State::default() });
+        let accepted = *self.accepted.borrow();
+        self.state.send_modify(|state| *state = Faults { silent_before: accepted, ..Faults::default() });
     }
 }
 
 /// Extracts the host and port from a database URL.
-pub fn server_of(url: &str) -> String {
+pub fn host_and_port(url: &str) -> String {
     let (_, rest) = url.split_once('@').expect("a URL with a role");
     rest.split(['/', '?']).next().expect("a URL with a host").to_owned()
 }
 
-impl State {
+impl Faults {
     const fn is_silent(&self, connection: u64) -> bool {
-        self.stalls || connection < self.lost_before
+        self.stalls || connection < self.silent_before
     }
 }
 
-async fn relay(connection: u64, client: TcpStream, server: String, watched: watch::Receiver<State>) {
+async fn relay_connection(connection: u64, client: TcpStream, server: String, watched: watch::Receiver<Faults>) {
     let mut state = watched.clone();
     if state.wait_for(|state| !state.is_silent(connection)).await.is_err() {
         return;
@@ -119,9 +119,9 @@ async fn relay(connection: u64, client: TcpStream, server: String, watched: watc
     client.set_nodelay(true).expect("a socket");
     server.set_nodelay(true).expect("a socket");
     let ((from_client, to_client), (from_server, to_server)) = (client.into_split(), server.into_split());
-    let (asked, is_asked) = watch::channel(false);
-    let up = pump(connection, from_client, to_server, watched.clone(), Side::Client(asked));
-    let down = pump(connection, from_server, to_client, watched, Side::Server(is_asked));
+    let (matched, has_matched) = watch::channel(false);
+    let up = pump(connection, from_client, to_server, watched.clone(), Side::Client(matched));
+    let down = pump(connection, from_server, to_client, watched, Side::Server(has_matched));
     tokio::select! {
         () = up => {}
         () = down => {}
@@ -140,7 +140,7 @@ async fn pump(
     connection: u64,
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
-    mut watched: watch::Receiver<State>,
+    mut watched: watch::Receiver<Faults>,
     side: Side,
 ) {
     let mut buffer = vec![0; 64 * 1024];
@@ -155,9 +155,9 @@ async fn pump(
             // Never return, so that the connection stays open for as long as the relay runs.
             return std::future::pending().await;
         }
-        match (&side, &state.keeps_answer_to) {
-            (Side::Client(asked), Some(bytes)) if contains(bytes) => _ = asked.send_replace(true),
-            (Side::Server(is_asked), Some(_)) if *is_asked.borrow() => {
+        match (&side, &state.drops_response_to) {
+            (Side::Client(matched), Some(bytes)) if contains(bytes) => _ = matched.send_replace(true),
+            (Side::Server(has_matched), Some(_)) if *has_matched.borrow() => {
                 // Read the whole response before cutting the connection, to be sure that the server has executed the
                 // request.
                 while tokio::time::timeout(Duration::from_millis(50), from.read(&mut buffer))

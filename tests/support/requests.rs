@@ -8,16 +8,16 @@ use razz_dealer::pb::{self, Coded};
 pub const TABLE: &str = "0198c0de-0000-7000-8000-0000000000aa";
 
 /// An ID that belongs to no table or hand.
-pub const OTHER: &str = "0198c0de-0000-7000-8000-0000000000bb";
+pub const UNKNOWN_ID: &str = "0198c0de-0000-7000-8000-0000000000bb";
 
 /// A placeholder for the ID of the latest hand in fuzz inputs.
-pub const HAND: &str = "0198c0de-0000-7000-8000-0000000000cc";
+pub const LATEST_HAND: &str = "0198c0de-0000-7000-8000-0000000000cc";
 
-static ASKED: AtomicU32 = AtomicU32::new(0);
+static REQUEST_COUNTER: AtomicU32 = AtomicU32::new(0);
 
 /// Returns a request ID that is unique within this process.
-pub fn fresh() -> String {
-    format!("r{}", ASKED.fetch_add(1, Ordering::Relaxed))
+pub fn fresh_id() -> String {
+    format!("r{}", REQUEST_COUNTER.fetch_add(1, Ordering::Relaxed))
 }
 
 pub fn player(number: i32) -> String {
@@ -27,7 +27,7 @@ pub fn player(number: i32) -> String {
 pub const STAKES: Option<pb::Stakes> = Some(pb::Stakes { small_bet: 10, ante: Some(1), bring_in: 2 });
 
 /// A settlement delay so long that a hand stays open until the test calls `Settle` or `VoidHand`.
-pub const AN_HOUR: Option<prost_types::Duration> = Some(prost_types::Duration { seconds: 3600, nanos: 0 });
+pub const ONE_HOUR: Option<prost_types::Duration> = Some(prost_types::Duration { seconds: 3600, nanos: 0 });
 
 /// Returns the house rules of `preset`, without overrides.
 pub fn preset(preset: pb::RulesPreset) -> pb::HouseRules {
@@ -41,13 +41,13 @@ pub fn settings(rules: pb::RulesPreset) -> pb::TableSettings {
 }
 
 pub fn create(table_id: &str, settings: pb::TableSettings) -> pb::CreateTableRequest {
-    pb::CreateTableRequest { table_id: table_id.to_owned(), settings: Some(settings), request_id: fresh() }
+    pb::CreateTableRequest { table_id: table_id.to_owned(), settings: Some(settings), request_id: fresh_id() }
 }
 
 pub fn update(settings: pb::TableSettings, paths: &[&str]) -> pb::UpdateTableRequest {
     let paths = paths.iter().map(|&path| path.to_owned()).collect();
     let update_mask = Some(prost_types::FieldMask { paths });
-    pb::UpdateTableRequest { table_id: TABLE.to_owned(), settings: Some(settings), update_mask, request_id: fresh() }
+    pb::UpdateTableRequest { table_id: TABLE.to_owned(), settings: Some(settings), update_mask, request_id: fresh_id() }
 }
 
 pub fn get_table(table_id: &str) -> pb::GetTableRequest {
@@ -55,15 +55,15 @@ pub fn get_table(table_id: &str) -> pb::GetTableRequest {
 }
 
 pub fn close_table() -> pb::CloseTableRequest {
-    pb::CloseTableRequest { table_id: TABLE.to_owned(), request_id: fresh(), ..pb::CloseTableRequest::default() }
+    pb::CloseTableRequest { table_id: TABLE.to_owned(), request_id: fresh_id(), ..pb::CloseTableRequest::default() }
 }
 
 pub fn pause(table_id: &str) -> pb::PauseTournamentRequest {
-    pb::PauseTournamentRequest { table_id: table_id.to_owned(), reason: "a dispute".to_owned(), request_id: fresh() }
+    pb::PauseTournamentRequest { table_id: table_id.to_owned(), reason: "a dispute".to_owned(), request_id: fresh_id() }
 }
 
 pub fn resume(table_id: &str) -> pb::ResumeTournamentRequest {
-    pb::ResumeTournamentRequest { table_id: table_id.to_owned(), reason: String::new(), request_id: fresh() }
+    pb::ResumeTournamentRequest { table_id: table_id.to_owned(), reason: String::new(), request_id: fresh_id() }
 }
 
 /// Builds a request that seats player `number` in the seat with the same number.
@@ -74,53 +74,53 @@ pub fn take_seat(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
         player_id,
         buy_in,
         seat: number,
-        request_id: fresh(),
+        request_id: fresh_id(),
         ..pb::TakeSeatRequest::default()
     }
 }
 
 pub fn add_chips(number: i32, amount: i64) -> pb::AddChipsRequest {
-    pb::AddChipsRequest { table_id: TABLE.to_owned(), player_id: player(number), amount, request_id: fresh() }
+    pb::AddChipsRequest { table_id: TABLE.to_owned(), player_id: player(number), amount, request_id: fresh_id() }
 }
 
 pub fn leave_seat(number: i32) -> pb::LeaveSeatRequest {
     pb::LeaveSeatRequest {
         table_id: TABLE.to_owned(),
         player_id: player(number),
-        request_id: fresh(),
+        request_id: fresh_id(),
         after_hand: false,
         ..pb::LeaveSeatRequest::default()
     }
 }
 
 pub fn sit_out(number: i32) -> pb::SitOutRequest {
-    pb::SitOutRequest { table_id: TABLE.to_owned(), player_id: player(number), request_id: fresh() }
+    pb::SitOutRequest { table_id: TABLE.to_owned(), player_id: player(number), request_id: fresh_id() }
 }
 
 pub fn sit_in(number: i32) -> pb::SitInRequest {
-    pb::SitInRequest { table_id: TABLE.to_owned(), player_id: player(number), request_id: fresh() }
+    pb::SitInRequest { table_id: TABLE.to_owned(), player_id: player(number), request_id: fresh_id() }
 }
 
 pub fn set_card_key(number: i32, card_key: &[u8]) -> pb::SetCardKeyRequest {
     let (table_id, player_id) = (TABLE.to_owned(), player(number));
-    pb::SetCardKeyRequest { table_id, player_id, card_key: card_key.to_vec(), request_id: fresh() }
+    pb::SetCardKeyRequest { table_id, player_id, card_key: card_key.to_vec(), request_id: fresh_id() }
 }
 
 pub fn deposit(number: i32, amount: i64) -> pb::DepositRequest {
-    pb::DepositRequest { player_id: player(number), amount, request_id: fresh(), ..Default::default() }
+    pb::DepositRequest { player_id: player(number), amount, request_id: fresh_id(), ..Default::default() }
 }
 
 pub fn withdraw(number: i32, amount: i64) -> pb::WithdrawRequest {
-    pb::WithdrawRequest { player_id: player(number), amount, request_id: fresh(), ..Default::default() }
+    pb::WithdrawRequest { player_id: player(number), amount, request_id: fresh_id(), ..Default::default() }
 }
 
 pub fn collect_rake() -> pb::CollectRakeRequest {
-    pb::CollectRakeRequest { table_id: TABLE.to_owned(), request_id: fresh() }
+    pb::CollectRakeRequest { table_id: TABLE.to_owned(), request_id: fresh_id() }
 }
 
 /// Builds a request to deal the hand with this number.
 pub fn deal(hand_number: i32) -> pb::DealRequest {
-    pb::DealRequest { table_id: TABLE.to_owned(), hand_number, request_id: fresh(), during_pause: false }
+    pb::DealRequest { table_id: TABLE.to_owned(), hand_number, request_id: fresh_id(), during_pause: false }
 }
 
 /// Builds the request for an action by player `number`, based on the hand state `seen`.
@@ -130,17 +130,17 @@ pub fn act(seen: &pb::Hand, number: i32, action: Action) -> pb::ActRequest {
         player_id: player(number),
         action: action.code(),
         expected_seq: seen.seq,
-        request_id: fresh(),
+        request_id: fresh_id(),
         as_player: String::new(),
     }
 }
 
 pub fn settle(hand_id: &str) -> pb::SettleRequest {
-    pb::SettleRequest { hand_id: hand_id.to_owned(), request_id: fresh() }
+    pb::SettleRequest { hand_id: hand_id.to_owned(), request_id: fresh_id() }
 }
 
 pub fn void(hand_id: &str, reason: &str) -> pb::VoidHandRequest {
-    pb::VoidHandRequest { hand_id: hand_id.to_owned(), reason: reason.to_owned(), request_id: fresh() }
+    pb::VoidHandRequest { hand_id: hand_id.to_owned(), reason: reason.to_owned(), request_id: fresh_id() }
 }
 
 pub fn get_hand(hand_id: &str, as_player: &str) -> pb::GetHandRequest {
@@ -157,5 +157,5 @@ pub fn evidence(hand_id: &str, as_player: &str) -> pb::GetEvidenceRequest {
 
 pub fn open_deck(hand_id: &str) -> pb::OpenDeckRequest {
     let (opened_by, reason) = ("board".to_owned(), "a complaint".to_owned());
-    pb::OpenDeckRequest { hand_id: hand_id.to_owned(), opened_by, reason, request_id: fresh(), quiet: false }
+    pb::OpenDeckRequest { hand_id: hand_id.to_owned(), opened_by, reason, request_id: fresh_id(), quiet: false }
 }

@@ -7,25 +7,25 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
 use std::{env, fs};
 
-use razz_dealer::evidence::{Verifier, answer};
+use razz_dealer::evidence::{Verifier, verdict_with_warnings};
 
 use crate::forger;
 
 /// Saves a test case as `KEY/WORD.NAME.json`, its warnings as `KEY/WORD.NAME.warnings`, and the key as `KEY/key`.
-fn keep(file: &[u8], key: &Verifier, word: &str, warnings: &[&str]) {
+fn save_case(file: &[u8], key: &Verifier, word: &str, warnings: &[&str]) {
     let Some(cases) = env::var_os("RAZZ_EVIDENCE_CASES") else { return };
     let key = key.to_string();
-    let folder = Path::new(&cases).join(name_of(key.as_bytes()));
+    let folder = Path::new(&cases).join(hashed_name(key.as_bytes()));
     fs::create_dir_all(&folder).expect("a folder");
     fs::write(folder.join("key"), key).expect("written");
-    let path = folder.join(format!("{word}.{}.json", name_of(file)));
+    let path = folder.join(format!("{word}.{}.json", hashed_name(file)));
     fs::write(&path, file).expect("written");
     if !warnings.is_empty() {
         fs::write(path.with_extension("warnings"), warnings.join("\n") + "\n").expect("written");
     }
 }
 
-fn name_of(bytes: &[u8]) -> String {
+fn hashed_name(bytes: &[u8]) -> String {
     let mut hasher = DefaultHasher::new();
     bytes.hash(&mut hasher);
     format!("{:016x}", hasher.finish())
@@ -33,13 +33,13 @@ fn name_of(bytes: &[u8]) -> String {
 
 /// Verifies `file` against `key` and saves it as a test case. Returns the first word of the verdict, and the names of
 /// the warnings.
-pub fn answer_with(file: &[u8], key: &Verifier) -> (&'static str, Vec<&'static str>) {
-    let (word, warnings) = answer(file.to_vec(), std::slice::from_ref(key));
-    keep(file, key, word, &warnings);
+pub fn verify_with_key(file: &[u8], key: &Verifier) -> (&'static str, Vec<&'static str>) {
+    let (word, warnings) = verdict_with_warnings(file.to_vec(), std::slice::from_ref(key));
+    save_case(file, key, word, &warnings);
     (word, warnings)
 }
 
 /// Verifies `file` against the forger's key and saves it as a test case. Returns the first word of the verdict.
 pub fn verdict(file: impl Into<Vec<u8>>) -> &'static str {
-    answer_with(&file.into(), forger::signer().verifier()).0
+    verify_with_key(&file.into(), forger::signer().verifier()).0
 }

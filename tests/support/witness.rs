@@ -31,10 +31,10 @@ pub async fn start_log(store: Arc<dyn Store>, key_file: &Path) {
 
 /// The contents of a leaf: its type letter, the table ID in hexadecimal or the player, the hand or sequence number, and
 /// the hash.
-type Fact = (String, String, i64, Vec<u8>);
+type LeafContents = (String, String, i64, Vec<u8>);
 
 /// The query for the expected contents of every leaf. `ID(x)` is a placeholder for formatting a UUID as hexadecimal.
-const FACTS: &str = "\
+const EXPECTED_LEAVES: &str = "\
     SELECT 'T', ID(table_id), CAST(seq AS bigint), hash FROM table_records \
     UNION ALL SELECT 'W', player, seq, hash FROM wallet_records \
     UNION ALL SELECT 'E', ID(table_id), number, \
@@ -44,40 +44,40 @@ const LEAVES: &str = "SELECT leaf FROM tlog_leaves ORDER BY n";
 const CHECKPOINT: &str = "SELECT checkpoint FROM tlog_head";
 
 /// A snapshot of the signed log and the records, read from a database that has no writers.
-pub struct Logged {
-    facts: Vec<Fact>,
+pub struct LogSnapshot {
+    expected: Vec<LeafContents>,
     leaves: Vec<Vec<u8>>,
     checkpoint: String,
 }
 
-macro_rules! logged {
+macro_rules! snapshot {
     ($conn:ident, $id:literal) => {{
-        let facts = AssertSqlSafe(FACTS.replace("ID(table_id)", $id));
-        let logged = Logged {
-            facts: sqlx::query_as(facts).fetch_all(&mut $conn).await.expect("the records"),
+        let expected = AssertSqlSafe(EXPECTED_LEAVES.replace("ID(table_id)", $id));
+        let snapshot = LogSnapshot {
+            expected: sqlx::query_as(expected).fetch_all(&mut $conn).await.expect("the records"),
             leaves: sqlx::query_scalar(LEAVES).fetch_all(&mut $conn).await.expect("the leaves"),
             checkpoint: sqlx::query_scalar(CHECKPOINT).fetch_one(&mut $conn).await.expect("a checkpoint"),
         };
         $conn.close().await.expect("closed");
-        logged
+        snapshot
     }};
 }
 
-impl Logged {
-    pub async fn in_file(path: &Path) -> Logged {
+impl LogSnapshot {
+    pub async fn from_sqlite(path: &Path) -> LogSnapshot {
         let mut conn = SqliteConnection::connect(&format!("sqlite:{}", path.display())).await.expect("the file");
-        logged!(conn, "lower(hex(table_id))")
+        snapshot!(conn, "lower(hex(table_id))")
     }
 
-    pub async fn on_server(url: &str) -> Logged {
+    pub async fn from_postgres(url: &str) -> LogSnapshot {
         let mut conn = PgConnection::connect(url).await.expect("the server");
-        logged!(conn, "encode(uuid_send(table_id), 'hex')")
+        snapshot!(conn, "encode(uuid_send(table_id), 'hex')")
     }
 
     /// Asserts that each table record, wallet record and finished hand has exactly one leaf, in stream order, and that
     /// all leaves are signed.
-    pub fn is_complete(&self) {
-        let fact = |bytes: &Vec<u8>| {
+    pub fn assert_complete(&self) {
+        let decode = |bytes: &Vec<u8>| {
             let Leaf { subject, hash } = Leaf::decode(bytes).expect("a leaf");
             let (letter, id, number) = match subject {
                 Subject::Hand { table, number, .. } => ("E", hex::encode(table.0), number),
@@ -86,17 +86,18 @@ impl Logged {
             };
             (letter.to_owned(), id, i64::try_from(number).expect("a number"), hash.0.to_vec())
         };
-        let (mut logged, mut stored): (Vec<Fact>, _) = (self.leaves.iter().map(fact).collect(), self.facts.clone());
+        let (mut logged, mut stored): (Vec<LeafContents>, _) =
+            (self.leaves.iter().map(decode).collect(), self.expected.clone());
         logged.sort_by(|one, other| (&one.0, &one.1).cmp(&(&other.0, &other.1)));
         stored.sort_unstable();
         assert_eq!(logged.iter().zip(&stored).find(|(leaf, record)| leaf != record), None);
         assert_eq!(logged.len(), stored.len(), "leaves and records");
-        let head = head_of(&self.checkpoint);
+        let head = verified_head(&self.checkpoint);
         assert_eq!(head.size, logged.len() as u64, "all leaves are signed");
-        self.extends(vec![head]);
+        self.assert_extends(vec![head]);
     }
 
-    fn extends(&self, mut heads: Vec<Head>) {
+    fn assert_extends(&self, mut heads: Vec<Head>) {
         heads.sort_by_key(|head| head.size);
         let (mut tree, mut leaves) = (Frontier::default(), self.leaves.iter());
         for head in heads {
@@ -108,7 +109,7 @@ impl Logged {
     }
 }
 
-fn head_of(note: &str) -> Head {
+fn verified_head(note: &str) -> Head {
     let checkpoint: Checkpoint = note.parse().expect("a checkpoint");
     checkpoint.verify([KEY.verifier()]).expect("a signature");
     checkpoint.head()
@@ -122,7 +123,7 @@ pub struct Witness {
 }
 
 impl Witness {
-    pub fn of(dealers: &[SocketAddr]) -> Witness {
+    pub fn start(dealers: &[SocketAddr]) -> Witness {
         let (notes, mut tasks) = (Arc::<Mutex<BTreeSet<String>>>::default(), JoinSet::new());
         for &dealer in dealers {
             let (mut client, notes) = (Client::lazy(dealer), Arc::clone(&notes));
@@ -139,11 +140,11 @@ impl Witness {
     }
 
     /// Asserts that the log is complete, and that it extends every checkpoint that the witness has seen.
-    pub fn confirms(&self, logged: &Logged) {
-        logged.is_complete();
-        let heads: Vec<Head> = self.notes.lock().expect("the notes").iter().map(|note| head_of(note)).collect();
+    pub fn assert_consistent(&self, snapshot: &LogSnapshot) {
+        snapshot.assert_complete();
+        let heads: Vec<Head> = self.notes.lock().expect("the notes").iter().map(|note| verified_head(note)).collect();
         assert!(heads.iter().any(|head| head.size > 0), "the witness has seen no checkpoint");
-        println!("the log has {} leaves, and extends {} checkpoints", logged.leaves.len(), heads.len());
-        logged.extends(heads);
+        println!("the log has {} leaves, and extends {} checkpoints", snapshot.leaves.len(), heads.len());
+        snapshot.assert_extends(heads);
     }
 }

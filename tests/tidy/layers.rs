@@ -12,7 +12,7 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
     ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server site", "echo"]),
     ("src/console", &[
-        "Access Console http steps verify", "assets guard visit", "html known", "cases layout", "forms pages",
+        "Access Console http steps verify", "assets context guard", "html suggestions", "cases layout", "forms pages",
         "routes",
     ]),
     ("src/cli", &[

@@ -1,18 +1,18 @@
 //! Checks the signed log.
 //!
 //! The leaves are read twice. `tree` hashes them in log order, and compares the result with the stored hashes and the
-//! checkpoints. `trail` looks up each stream's leaves by key, and compares them with its records. Both passes compute a
-//! [`Fingerprint`]. If the two are equal, the hashed leaves are exactly the compared ones. This needs no memory per
-//! hand, and detects an index that hides a leaf.
+//! checkpoints. `sequence` looks up each stream's leaves by key, and compares them with its records. Both passes
+//! compute a [`Fingerprint`]. If the two are equal, the hashed leaves are exactly the compared ones. This needs no
+//! memory per hand, and detects an index that hides a leaf.
 
-mod leftovers;
-mod trail;
+mod orphans;
+mod sequence;
 mod tree;
 
-pub(super) use trail::Trail;
+pub(super) use sequence::LeafSequence;
 
 use super::Place;
-use super::walk::Audit;
+use super::context::Audit;
 use crate::engine::PlayerId;
 use crate::evidence::Subject;
 use crate::ledger::{HandId, Seq, TableId};
@@ -22,7 +22,7 @@ use crate::store::{LogAudit, LogStore, StoreError, StoredLog};
 /// A snapshot of the log, taken before the audit reads any record. Every leaf in it must therefore have a record in the
 /// rows that are read later.
 #[derive(Clone, Copy)]
-pub(super) struct Log<'a> {
+pub(super) struct LogSnapshot<'a> {
     pub store: &'a dyn LogStore,
     pub reads: &'a dyn LogAudit,
     pub state: &'a StoredLog,
@@ -31,7 +31,7 @@ pub(super) struct Log<'a> {
 impl Audit<'_> {
     /// Reads the state of the log. Returns `None` if there is no log, or if its head is corrupt, which is reported as a
     /// finding.
-    pub(super) async fn log_state(&mut self) -> Result<Option<StoredLog>, StoreError> {
+    pub(super) async fn read_log_state(&mut self) -> Result<Option<StoredLog>, StoreError> {
         let Some(log) = self.store.log() else { return Ok(None) };
         match log.state().await {
             Err(StoreError::Corrupt(what)) => {
@@ -70,7 +70,7 @@ pub(super) enum Series {
 
 impl Series {
     /// Returns the series that `subject` belongs to, and its number in that series.
-    fn of(subject: &Subject) -> (Series, u64) {
+    fn from_subject(subject: &Subject) -> (Series, u64) {
         match subject {
             Subject::Hand { table, number, .. } => (Series::Hands(*table), *number),
             Subject::Table { table, seq } => (Series::Table(*table), seq.0),
@@ -86,7 +86,7 @@ impl Series {
     }
 
     /// Returns the lookup key of the leaf with the given number.
-    fn key(&self, number: u64) -> Vec<u8> {
+    fn leaf_key(&self, number: u64) -> Vec<u8> {
         let subject = match self {
             Series::Hands(table) => Subject::Hand { table: *table, number, hand: HandId::default() },
             Series::Table(table) => Subject::Table { table: *table, seq: Seq(number) },

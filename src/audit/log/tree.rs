@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use super::{Log, Series};
+use super::{LogSnapshot, Series};
+use crate::audit::context::Audit;
 use crate::audit::rows::PAGE;
-use crate::audit::walk::Audit;
 use crate::audit::{LogFinding, Place, Witness};
 use crate::evidence::tree::TILE_HEIGHT;
 use crate::evidence::{Checkpoint, Frontier, Head, Leaf, Subtree};
@@ -12,35 +12,35 @@ use crate::store::{StoreError, StoredLeaf};
 use crate::tlog::{LogError, Tiles};
 
 /// The number of leaves read per page.
-pub(super) const LEAVES: u32 = 4 * PAGE;
+pub(super) const LEAVES_PER_PAGE: u32 = 4 * PAGE;
 
 /// The maximum number of leaves between two checkpoints that a finding lists individually.
-const SUSPECTS: u32 = 10;
+const MAX_LISTED_LEAVES: u32 = 10;
 
 /// The number of levels of stored hashes in a log with fewer than 2^40 leaves.
 const LEVELS: u32 = 4;
 
 /// A tree head that must match a prefix of the log, with its source and the result of the check.
-struct Claim {
+struct ClaimedHead {
     head: Head,
-    source: Source,
-    holds: bool,
+    source: HeadSource,
+    is_valid: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Source {
+enum HeadSource {
     StoredHead,
     StoredCheckpoint,
     EarlierAudit,
-    Outside,
+    External,
 }
 
 impl Audit<'_> {
     /// Checks the Merkle tree over the leaves that existed when the audit began.
-    pub(in crate::audit) async fn tree(&mut self) -> Result<(), StoreError> {
+    pub(in crate::audit) async fn check_tree(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log else { return Ok(()) };
-        self.surplus_hashes(log).await?;
-        let mut tree = self.start().map_or_else(Frontier::default, |start| start.log.clone());
+        self.check_surplus_hashes(log).await?;
+        let mut tree = self.start_marks().map_or_else(Frontier::default, |start| start.log.clone());
         let (first, size) = (tree.size(), log.state.head.size.min(log.state.leaves));
         if size < first {
             let what =
@@ -48,8 +48,8 @@ impl Audit<'_> {
             self.report.log.push(LogFinding { witness: Witness::Checkpoint, at: Place::default(), what });
             return Ok(());
         }
-        let mut claims = self.claims(log);
-        let older = prove_older(log, &mut claims, tree.head()).await?;
+        let mut claims = self.collect_heads(log);
+        let older = verify_older_heads(log, &mut claims, tree.head()).await?;
         let mut undecided = claims[older..].iter_mut().peekable();
         let (boundary, mut at_boundary) = (self.boundary(), None);
         let mut decide = |tree: &Frontier| {
@@ -57,79 +57,81 @@ impl Audit<'_> {
                 at_boundary = Some(tree.clone());
             }
             while let Some(claim) = undecided.next_if(|claim| claim.head.size == tree.size()) {
-                claim.holds = claim.head == tree.head();
+                claim.is_valid = claim.head == tree.head();
             }
         };
         let mut next = first;
         decide(&tree);
         while next < log.state.leaves {
-            let page = log.reads.first_leaves(next..log.state.leaves, LEAVES).await?;
+            let page = log.reads.first_leaves(next..log.state.leaves, LEAVES_PER_PAGE).await?;
             if page.is_empty() {
-                self.gap(next..log.state.leaves);
+                self.report_gap(next..log.state.leaves);
                 break;
             }
             let mut filled = Vec::new();
             for leaf in page {
-                self.gap(next..leaf.index);
+                self.report_gap(next..leaf.index);
                 next = leaf.index + 1;
-                self.take_leaf(&leaf);
+                self.fingerprint_leaf(&leaf);
                 filled.extend(tree.push(&leaf.bytes));
                 decide(&tree);
             }
             self.compare_hashes(log, &filled).await?;
         }
         self.report.coverage.is_hashed = true;
-        self.stored_claims(&claims, tree.size());
-        claims.retain(|claim| claim.source == Source::Outside);
-        self.outside_claims(log, &claims, tree.size()).await?;
+        self.report_stored_heads(&claims, tree.size());
+        claims.retain(|claim| claim.source == HeadSource::External);
+        self.report_external_heads(log, &claims, tree.size()).await?;
         // Each job has a separate report, so only findings about the tree keep the marks from advancing.
         if self.report.log.is_empty() && self.report.records.findings.is_empty() {
-            self.reached(|reached| reached.log = at_boundary);
+            self.with_next_marks(|reached| reached.log = at_boundary);
         }
         Ok(())
     }
 
     /// Collects all tree heads that the log must match, sorted by size.
-    fn claims(&mut self, log: Log<'_>) -> Vec<Claim> {
-        let mut heads = vec![(log.state.head, Source::StoredHead)];
+    fn collect_heads(&mut self, log: LogSnapshot<'_>) -> Vec<ClaimedHead> {
+        let mut heads = vec![(log.state.head, HeadSource::StoredHead)];
         match log.state.checkpoint.as_deref().map(str::parse::<Checkpoint>) {
-            Some(Ok(checkpoint)) => heads.push((checkpoint.head(), Source::StoredCheckpoint)),
+            Some(Ok(checkpoint)) => heads.push((checkpoint.head(), HeadSource::StoredCheckpoint)),
             Some(Err(why)) => {
                 self.add_log_finding(Place::default(), format!("the stored checkpoint cannot be read: {why}"));
             }
             None => {}
         }
-        heads.extend(self.scope.checkpoints.iter().map(|head| (*head, Source::Outside)));
-        heads.extend(self.since.map(|since| (since.earlier.log.head(), Source::EarlierAudit)));
+        heads.extend(self.scope.checkpoints.iter().map(|head| (*head, HeadSource::External)));
+        heads.extend(self.incremental.map(|since| (since.earlier.log.head(), HeadSource::EarlierAudit)));
         heads.sort_by_key(|(head, _)| head.size);
-        heads.into_iter().map(|(head, source)| Claim { head, source, holds: false }).collect()
+        heads.into_iter().map(|(head, source)| ClaimedHead { head, source, is_valid: false }).collect()
     }
 
-    fn gap(&mut self, missing: Range<u64>) {
+    fn report_gap(&mut self, missing: Range<u64>) {
         if !missing.is_empty() {
-            self.add_log_finding(Place::default(), format!("there is a gap at {}", in_words(&missing)));
+            self.add_log_finding(Place::default(), format!("there is a gap at {}", describe_range(&missing)));
         }
     }
 
-    fn take_leaf(&mut self, StoredLeaf { index, bytes }: &StoredLeaf) {
+    fn fingerprint_leaf(&mut self, StoredLeaf { index, bytes }: &StoredLeaf) {
         match Leaf::decode(bytes) {
-            Ok(leaf) if self.includes(&Series::of(&leaf.subject).0) => self.hashed.add(self.scope.salt, *index, bytes),
+            Ok(leaf) if self.is_in_scope(&Series::from_subject(&leaf.subject).0) => {
+                self.hashed.add(self.scope.salt, *index, bytes);
+            }
             Ok(_) => {}
             Err(why) => self.add_log_finding(Place::default(), format!("leaf {index} cannot be read: {why}")),
         }
     }
 
     /// Compares the computed subtree hashes with the stored ones, for the subtrees that the stored head covers.
-    async fn compare_hashes(&mut self, log: Log<'_>, filled: &[Subtree]) -> Result<(), StoreError> {
+    async fn compare_hashes(&mut self, log: LogSnapshot<'_>, filled: &[Subtree]) -> Result<(), StoreError> {
         for level in 1..=LEVELS {
-            let is_stored = |one: &&Subtree| one.level == level && leaves_of(one).end <= log.state.head.size;
+            let is_stored = |one: &&Subtree| one.level == level && leaf_range(one).end <= log.state.head.size;
             let expected: Vec<&Subtree> = filled.iter().filter(is_stored).collect();
             let (Some(first), Some(last)) = (expected.first(), expected.last()) else { continue };
             let stored = log.store.subtrees(level, first.index..last.index + 1).await;
-            let Some(stored) = self.readable(&Place::default(), stored)? else { continue };
+            let Some(stored) = self.report_if_corrupt(&Place::default(), stored)? else { continue };
             for subtree in expected.into_iter().filter(|subtree| !stored.contains(subtree)) {
                 let how = if stored.iter().any(|one| one.index == subtree.index) { "is wrong" } else { "is missing" };
-                let what = format!("the stored hash of {} {how}", in_words(&leaves_of(subtree)));
+                let what = format!("the stored hash of {} {how}", describe_range(&leaf_range(subtree)));
                 self.add_log_finding(Place::default(), what);
             }
         }
@@ -138,31 +140,32 @@ impl Audit<'_> {
 
     /// Reports stored hashes that lie beyond the stored head. Hashes are stored together with a head, so such hashes
     /// are valid only if the head has advanced since the audit began.
-    async fn surplus_hashes(&mut self, log: Log<'_>) -> Result<(), StoreError> {
+    async fn check_surplus_hashes(&mut self, log: LogSnapshot<'_>) -> Result<(), StoreError> {
         let mut beyond = Vec::new();
         for level in 1..=LEVELS {
             let stored = log.store.subtrees(level, log.state.head.size >> (level * TILE_HEIGHT)..u64::MAX).await;
-            beyond.extend(self.readable(&Place::default(), stored)?.unwrap_or_default());
+            beyond.extend(self.report_if_corrupt(&Place::default(), stored)?.unwrap_or_default());
         }
         if !beyond.is_empty() {
             let size = log.store.state().await?.head.size;
-            for leaves in beyond.iter().map(leaves_of).filter(|leaves| leaves.end > size) {
-                let what = format!("there is a hash of {}, but the stored head has {size} leaves", in_words(&leaves));
+            for leaves in beyond.iter().map(leaf_range).filter(|leaves| leaves.end > size) {
+                let what =
+                    format!("there is a hash of {}, but the stored head has {size} leaves", describe_range(&leaves));
                 self.add_log_finding(Place::default(), what);
             }
         }
         Ok(())
     }
 
-    fn stored_claims(&mut self, claims: &[Claim], size: u64) {
-        for claim in claims.iter().filter(|claim| !claim.holds) {
+    fn report_stored_heads(&mut self, claims: &[ClaimedHead], size: u64) {
+        for claim in claims.iter().filter(|claim| !claim.is_valid) {
             let (source, witness) = match claim.source {
-                Source::StoredHead => ("the stored head", Witness::Database),
-                Source::StoredCheckpoint => ("the stored checkpoint", Witness::Database),
-                Source::EarlierAudit => ("the last check's tree", Witness::Checkpoint),
-                Source::Outside => continue,
+                HeadSource::StoredHead => ("the stored head", Witness::Database),
+                HeadSource::StoredCheckpoint => ("the stored checkpoint", Witness::Database),
+                HeadSource::EarlierAudit => ("the last check's tree", Witness::Checkpoint),
+                HeadSource::External => continue,
             };
-            let what = match (contradiction(source, claim.head, size), self.first_leaf()) {
+            let what = match (describe_mismatch(source, claim.head, size), self.first_leaf()) {
                 (what, 0) => what,
                 (what, old) => format!("{what}. The first {old} were taken from the last check, and may have changed"),
             };
@@ -172,13 +175,18 @@ impl Audit<'_> {
 
     /// Reports the external checkpoints that do not match. A modified leaf breaks every checkpoint that covers it, so
     /// only the first one in a run is reported. The preceding checkpoint shows how far the log is intact.
-    async fn outside_claims(&mut self, log: Log<'_>, claims: &[Claim], size: u64) -> Result<(), StoreError> {
-        let matching = || claims.iter().filter(|claim| claim.holds).map(|claim| claim.head.size);
+    async fn report_external_heads(
+        &mut self,
+        log: LogSnapshot<'_>,
+        claims: &[ClaimedHead],
+        size: u64,
+    ) -> Result<(), StoreError> {
+        let matching = || claims.iter().filter(|claim| claim.is_valid).map(|claim| claim.head.size);
         let covered = matching().max().unwrap_or(0);
         (self.report.coverage.checkpoints, self.report.coverage.covered_leaves) = (claims.len() as u64, covered);
-        for run in claims.chunk_by(|one, next| one.holds == next.holds) {
-            let Some(first) = run.first().filter(|first| !first.holds) else { continue };
-            let mut parts = vec![contradiction("the checkpoint", first.head, size)];
+        for run in claims.chunk_by(|one, next| one.is_valid == next.is_valid) {
+            let Some(first) = run.first().filter(|first| !first.is_valid) else { continue };
+            let mut parts = vec![describe_mismatch("the checkpoint", first.head, size)];
             let intact = matching().filter(|size| *size < first.head.size).max().unwrap_or(0);
             if covered >= first.head.size {
                 parts.push(format!("The checkpoint of size {covered} matches, so two different logs were signed"));
@@ -186,7 +194,7 @@ impl Audit<'_> {
                 if intact > 0 {
                     parts.push(format!("The checkpoint of size {intact} matches"));
                 }
-                parts.push(suspects(log, intact..first.head.size).await?);
+                parts.push(describe_changed_range(log, intact..first.head.size).await?);
             }
             if run.len() > 1 {
                 parts.push(format!("Later checkpoints that fail too: {}", run.len() - 1));
@@ -204,14 +212,18 @@ impl Audit<'_> {
 /// Checks the heads that are smaller than `start` with consistency proofs, and returns their count. Drops all such
 /// external checkpoints except the largest, because each proof costs reads, and a log watcher's newest checkpoint
 /// covers its older ones.
-async fn prove_older(log: Log<'_>, claims: &mut Vec<Claim>, start: Head) -> Result<usize, StoreError> {
-    let is_old = |claim: &Claim| claim.source == Source::Outside && claim.head.size < start.size;
+async fn verify_older_heads(
+    log: LogSnapshot<'_>,
+    claims: &mut Vec<ClaimedHead>,
+    start: Head,
+) -> Result<usize, StoreError> {
+    let is_old = |claim: &ClaimedHead| claim.source == HeadSource::External && claim.head.size < start.size;
     let largest = claims.iter().rfind(|claim| is_old(claim)).map(|claim| claim.head.size);
     claims.retain(|claim| !is_old(claim) || Some(claim.head.size) == largest);
     let mut tiles = Tiles::new(log.store, start.size);
     let older = claims.partition_point(|claim| claim.head.size < start.size);
     for claim in &mut claims[..older] {
-        claim.holds = match tiles.consistency_proof(claim.head.size).await {
+        claim.is_valid = match tiles.consistency_proof(claim.head.size).await {
             Ok(proof) => start.extends(claim.head, &proof),
             Err(LogError::Store(error)) if !matches!(error, StoreError::Corrupt(_)) => return Err(error),
             Err(_) => false,
@@ -220,7 +232,7 @@ async fn prove_older(log: Log<'_>, claims: &mut Vec<Claim>, start: Head) -> Resu
     Ok(older)
 }
 
-fn contradiction(source: &str, head: Head, size: u64) -> String {
+fn describe_mismatch(source: &str, head: Head, size: u64) -> String {
     if head.size > size {
         format!("{source} has the size {}, but the log has only {size} leaves", head.size)
     } else {
@@ -230,28 +242,28 @@ fn contradiction(source: &str, head: Head, size: u64) -> String {
 
 /// Describes the range of leaves that contains the first change. Lists the records that they currently refer to only if
 /// the range is short, because a long list would consist of intact records.
-async fn suspects(log: Log<'_>, leaves: Range<u64>) -> Result<String, StoreError> {
+async fn describe_changed_range(log: LogSnapshot<'_>, leaves: Range<u64>) -> Result<String, StoreError> {
     let end = leaves.end.min(log.state.leaves);
-    if end.saturating_sub(leaves.start) > u64::from(SUSPECTS) {
-        return Ok(format!("The first change is in {}", in_words(&leaves)));
+    if end.saturating_sub(leaves.start) > u64::from(MAX_LISTED_LEAVES) {
+        return Ok(format!("The first change is in {}", describe_range(&leaves)));
     }
-    let page = log.reads.first_leaves(leaves.start..end, SUSPECTS).await?;
+    let page = log.reads.first_leaves(leaves.start..end, MAX_LISTED_LEAVES).await?;
     let name = |stored: &StoredLeaf| match Leaf::decode(&stored.bytes) {
         Ok(leaf) => leaf.subject.to_string(),
         Err(_) => "an unreadable leaf".to_owned(),
     };
     let names: Vec<String> = page.iter().map(name).collect();
     let names = if names.is_empty() { "nothing".to_owned() } else { names.join("; ") };
-    Ok(format!("The first change is in {}, where the log has: {names}", in_words(&leaves)))
+    Ok(format!("The first change is in {}, where the log has: {names}", describe_range(&leaves)))
 }
 
-fn leaves_of(subtree: &Subtree) -> Range<u64> {
+fn leaf_range(subtree: &Subtree) -> Range<u64> {
     let width: u64 = 1 << (subtree.level * TILE_HEIGHT);
     let start = subtree.index.saturating_mul(width);
     start..start.saturating_add(width)
 }
 
-fn in_words(leaves: &Range<u64>) -> String {
+fn describe_range(leaves: &Range<u64>) -> String {
     match leaves.end - leaves.start {
         0 | 1 => format!("leaf {}", leaves.start),
         _ => format!("leaves {} to {}", leaves.start, leaves.end - 1),

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message;
 
-use super::days::Days;
+use super::days::DailyTotals;
 use crate::audit::rows::PAGE;
 use crate::evidence::Head;
 use crate::reports::facts::Facts;
@@ -21,8 +21,8 @@ pub(in crate::audit) struct Comparison {
     /// The log head at the reports' cursor, read after all stored sums.
     pub head: Head,
     generation: i64,
-    stored: Days,
-    counted: Days,
+    stored: DailyTotals,
+    counted: DailyTotals,
     /// The number of log entries that the stored sums included when they were read, keyed by the ID after which each
     /// page starts.
     sizes: BTreeMap<SumId, u64>,
@@ -46,7 +46,7 @@ impl Comparison {
         if before.version != VERSION {
             return Ok(None);
         }
-        let ([mut stored, counted], mut sizes) = ([salt; 2].map(Days::new), BTreeMap::new());
+        let ([mut stored, counted], mut sizes) = ([salt; 2].map(DailyTotals::new), BTreeMap::new());
         let mut next = Some(SumId::FIRST);
         while let Some(after) = next {
             let (size, mut page) = reads.stored_sums(&after, PAGE).await?;
@@ -65,7 +65,7 @@ impl Comparison {
 
     /// Adds the log entry at `index` to the expected totals. `add` writes the entry to a batch. Entries can arrive in
     /// any order.
-    pub fn count(&mut self, index: u64, add: impl FnOnce(&mut Batch)) {
+    pub fn count_entry(&mut self, index: u64, add: impl FnOnce(&mut Batch)) {
         if index >= self.head.size {
             return;
         }
@@ -77,10 +77,10 @@ impl Comparison {
             self.damaged.insert(index);
         }
         for (currency, row) in batch.hands.drain(..) {
-            self.counted.add_hand(&StoredHand::of(&currency, &row));
+            self.counted.add_hand(&StoredHand::from_report_row(&currency, &row));
         }
         for (currency, player, row) in batch.seats.drain(..) {
-            self.counted.add_seat(&StoredSeat::of(&currency, &player, &row));
+            self.counted.add_seat(&StoredSeat::from_report_row(&currency, &player, &row));
         }
         if is_common && batch.sums.len() < PAGE as usize {
             self.common = batch;
@@ -124,7 +124,7 @@ impl Comparison {
                     self.stored.add_hand(stored);
                 } else if let (Some((currency, row)), Ok(facts)) = (stored.decode(), Facts::decode(&stored.facts[..])) {
                     let mut batch = Batch::default();
-                    count::hand(&mut batch, &currency, row.stamp, row.hand, row.number, &facts);
+                    count::add_settled_hand(&mut batch, &currency, row.stamp, row.hand, row.number, &facts);
                     self.count_sums(row.stamp.index, batch);
                 }
             }

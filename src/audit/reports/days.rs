@@ -13,29 +13,29 @@ use crate::store::reports::audit::{StoredHand, StoredSeat, StoredSum};
 const DAY: i64 = 86_400_000_000;
 
 /// Daily totals, either of the stored report rows or of the rows computed from the records.
-pub(super) struct Days {
+pub(super) struct DailyTotals {
     /// Prevents the house from searching for other rows with the same fingerprint.
     salt: [u8; 16],
-    totals: BTreeMap<Group, Total>,
+    totals: BTreeMap<GroupKey, GroupTotal>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Group {
+struct GroupKey {
     currency: String,
     /// The day, counted from 1970.
     day: i64,
-    part: Part,
+    part: ReportPart,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Part {
+enum ReportPart {
     Rake { kind: i64, is_day: bool },
     Hands,
     Seats,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
-struct Total {
+struct GroupTotal {
     rake: i128,
     count: i128,
     /// The sum of the amounts, each multiplied by a hash of its row's key. The result is the same whether hands are
@@ -45,9 +45,9 @@ struct Total {
 
 /// A `Hasher` that collects the bytes written to it. Different values produce different bytes, but the bytes are stable
 /// only within one build. That is enough, because fingerprints are never saved.
-struct Encoding(Vec<u8>);
+struct ByteCollector(Vec<u8>);
 
-impl Hasher for Encoding {
+impl Hasher for ByteCollector {
     fn write(&mut self, bytes: &[u8]) {
         self.0.extend(bytes);
     }
@@ -57,26 +57,26 @@ impl Hasher for Encoding {
     }
 }
 
-impl Days {
-    pub const fn new(salt: [u8; 16]) -> Days {
-        Days { salt, totals: BTreeMap::new() }
+impl DailyTotals {
+    pub const fn new(salt: [u8; 16]) -> DailyTotals {
+        DailyTotals { salt, totals: BTreeMap::new() }
     }
 
     pub fn add_sum(&mut self, StoredSum { id, sum }: &StoredSum) {
-        let part = Part::Rake { kind: id.kind, is_day: id.is_day == 1 };
-        self.add(Group::of(&id.currency, id.start, part), id, sum.rake, sum.hands.into());
+        let part = ReportPart::Rake { kind: id.kind, is_day: id.is_day == 1 };
+        self.add(GroupKey::new(&id.currency, id.start, part), id, sum.rake, sum.hands.into());
     }
 
     pub fn add_hand(&mut self, row: &StoredHand) {
-        self.add(Group::of(&row.currency, row.at, Part::Hands), row, 0, 1);
+        self.add(GroupKey::new(&row.currency, row.at, ReportPart::Hands), row, 0, 1);
     }
 
     pub fn add_seat(&mut self, row: &StoredSeat) {
-        self.add(Group::of(&row.currency, row.at, Part::Seats), row, 0, 1);
+        self.add(GroupKey::new(&row.currency, row.at, ReportPart::Seats), row, 0, 1);
     }
 
-    fn add(&mut self, group: Group, key: &impl Hash, rake: i128, count: i128) {
-        let mut bytes = Encoding(Vec::with_capacity(256));
+    fn add(&mut self, group: GroupKey, key: &impl Hash, rake: i128, count: i128) {
+        let mut bytes = ByteCollector(Vec::with_capacity(256));
         key.hash(&mut bytes);
         let hash = sha256(&[&self.salt, &bytes.0]);
         let total = self.totals.entry(group).or_default();
@@ -88,27 +88,28 @@ impl Days {
     }
 
     /// Describes the first difference between `self` and `counted` for each day and currency.
-    pub fn differences(&self, counted: &Days) -> Vec<String> {
-        let totals = |group: &Group| [self, counted].map(|days| days.totals.get(group).copied().unwrap_or_default());
-        let groups: BTreeSet<&Group> = self.totals.keys().chain(counted.totals.keys()).collect();
-        let mut wrong: Vec<&Group> = groups.into_iter().filter(|group| totals(group)[0] != totals(group)[1]).collect();
+    pub fn differences(&self, counted: &DailyTotals) -> Vec<String> {
+        let totals = |group: &GroupKey| [self, counted].map(|days| days.totals.get(group).copied().unwrap_or_default());
+        let groups: BTreeSet<&GroupKey> = self.totals.keys().chain(counted.totals.keys()).collect();
+        let mut wrong: Vec<&GroupKey> =
+            groups.into_iter().filter(|group| totals(group)[0] != totals(group)[1]).collect();
         wrong.dedup_by(|next, first| (&next.currency, next.day) == (&first.currency, first.day));
         wrong.into_iter().map(|group| group.describe(totals(group))).collect()
     }
 }
 
-impl Group {
-    fn of(currency: &str, at: i64, part: Part) -> Group {
-        Group { currency: currency.to_owned(), day: at.div_euclid(DAY), part }
+impl GroupKey {
+    fn new(currency: &str, at: i64, part: ReportPart) -> GroupKey {
+        GroupKey { currency: currency.to_owned(), day: at.div_euclid(DAY), part }
     }
 
-    fn describe(&self, [stored, counted]: [Total; 2]) -> String {
+    fn describe(&self, [stored, counted]: [GroupTotal; 2]) -> String {
         let (name, unit) = match self.part {
-            Part::Rake { kind, .. } if kind == Scope::Table as i64 => ("the rake report by table", "hands"),
-            Part::Rake { kind, .. } if kind == Scope::Player as i64 => ("the rake report by player", "hands"),
-            Part::Rake { .. } => ("the rake report", "hands"),
-            Part::Hands => ("`report_hands`", "rows"),
-            Part::Seats => ("`report_seats`", "rows"),
+            ReportPart::Rake { kind, .. } if kind == Scope::Table as i64 => ("the rake report by table", "hands"),
+            ReportPart::Rake { kind, .. } if kind == Scope::Player as i64 => ("the rake report by player", "hands"),
+            ReportPart::Rake { .. } => ("the rake report", "hands"),
+            ReportPart::Hands => ("`report_hands`", "rows"),
+            ReportPart::Seats => ("`report_seats`", "rows"),
         };
         let difference = if stored.rake != counted.rake {
             format!("has {} chips of rake, but the hands give {}", stored.rake, counted.rake)

@@ -8,8 +8,8 @@ mod comparison;
 mod days;
 
 pub(super) use self::comparison::Comparison;
+use super::context::Audit;
 use super::rows::PAGE;
-use super::walk::Audit;
 use super::{Finding, Place};
 use crate::evidence::Frontier;
 use crate::reports::count;
@@ -23,26 +23,26 @@ use crate::tlog::{LogError, Tiles};
 pub(crate) const REBUILD_REPORTS: &str = "Find out why, and then run `razz-dealer report rebuild`";
 
 /// The maximum number of attempts to compare reports that keep being rebuilt.
-const ATTEMPTS: usize = 5;
+const MAX_ATTEMPTS: usize = 5;
 /// The maximum number of differences listed. Any further ones are only counted.
-const LISTED: usize = 100;
+const MAX_LISTED: usize = 100;
 
 /// The reason why the reports were not compared.
-enum Skipped {
-    Because(&'static str),
+enum SkipReason {
+    Other(&'static str),
     Store(StoreError),
 }
 
-impl From<StoreError> for Skipped {
-    fn from(error: StoreError) -> Skipped {
-        Skipped::Store(error)
+impl From<StoreError> for SkipReason {
+    fn from(error: StoreError) -> SkipReason {
+        SkipReason::Store(error)
     }
 }
 
 impl Audit<'_> {
     /// Starts the comparison to which the table checks add their entries. Call this before reading the log's state, so
-    /// that the audit covers every entry in the reports. If it fails, [`Audit::reports`] tries again.
-    pub(super) async fn begin_reports(&self) -> Option<Comparison> {
+    /// that the audit covers every entry in the reports. If it fails, [`Audit::check_reports`] tries again.
+    pub(super) async fn begin_report_comparison(&self) -> Option<Comparison> {
         let parts = self.store.parts();
         let (store, reads) = parts.reports.zip(parts.report_audit).filter(|_| self.reads_all_hands())?;
         Comparison::begin(store, reads, self.scope.salt).await.ok()?
@@ -54,13 +54,13 @@ impl Audit<'_> {
         if let Some((comparison, index)) = self.comparison.zip(index)
             && let Some(comparison) = &mut *comparison.lock()
         {
-            comparison.count(index, |batch| add(batch, index));
+            comparison.count_entry(index, |batch| add(batch, index));
         }
     }
 
     /// Compares the stored reports with the records. Call this last, because it needs to know whether any other check
     /// has a finding.
-    pub(super) async fn reports(&mut self) -> Result<(), StoreError> {
+    pub(super) async fn check_reports(&mut self) -> Result<(), StoreError> {
         let parts = self.store.parts();
         let (Some(store), Some(reads)) = (parts.reports, parts.report_audit) else { return Ok(()) };
         if let Some(size) = self.confirm_reports(store, reads).await {
@@ -73,17 +73,17 @@ impl Audit<'_> {
                 self.report.coverage.report_leaves = Some(size);
                 Ok(differences)
             }
-            Err(Skipped::Store(StoreError::Corrupt(why))) => Ok(vec![format!("the reports cannot be read: {why}")]),
-            Err(Skipped::Store(StoreError::Unusable(why))) => Err(skip(&why)),
-            Err(Skipped::Store(error)) => return Err(error),
-            Err(Skipped::Because(why)) => Err(skip(why)),
+            Err(SkipReason::Store(StoreError::Corrupt(why))) => Ok(vec![format!("the reports cannot be read: {why}")]),
+            Err(SkipReason::Store(StoreError::Unusable(why))) => Err(skip(&why)),
+            Err(SkipReason::Store(error)) => return Err(error),
+            Err(SkipReason::Other(why)) => Err(skip(why)),
         };
         let differences = outcome.inspect_err(|why| self.warn(&Place::default(), why)).unwrap_or_default();
-        let unlisted = differences.len().saturating_sub(LISTED);
+        let unlisted = differences.len().saturating_sub(MAX_LISTED);
         let rest =
             (unlisted > 0).then(|| format!("further differences in the reports, which are not listed: {unlisted}"));
-        for what in differences.into_iter().take(LISTED).chain(rest) {
-            self.find(Finding::Record { at: Place::default(), what: format!("{what}. {REBUILD_REPORTS}") });
+        for what in differences.into_iter().take(MAX_LISTED).chain(rest) {
+            self.add_finding(Finding::Record { at: Place::default(), what: format!("{what}. {REBUILD_REPORTS}") });
         }
         Ok(())
     }
@@ -110,21 +110,21 @@ impl Audit<'_> {
         &self,
         store: &dyn ReportStore,
         reads: &dyn ReportAudit,
-    ) -> Result<(u64, Vec<String>), Skipped> {
-        for _ in 0..ATTEMPTS {
+    ) -> Result<(u64, Vec<String>), SkipReason> {
+        for _ in 0..MAX_ATTEMPTS {
             let comparison = Comparison::begin(store, reads, self.scope.salt).await?;
-            let mut comparison = comparison.ok_or(Skipped::Because("another version of the dealer wrote them"))?;
+            let mut comparison = comparison.ok_or(SkipReason::Other("another version of the dealer wrote them"))?;
             self.count_log(&mut comparison).await?;
             let size = comparison.head.size;
             if let Some(differences) = comparison.finish(store, reads).await? {
                 return Ok((size, differences));
             }
         }
-        Err(Skipped::Because("they were rebuilt during each attempt"))
+        Err(SkipReason::Other("they were rebuilt during each attempt"))
     }
 
     /// Adds the log's entries to `comparison`, up to the reports' cursor.
-    async fn count_log(&self, comparison: &mut Comparison) -> Result<(), Skipped> {
+    async fn count_log(&self, comparison: &mut Comparison) -> Result<(), SkipReason> {
         let (head, mut tree) = (comparison.head, Frontier::default());
         while tree.size() < head.size {
             let Some(log) = self.reads else { break };
@@ -134,14 +134,14 @@ impl Audit<'_> {
                 break;
             }
             for page in leaves.chunks(feed::PAGE) {
-                let contents = match feed::contents(self.store, page).await {
+                let contents = match feed::read_contents(self.store, page).await {
                     Ok(contents) if contents.len() == page.len() => contents,
                     Err(LogError::Store(error)) => return Err(error.into()),
-                    _ => return Err(Skipped::Because("they count records of a newer format")),
+                    _ => return Err(SkipReason::Other("they count records of a newer format")),
                 };
                 for (leaf, content) in page.iter().zip(&contents) {
                     let index = tree.size();
-                    comparison.count(index, |batch| count::entry(batch, index, content));
+                    comparison.count_entry(index, |batch| count::add_entry(batch, index, content));
                     tree.push(leaf);
                 }
             }
@@ -149,7 +149,7 @@ impl Audit<'_> {
         if tree.head() == head {
             Ok(())
         } else {
-            Err(Skipped::Because("they were counted from a different signed log"))
+            Err(SkipReason::Other("they were counted from a different signed log"))
         }
     }
 }

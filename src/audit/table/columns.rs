@@ -1,11 +1,11 @@
 //! Checks the columns that the lobby uses to list tables, and that dealers use to find tables with pending work.
 
-use crate::audit::walk::{Audit, in_words};
+use crate::audit::context::{Audit, format_list};
 use crate::audit::{Finding, Place};
 use crate::engine::{Currency, TableState};
 use crate::ledger::TableId;
 use crate::record::{Micros, Seq};
-use crate::store::{StoreError, TableColumns, guests_column};
+use crate::store::{StoreError, TableColumns, encode_guests};
 
 impl Audit<'_> {
     /// Compares the columns of a table's row with the table's currency, and with its state after record `seq`.
@@ -18,7 +18,7 @@ impl Audit<'_> {
     ) -> Result<(), StoreError> {
         let (Some(reads), at) = (self.reads, Place::table(table)) else { return Ok(()) };
         let columns = reads.table_columns(table).await;
-        let Some(Some(columns)) = self.readable(&at, columns)? else { return Ok(()) };
+        let Some(Some(columns)) = self.report_if_corrupt(&at, columns)? else { return Ok(()) };
         self.compare_currency(&at, "the currency in its row", &columns.currency, currency);
         // Skip this comparison if a record stored after the replay has overwritten the columns.
         if u64::try_from(columns.seq) == Ok(seq.0) {
@@ -34,11 +34,11 @@ impl Audit<'_> {
         }
         if let Some(first) = columns.first_seq.filter(|first| *first < 1) {
             let what = format!("there is a record {first}, but the first one should be 1");
-            self.find(Finding::Record { at: at.clone(), what });
+            self.add_finding(Finding::Record { at: at.clone(), what });
         }
         if columns.lacks_hand {
             let what = "`hand_open` or `wake_after` is set in its row, but it has no hand".to_owned();
-            self.find(Finding::Record { at, what });
+            self.add_finding(Finding::Record { at, what });
         }
         Ok(())
     }
@@ -50,18 +50,18 @@ impl Audit<'_> {
         self.compare(at, "`closed` in its row", &columns.closed, &state.closed);
         self.compare(at, "`leaving` in its row", &columns.leaving, &state.has_leavers());
         self.compare(at, "`frees_seats` in its row", &columns.frees_seats, &state.frees_seats());
-        let quoted = |guests: Option<String>| in_words(guests.map(|guests| format!("{guests:?}")));
-        let [found, expected] = [columns.guests.clone(), settings.guests.as_deref().map(guests_column)].map(quoted);
+        let quoted = |guests: Option<String>| format_list(guests.map(|guests| format!("{guests:?}")));
+        let [found, expected] = [columns.guests.clone(), settings.guests.as_deref().map(encode_guests)].map(quoted);
         self.compare(at, "`guests` in its row", &found, &expected);
         // Postgres sets `deal_after` only with the second record. Until then, the table has no players.
         if columns.seq > 1 || columns.deal_after.is_some() {
-            let (found, expected) = (columns.deal_after.map(capped), settings.deal_after_ms.map(capped));
-            self.compare(at, "`deal_after` in its row", &in_words(found), &in_words(expected));
+            let (found, expected) = (columns.deal_after.map(cap_millis), settings.deal_after_ms.map(cap_millis));
+            self.compare(at, "`deal_after` in its row", &format_list(found), &format_list(expected));
         }
     }
 }
 
 /// Caps a number of milliseconds at the largest value that the Postgres column can hold.
-pub(in crate::audit) fn capped(millis: impl Into<i64>) -> i64 {
+pub(in crate::audit) fn cap_millis(millis: impl Into<i64>) -> i64 {
     millis.into().min(i32::MAX.into())
 }

@@ -1,9 +1,9 @@
 //! Saves a table's replay state in a mark, and resumes a replay from a mark.
 
-use super::Replay;
-use crate::audit::conduct::SinceDeal;
+use super::TableReplay;
+use crate::audit::conduct::ActivitySinceDeal;
+use crate::audit::context::Audit;
 use crate::audit::marks::{Link, TableMark};
-use crate::audit::walk::Audit;
 use crate::audit::{Finding, Place};
 use crate::engine::{Chips, Hand, Table, TableChips, TableState};
 use crate::ledger::{HandId, TableId};
@@ -11,15 +11,16 @@ use crate::record::{Hash, Sealed, Seq, Tip};
 use crate::replay::{PlayedHand, PlayedTable};
 use crate::store::{LatestHand, StoreError, StoredTable};
 
-impl Replay<'_> {
+impl TableReplay<'_> {
     /// Advances the next audit's resume point to the current state. Call this after each record or hand. `is_logged`
     /// says whether its leaf is below the boundary; after the first that is not, the mark stops advancing.
-    pub(super) fn move_mark(&mut self, is_logged: bool) {
+    pub(super) fn advance_mark(&mut self, is_logged: bool) {
         self.is_at_mark &= is_logged;
         let Some(PlayedTable { table, tip, .. }) = self.table.as_ref().filter(|_| self.is_at_mark) else { return };
         let ((hand, hash), mark) = (self.latest.unwrap_or_default(), &mut self.mark);
-        (mark.record, mark.hand, mark.hand_id) = (Link::of(*tip), Link { number: self.hands, hash: hash.0 }, hand.0);
-        (mark.rake, mark.conduct) = (table.chips().rake.units(), self.since_deal.mark());
+        (mark.record, mark.hand, mark.hand_id) =
+            (Link::from_tip(*tip), Link { number: self.hands, hash: hash.0 }, hand.0);
+        (mark.rake, mark.conduct) = (table.chips().rake.units(), self.since_deal.to_mark());
         for (stack, (_, chips)) in mark.stacks.iter_mut().zip(table.chips().seats.iter()) {
             *stack = chips.units();
         }
@@ -27,7 +28,7 @@ impl Replay<'_> {
 
     /// Restores the replay from `mark`. `state` and `hand` must come from the record and the hand that the mark refers
     /// to.
-    fn skip_to(&mut self, mark: &TableMark, state: TableState, hand: Hand) {
+    fn restore_from_mark(&mut self, mark: &TableMark, state: TableState, hand: Hand) {
         let mut chips = TableChips { rake: Chips::new(mark.rake).unwrap_or_default(), ..TableChips::default() };
         for ((_, chips), stack) in chips.seats.iter_mut().zip(mark.stacks) {
             *chips = Chips::new(stack).unwrap_or_default();
@@ -35,21 +36,21 @@ impl Replay<'_> {
         (self.mark, self.hands, self.last_hand) = (*mark, mark.hand.number, Hash(mark.hand.hash));
         self.latest = (self.hands > 0).then_some((HandId(mark.hand_id), self.last_hand));
         self.currency = Some(state.settings.currency.clone());
-        self.since_deal = SinceDeal::at_mark(self.hands, mark.conduct);
+        self.since_deal = ActivitySinceDeal::from_mark(self.hands, mark.conduct);
         let table = Table::restore(state, chips, self.hands, hand);
         self.table = Some(PlayedTable { id: self.id, table, tip: mark.record.tip() });
     }
 
     /// Restores the replay from `mark` if the table's row shows no activity since then, and returns whether it did.
     /// Only the row then needs checking, so no hand is read.
-    pub(super) fn skip_if_idle(&mut self, mark: &TableMark, row: &StoredTable) -> bool {
+    pub(super) fn restore_if_idle(&mut self, mark: &TableMark, row: &StoredTable) -> bool {
         let is_idle = (mark.logged_record.link, mark.logged_hand.link) == (mark.record, mark.hand)
             && row.hands == mark.hand.number
             && row.latest.is_none_or(|hand| !hand.is_open);
-        let Some(state) = marked_state(self.id, mark, &row.record, row.previous).filter(|_| is_idle) else {
+        let Some(state) = state_at_mark(self.id, mark, &row.record, row.previous).filter(|_| is_idle) else {
             return false;
         };
-        self.skip_to(mark, state, Hand::default());
+        self.restore_from_mark(mark, state, Hand::default());
         true
     }
 }
@@ -57,21 +58,25 @@ impl Replay<'_> {
 impl Audit<'_> {
     /// Reads the record and the hand that `mark` refers to, and resumes the replay there. If they differ from what the
     /// earlier audit checked, the replay starts from the table's first record, so that it locates the damage.
-    pub(super) async fn continue_from(&mut self, replay: &mut Replay<'_>, mark: &TableMark) -> Result<(), StoreError> {
+    pub(super) async fn resume_from_mark(
+        &mut self,
+        replay: &mut TableReplay<'_>,
+        mark: &TableMark,
+    ) -> Result<(), StoreError> {
         let (id, at) = (replay.id, Place::table(replay.id));
         let (seq, number) = (mark.record.number, mark.hand.number);
         let records = self.store.table_records(id, Seq(seq.saturating_sub(2)), if seq > 1 { 2 } else { 1 }).await;
-        let mut records = self.readable(&at, records)?.unwrap_or_default();
+        let mut records = self.report_if_corrupt(&at, records)?.unwrap_or_default();
         let (last, previous) = (records.pop(), records.pop().map(|stored| stored.record.tip()));
         let has_record = last.as_ref().is_some_and(|last| last.record.tip() == mark.record.tip());
-        let state = last.and_then(|last| marked_state(id, mark, &last.record, previous.unwrap_or_default()));
+        let state = last.and_then(|last| state_at_mark(id, mark, &last.record, previous.unwrap_or_default()));
         // Load the actual hand. Without it, the table would accept any time banks and missed turns that the next hand
         // claims.
         let (has_hand, hand) =
-            if number == 0 { (true, Some(Hand::default())) } else { self.marked_hand(id, mark).await? };
+            if number == 0 { (true, Some(Hand::default())) } else { self.read_marked_hand(id, mark).await? };
         let at = match (state, hand) {
             (Some(state), Some(hand)) => {
-                replay.skip_to(mark, state, hand);
+                replay.restore_from_mark(mark, state, hand);
                 let as_open = Some(LatestHand { id: HandId(mark.hand_id), is_open: true });
                 replay.has_ended = replay.row.is_some_and(|row| row.latest == as_open);
                 return Ok(());
@@ -82,15 +87,18 @@ impl Audit<'_> {
             // acknowledged it.
             _ => return Ok(()),
         };
-        self.find(Finding::Record { at, what: "the last check ended here, but it is missing or changed".to_owned() });
+        self.add_finding(Finding::Record {
+            at,
+            what: "the last check ended here, but it is missing or changed".to_owned(),
+        });
         Ok(())
     }
 
     /// Reads the hand that `mark` refers to. Returns whether its last hash matches the mark, and the hand if it also
     /// replays.
-    async fn marked_hand(&mut self, table: TableId, mark: &TableMark) -> Result<(bool, Option<Hand>), StoreError> {
+    async fn read_marked_hand(&mut self, table: TableId, mark: &TableMark) -> Result<(bool, Option<Hand>), StoreError> {
         let hands = self.store.hands_of(table, mark.hand.number - 1, 1).await;
-        let hands = self.readable(&Place::table(table), hands)?.unwrap_or_default();
+        let hands = self.report_if_corrupt(&Place::table(table), hands)?.unwrap_or_default();
         let records: Vec<Sealed> = hands.into_iter().flat_map(|hand| hand.records).map(|row| row.record).collect();
         let played = PlayedHand::replay(HandId(mark.hand_id), &records).ok();
         let has_hash = records.last().is_some_and(|last| last.hash.0 == mark.hand.hash);
@@ -99,6 +107,9 @@ impl Audit<'_> {
 }
 
 /// Returns the table state in `record`, if the record is intact and its hash matches `mark`.
-fn marked_state(id: TableId, mark: &TableMark, record: &Sealed, previous: Tip) -> Option<TableState> {
-    PlayedTable::read(id, record, previous).ok().filter(|_| record.tip() == mark.record.tip()).map(|it| it.state)
+fn state_at_mark(id: TableId, mark: &TableMark, record: &Sealed, previous: Tip) -> Option<TableState> {
+    PlayedTable::read(id, record, previous)
+        .ok()
+        .filter(|_| record.tip() == mark.record.tip())
+        .map(|decoded| decoded.state)
 }

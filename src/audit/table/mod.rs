@@ -4,16 +4,16 @@ mod columns;
 mod mark;
 mod row;
 
-pub(super) use columns::capped;
+pub(super) use columns::cap_millis;
 
-use super::conduct::{SinceDeal, check_same_request};
-use super::deck::Unopened;
+use super::conduct::{ActivitySinceDeal, check_same_request};
+use super::context::{Audit, format_list};
+use super::deck::PendingDeck;
 use super::hand_columns::WakeTimes;
-use super::log::{Series, Trail};
+use super::log::{LeafSequence, Series};
 use super::marks::TableMark;
-use super::resume::{after_hand, after_record};
+use super::resume::{table_after_invalid_hand, table_after_invalid_record};
 use super::rows::{PAGE, Rows};
-use super::walk::{Audit, in_words};
 use super::{Finding, Place};
 use crate::engine::Currency;
 use crate::evidence::{Leaf, Subject};
@@ -27,17 +27,17 @@ use crate::store::{
 
 /// The number of hands read per page. It is small, because each record can cost a disk read, and statements have a
 /// timeout.
-const HANDS: u32 = 100;
+const HANDS_PER_PAGE: u32 = 100;
 
 /// The readers for a table's stored records, hands and transfers.
-struct Source<'a> {
+struct TableReaders<'a> {
     records: Rows<'a, StoredRecord>,
     hands: Rows<'a, AuditedHand>,
     transfers: Rows<'a, StoredTransfer>,
 }
 
 /// The state of a table's replay.
-struct Replay<'a> {
+struct TableReplay<'a> {
     id: TableId,
     /// The table's row, as read before the replay. `None` if it is unreadable.
     row: Option<&'a StoredTable>,
@@ -56,12 +56,12 @@ struct Replay<'a> {
     has_ended: bool,
     /// The results that the replay includes but the table's row does not, because the hand ended after the row was
     /// read.
-    since: Vec<PlayerResult>,
+    newer_results: Vec<PlayerResult>,
     /// The number of the hand that was open when the table's row was read.
     open: Option<u64>,
     /// Recently replayed hands, whose decks are read in one batch.
-    unopened: Vec<Unopened>,
-    since_deal: SinceDeal,
+    pending_decks: Vec<PendingDeck>,
+    since_deal: ActivitySinceDeal,
     wake_times: WakeTimes,
     /// The position at which the next audit will resume.
     mark: TableMark,
@@ -70,10 +70,10 @@ struct Replay<'a> {
     is_at_mark: bool,
 }
 
-impl Replay<'_> {
-    fn new(id: TableId, row: Option<&StoredTable>) -> Replay<'_> {
-        let (table, latest, last_hand, since, open, unopened, since_deal, wake_times) = Default::default();
-        Replay {
+impl TableReplay<'_> {
+    fn new(id: TableId, row: Option<&StoredTable>) -> TableReplay<'_> {
+        let (table, latest, last_hand, newer_results, open, pending_decks, since_deal, wake_times) = Default::default();
+        TableReplay {
             id,
             row,
             table,
@@ -82,9 +82,9 @@ impl Replay<'_> {
             latest,
             last_hand,
             has_ended: false,
-            since,
+            newer_results,
             open,
-            unopened,
+            pending_decks,
             since_deal,
             wake_times,
             mark: TableMark::default(),
@@ -96,86 +96,91 @@ impl Replay<'_> {
 impl Audit<'_> {
     /// Checks a table and its hands up to the point at which its row was read, and returns its last hash. If the row is
     /// unreadable, everything is still replayed, but the result is not compared.
-    pub(super) async fn table(&mut self, id: TableId, row: Option<&StoredTable>) -> Result<Hash, StoreError> {
-        let mut replay = Replay::new(id, row);
-        if let Some(mark) = self.start().and_then(|start| start.tables.get(&id)).filter(|it| it.record.number > 0) {
+    pub(super) async fn check_table(&mut self, id: TableId, row: Option<&StoredTable>) -> Result<Hash, StoreError> {
+        let mut replay = TableReplay::new(id, row);
+        if let Some(mark) = self.start_marks().and_then(|start| start.tables.get(&id)).filter(|it| it.record.number > 0)
+        {
             if let Some(row) = row
-                && replay.skip_if_idle(mark, row)
+                && replay.restore_if_idle(mark, row)
             {
                 self.compare_with_row(&replay, row).await?;
-                return Ok(self.end_table(replay));
+                return Ok(self.finish_table(replay));
             }
-            self.continue_from(&mut replay, mark).await?;
+            self.resume_from_mark(&mut replay, mark).await?;
         }
         let (seq, number) = (replay.mark.record.number, replay.mark.hand.number);
         let (store, all) = (self.store, TransferQuery::all(TransfersOf::Table(id)));
         // In a store that is not shared, reading hands blocks commits, so use smaller pages and do not prefetch.
-        let page = if store.is_shared() { HANDS } else { HANDS / 2 };
-        let mut source = Source {
+        let page = if store.is_shared() { HANDS_PER_PAGE } else { HANDS_PER_PAGE / 2 };
+        let mut readers = TableReaders {
             records: Rows::new(seq, PAGE, record_seq, |after, limit| store.table_records(id, Seq(after), limit)),
             hands: Rows::new(number, page, |hand| hand.number, |after, limit| store.hands_of(id, after, limit)),
             transfers: Rows::new(seq, PAGE, table_seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit)),
         };
         if !store.is_shared() {
-            return self.replay_table(replay, &mut source).await;
+            return self.replay_table(replay, &mut readers).await;
         }
-        let reader = source.hands.read_ahead();
+        let reader = readers.hands.read_ahead();
         tokio::select! {
             biased;
             never = reader => match never {},
-            hash = self.replay_table(replay, &mut source) => hash,
+            hash = self.replay_table(replay, &mut readers) => hash,
         }
     }
 
-    async fn replay_table(&mut self, mut replay: Replay<'_>, source: &mut Source<'_>) -> Result<Hash, StoreError> {
-        let Replay { id, row, mark: start, .. } = replay;
+    async fn replay_table(
+        &mut self,
+        mut replay: TableReplay<'_>,
+        readers: &mut TableReaders<'_>,
+    ) -> Result<Hash, StoreError> {
+        let TableReplay { id, row, mark: start, .. } = replay;
         let at = Place::table(id);
         let (last_seq, last_number) = row.map_or((u64::MAX, u64::MAX), |row| (row.record.seq.0, row.hands));
-        let mut record_leaves = self.trail(Series::Table(id), start.record.number);
-        let mut hand_leaves = self.trail(Series::Hands(id), start.hand.number);
-        while let Some(record) = self.next(&at, &mut source.records, |next| record_seq(next) <= last_seq).await? {
+        let mut record_leaves = self.leaf_sequence(Series::Table(id), start.record.number);
+        let mut hand_leaves = self.leaf_sequence(Series::Hands(id), start.hand.number);
+        while let Some(record) = self.next_row(&at, &mut readers.records, |next| record_seq(next) <= last_seq).await? {
             let is_earlier = |hand: &AuditedHand| hand.number <= last_number && begins_before(hand, &record);
-            while let Some(hand) = self.next(&at, &mut source.hands, is_earlier).await? {
+            while let Some(hand) = self.next_row(&at, &mut readers.hands, is_earlier).await? {
                 self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
             }
             let mut moved = Vec::new();
             let belongs = |next: &StoredTransfer| table_seq(next) <= record_seq(&record);
-            while let Some(next) = self.next(&at, &mut source.transfers, belongs).await? {
+            while let Some(next) = self.next_row(&at, &mut readers.transfers, belongs).await? {
                 moved.push(next);
             }
-            let taken = self.take_record(&mut replay, &record, &moved);
+            let applied = self.replay_record(&mut replay, &record, &moved);
             let subject = Subject::Table { table: id, seq: record.record.seq };
-            let index = self.follow(&mut record_leaves, &Leaf { subject, hash: record.record.hash }).await?;
-            if let Some(taken) = taken {
+            let index = self.compare_with_leaf(&mut record_leaves, &Leaf { subject, hash: record.record.hash }).await?;
+            if let Some(applied) = applied {
                 self.count_for_reports(index, |batch, index| {
-                    count::table_record(batch, index, id, record.record.seq, &taken);
+                    count::add_table_record(batch, index, id, record.record.seq, &applied);
                 });
             }
-            replay.move_mark(record_leaves.is_logged(record_seq(&record)));
+            replay.advance_mark(record_leaves.is_logged(record_seq(&record)));
         }
-        while let Some(hand) = self.next(&at, &mut source.hands, |hand| hand.number <= last_number).await? {
+        while let Some(hand) = self.next_row(&at, &mut readers.hands, |hand| hand.number <= last_number).await? {
             self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
         }
         if let Some(played) = replay.table.as_ref().filter(|_| replay.open.is_some()) {
-            self.see_newer_records(&mut replay.since_deal, id, played.tip.seq).await?;
+            self.observe_newer_records(&mut replay.since_deal, id, played.tip.seq).await?;
         }
-        self.judge_time_outs(&mut replay.since_deal);
-        replay.mark.opened_decks += self.open_decks(id, std::mem::take(&mut replay.unopened)).await?;
+        self.check_suspect_timeouts(&mut replay.since_deal);
+        replay.mark.opened_decks += self.check_decks(id, std::mem::take(&mut replay.pending_decks)).await?;
         (replay.mark.logged_record, replay.mark.logged_hand) = (record_leaves.logged, hand_leaves.logged);
-        self.end_trail(record_leaves, None).await?;
-        self.end_trail(hand_leaves, replay.open).await?;
+        self.finish_sequence(record_leaves, None).await?;
+        self.finish_sequence(hand_leaves, replay.open).await?;
         if let Some(row) = row {
-            self.compare_with_now(&mut replay, row, source).await?;
+            self.check_newer_data(&mut replay, row, readers).await?;
             self.compare_with_row(&replay, row).await?;
         }
-        self.hand_columns(id, start.hand.number, &replay.wake_times).await?;
-        Ok(self.end_table(replay))
+        self.check_hand_columns(id, start.hand.number, &replay.wake_times).await?;
+        Ok(self.finish_table(replay))
     }
 
     /// Saves the table's mark for the next audit, and returns the table's last hash.
-    fn end_table(&mut self, replay: Replay<'_>) -> Hash {
-        self.untold.tables += 1;
-        self.reached(|reached| reached.tables.insert(replay.id, replay.mark));
+    fn finish_table(&mut self, replay: TableReplay<'_>) -> Hash {
+        self.unreported.tables += 1;
+        self.with_next_marks(|reached| reached.tables.insert(replay.id, replay.mark));
         let table = replay.table.map_or(Hash::default(), |table| table.tip.hash);
         replay.latest.map_or(table, |latest| latest.1)
     }
@@ -183,19 +188,19 @@ impl Audit<'_> {
     /// Checks the next hand against its table, its leaf and its deck.
     async fn check_hand(
         &mut self,
-        replay: &mut Replay<'_>,
-        leaves: &mut Trail,
+        replay: &mut TableReplay<'_>,
+        leaves: &mut LeafSequence,
         stored: AuditedHand,
     ) -> Result<(), StoreError> {
         let (table, id, number) = (replay.id, stored.id, stored.number);
-        self.untold.hands += 1;
+        self.unreported.hands += 1;
         let state = replay.table.as_ref().map(|played| played.table.state());
         let (played, events) =
-            self.hand(&Place::hand(table, number, id), &stored, state, &mut replay.since_deal).unzip();
+            self.replay_hand(&Place::hand(table, number, id), &stored, state, &mut replay.since_deal).unzip();
         if played.is_none() {
-            replay.since_deal.lose_hand();
+            replay.since_deal.set_damaged();
         }
-        self.take_hand(replay, &stored, played.as_ref());
+        self.apply_hand(replay, &stored, played.as_ref());
         replay.wake_times.add(number, played.as_ref());
         let bond = played.as_ref().map(|played| played.hand.opening().bond);
         // Use the table's row to decide whether the hand had ended when the row was read. Only then must it have a
@@ -204,29 +209,29 @@ impl Audit<'_> {
             replay.open = Some(number);
             self.report.coverage.open_hands += 1;
         } else if let Some(last) = stored.records.last() {
-            self.reached(|reached| reached.first_hand = reached.first_hand.into_iter().chain([id]).min());
+            self.with_next_marks(|reached| reached.first_hand = reached.first_hand.into_iter().chain([id]).min());
             let subject = Subject::Hand { table, number, hand: id };
-            let index = self.follow(leaves, &Leaf { subject, hash: last.record.hash }).await?;
+            let index = self.compare_with_leaf(leaves, &Leaf { subject, hash: last.record.hash }).await?;
             if let Some((played, events)) = played.as_ref().zip(events) {
-                self.count_for_reports(index, |batch, index| count::ended_hand(batch, index, played, &events));
+                self.count_for_reports(index, |batch, index| count::add_finished_hand(batch, index, played, &events));
             }
         }
-        replay.move_mark(leaves.is_logged(number));
+        replay.advance_mark(leaves.is_logged(number));
         if self.deck_reader().is_some() {
-            replay.unopened.push(Unopened { stored, bond, is_marked: replay.is_at_mark });
+            replay.pending_decks.push(PendingDeck { stored, bond, is_marked: replay.is_at_mark });
         }
-        if replay.unopened.len() >= HANDS as usize {
-            replay.mark.opened_decks += self.open_decks(table, std::mem::take(&mut replay.unopened)).await?;
+        if replay.pending_decks.len() >= HANDS_PER_PAGE as usize {
+            replay.mark.opened_decks += self.check_decks(table, std::mem::take(&mut replay.pending_decks)).await?;
         }
-        self.share_thread().await;
+        self.yield_periodically().await;
         Ok(())
     }
 
     /// Replays the table's next record, and compares it with its transfer. Returns the decoded record if it could be
     /// replayed.
-    fn take_record(
+    fn replay_record(
         &mut self,
-        replay: &mut Replay<'_>,
+        replay: &mut TableReplay<'_>,
         stored: &StoredRecord,
         transfers: &[StoredTransfer],
     ) -> Option<TableRecord> {
@@ -237,7 +242,7 @@ impl Audit<'_> {
             None => PlayedTable::begin(replay.id, sealed),
             Some(mut table) => table.take(sealed).map(|record| (table, record)),
         };
-        let taken = match next {
+        let applied = match next {
             Ok((table, record)) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, stored);
@@ -246,63 +251,63 @@ impl Audit<'_> {
                 self.compare_currency(&at, "its currency", named.as_str(), currency);
                 // The compared text includes the currency, which a stored transfer takes from its wallet's key.
                 let expected = transfer_in(currency, replay.id, sealed.seq, &record.event);
-                self.compare(&at, "its transfer", &in_words(&moved), &in_words(&expected));
-                self.warn_of_order(&at, replay.since_deal.order.step_at_table(table.table.hand(), &record));
+                self.compare(&at, "its transfer", &format_list(&moved), &format_list(&expected));
+                self.warn_if_out_of_order(&at, replay.since_deal.order.check_table_time(table.table.hand(), &record));
                 let before = replay.table.replace(table).map(|before| before.table);
                 let own = transfers.iter().find(|stored| Some(&stored.transfer) == expected.as_ref());
-                let conduct = replay.since_deal.check_change(before.as_ref(), &record);
+                let conduct = replay.since_deal.check_table_record(before.as_ref(), &record);
                 if let Err(what) = conduct.and_then(|()| check_same_request(&record, own)) {
-                    self.find(Finding::Replay { at, what });
+                    self.add_finding(Finding::Replay { at, what });
                 }
                 Some(record)
             }
             Err(wrong) => {
                 let before = replay.table.as_ref().map_or(Tip::default(), |table| table.tip);
-                self.wrong(&at, &Stream::Table(replay.id), before, sealed, wrong);
-                replay.table = after_record(replay.id, replay.table.take(), sealed, &moved);
+                self.report_invalid_record(&at, &Stream::Table(replay.id), before, sealed, wrong);
+                replay.table = table_after_invalid_record(replay.id, replay.table.take(), sealed, &moved);
                 None
             }
         };
         if let Some(played) = &replay.table {
-            replay.since_deal.see(played.table.state());
+            replay.since_deal.observe_table(played.table.state());
         }
-        taken
+        applied
     }
 
     /// Applies the next hand's outcome to the replayed table. `played` is `None` if the hand cannot be replayed.
-    fn take_hand(&mut self, replay: &mut Replay<'_>, stored: &AuditedHand, played: Option<&PlayedHand>) {
+    fn apply_hand(&mut self, replay: &mut TableReplay<'_>, stored: &AuditedHand, played: Option<&PlayedHand>) {
         let at = Place::hand(replay.id, stored.number, stored.id);
         let before = std::mem::replace(&mut replay.hands, stored.number);
         let is_next = stored.number == before + 1;
         if !is_next {
             let what = format!("it has number {}, but the hand before has {before}", stored.number);
-            self.find(Finding::Record { at: at.clone(), what });
+            self.add_finding(Finding::Record { at: at.clone(), what });
         }
         let hash = stored.records.last().map_or(Hash::default(), |last| last.record.hash);
         let previous = replay.latest.replace((stored.id, hash)).map_or(Hash::default(), |latest| latest.1);
         if is_next && played.is_some_and(|played| played.start.previous_hand != previous) {
             let what = "it does not continue the chain of the hand before".to_owned();
-            self.find(Finding::Record { at: at.record(Seq(1)), what });
+            self.add_finding(Finding::Record { at: at.record(Seq(1)), what });
         }
         let is_open = played.is_some_and(|played| played.hand.is_open());
         let was_open = replay.row.is_none_or(|row| row.latest == Some(LatestHand { id: stored.id, is_open: true }));
         if was_open {
             replay.has_ended = !stored.results.is_empty() || played.is_some() && !is_open;
-            replay.since = if is_open { Vec::new() } else { stored.results.clone() };
+            replay.newer_results = if is_open { Vec::new() } else { stored.results.clone() };
         } else if is_open {
-            self.find(Finding::Record { at: at.clone(), what: "its end is missing".to_owned() });
+            self.add_finding(Finding::Record { at: at.clone(), what: "its end is missing".to_owned() });
         } else {
             replay.last_hand = hash;
         }
         let Some(table) = &mut replay.table else { return };
-        let taken = match played {
+        let applied = match played {
             Some(played) if is_next && (was_open || !is_open) => table.take_hand(played).map_err(Some),
             _ => Err(None),
         };
-        if let Err(wrong) = taken {
-            table.table = after_hand(&table.table, stored, played);
+        if let Err(wrong) = applied {
+            table.table = table_after_invalid_hand(&table.table, stored, played);
             if let Some(wrong) = wrong {
-                self.find(Finding::Replay { at: at.record(wrong.seq), what: wrong.what });
+                self.add_finding(Finding::Replay { at: at.record(wrong.seq), what: wrong.what });
             }
         }
     }

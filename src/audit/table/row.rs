@@ -1,7 +1,7 @@
 //! Compares a table's row with the result of its replay.
 
-use super::{Replay, Source};
-use crate::audit::walk::Audit;
+use super::{TableReaders, TableReplay};
+use crate::audit::context::Audit;
 use crate::audit::{Finding, Place};
 use crate::engine::{PlayerId, Seat};
 use crate::ledger::{HandId, PlayerResult};
@@ -11,40 +11,46 @@ use crate::store::{StoreError, StoredTable};
 impl Audit<'_> {
     /// Checks that any records, transfers and hands beyond `row` were stored after it was read, by reading the row
     /// again.
-    pub(super) async fn compare_with_now(
+    pub(super) async fn check_newer_data(
         &mut self,
-        replay: &mut Replay<'_>,
+        replay: &mut TableReplay<'_>,
         row: &StoredTable,
-        source: &mut Source<'_>,
+        readers: &mut TableReaders<'_>,
     ) -> Result<(), StoreError> {
         let at = Place::table(replay.id);
-        let record = self.highest(&at, &mut source.records).await?;
-        let transfer = self.highest(&at, &mut source.transfers).await?;
-        let hand = self.highest(&at, &mut source.hands).await?;
+        let record = self.highest_row_number(&at, &mut readers.records).await?;
+        let transfer = self.highest_row_number(&at, &mut readers.transfers).await?;
+        let hand = self.highest_row_number(&at, &mut readers.hands).await?;
         if record.max(transfer) <= row.record.seq.0 && hand <= row.hands && !replay.has_ended {
             return Ok(());
         }
-        let now = self.store.table(replay.id).await;
-        let Some(Some(now)) = self.readable(&at, now)? else { return Ok(()) };
-        let seq = now.record.seq.0;
-        for (of, highest, last) in [("record", record, seq), ("transfer", transfer, seq), ("hand", hand, now.hands)] {
+        let current = self.store.table(replay.id).await;
+        let Some(Some(current)) = self.report_if_corrupt(&at, current)? else { return Ok(()) };
+        let seq = current.record.seq.0;
+        for (kind, highest, last) in
+            [("record", record, seq), ("transfer", transfer, seq), ("hand", hand, current.hands)]
+        {
             if highest > last {
-                let what = format!("there is a {of} {highest}, but the last one should be {last}");
-                self.find(Finding::Record { at: at.clone(), what });
+                let what = format!("there is a {kind} {highest}, but the last one should be {last}");
+                self.add_finding(Finding::Record { at: at.clone(), what });
             }
         }
-        if replay.has_ended && now.latest == row.latest {
-            replay.since.clear();
-            self.find(Finding::Record { at, what: "the latest hand is open, but it has an end".to_owned() });
+        if replay.has_ended && current.latest == row.latest {
+            replay.newer_results.clear();
+            self.add_finding(Finding::Record { at, what: "the latest hand is open, but it has an end".to_owned() });
         }
         Ok(())
     }
 
     /// Compares the tip, hands, players and balances in the table's row with the replay.
-    pub(super) async fn compare_with_row(&mut self, replay: &Replay<'_>, row: &StoredTable) -> Result<(), StoreError> {
+    pub(super) async fn compare_with_row(
+        &mut self,
+        replay: &TableReplay<'_>,
+        row: &StoredTable,
+    ) -> Result<(), StoreError> {
         let at = Place::table(replay.id);
         let Some(PlayedTable { table, tip, .. }) = &replay.table else {
-            self.find(Finding::Record { at, what: "it has no record that can be read".to_owned() });
+            self.add_finding(Finding::Record { at, what: "it has no record that can be read".to_owned() });
             return Ok(());
         };
         self.compare_tip(&at, row.record.tip(), *tip);
@@ -54,7 +60,8 @@ impl Audit<'_> {
         self.compare(&at, "the latest hand", &hand(latest), &hand(replay.latest.map(|latest| latest.0)));
         self.compare(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
         let (state, chips) = (table.state(), table.chips());
-        let since = |seat| replay.since.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
+        let since =
+            |seat| replay.newer_results.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
         for seat in Seat::all() {
             let player = state.seats[seat].as_ref().map(|occupant| &occupant.player);
             let at = Place { player: player.cloned(), ..at.clone() };
@@ -63,7 +70,7 @@ impl Audit<'_> {
             let expected = chips.seats[seat].units() - since(seat).sum::<i64>();
             self.compare_balance(&at, &format!("the balance of seat {seat}"), row.chips.seats[seat].units(), expected);
         }
-        let rake = chips.rake.units() - replay.since.iter().map(|result| result.rake.units()).sum::<i64>();
+        let rake = chips.rake.units() - replay.newer_results.iter().map(|result| result.rake.units()).sum::<i64>();
         self.compare_balance(&at, "the rake", row.chips.rake.units(), rake);
         self.compare_balance(&at, "the bank", row.bank, chips.total().units());
         let Some(currency) = &replay.currency else { return Ok(()) };

@@ -7,14 +7,14 @@ use tempfile::TempPath;
 
 use crate::audit::{self, Progress, Reconciled, Report, Scope};
 use crate::cli::args::database;
-use crate::cli::args::log_keys::DefaultKey;
+use crate::cli::args::log_keys::DefaultKeyFiles;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::files::{self, Draft, PRIVATE};
+use crate::cli::files::{self, AtomicFile, PRIVATE_MODE};
 use crate::cli::output::{in_words, warn};
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig};
 use crate::evidence::{Checkpoint, Signer};
 use crate::keyfile;
-use crate::store::sqlite::{self, Copied, Schema, SqliteStore};
+use crate::store::sqlite::{self, BackupSummary, Schema, SqliteStore};
 use crate::store::{Store, StoreError};
 use crate::text::for_terminal;
 use crate::world::World;
@@ -49,10 +49,10 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
             "{url}: this command copies SQLite files; for Postgres, use `pg_dump --format custom` or `pg_basebackup`"
         );
     };
-    database::warn_about(&url);
+    database::warn_about_url(&url);
     database::check_readable(source).with_context(|| format!("database {url}"))?;
     let out = args.out.display();
-    let written = Box::pin(write(source, &args.out)).await;
+    let written = Box::pin(write_verified_copy(source, &args.out)).await;
     let (copied, report) = written.with_context(|| format!("database {url} was not copied to {out}"))?;
 
     say!("{url} was copied to {out}");
@@ -66,7 +66,8 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
     if let Some(warnings @ 1..) = report.as_ref().map(|report| report.coverage.warnings) {
         say!("warnings: {warnings}, which `razz-dealer reconcile` lists");
     }
-    let needed: Vec<String> = deck_keys(args, &url, &copied).into_iter().chain(log_key(args, &url, &copied)).collect();
+    let needed: Vec<String> =
+        describe_deck_keys(args, &url, &copied).into_iter().chain(describe_log_keys(args, &url, &copied)).collect();
     if !needed.is_empty() {
         say!("The copy has no keys. Keep these too, in another place:");
     }
@@ -81,55 +82,55 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
 }
 
 /// Copies the database to a temporary file, which is renamed to `out` only once it is complete, checked and synced.
-async fn write(source: &Path, out: &Path) -> anyhow::Result<(Copied, Option<Report>)> {
-    check_name(out)?;
+async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(BackupSummary, Option<Report>)> {
+    check_output_name(out)?;
     // Do not create a missing folder, because it may be on a disk that is not mounted.
     if let Some(folder) = out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
         ensure!(folder.try_exists()?, "the folder {} does not exist; create it first", folder.display());
     }
-    let (draft, file) = Draft::create(out, PRIVATE)?;
+    let (draft, file) = AtomicFile::create(out, PRIVATE_MODE)?;
     // Delete the journal on drop, because a signal ends the process before SQLite can delete it.
-    let _journal = TempPath::try_from_path(sqlite::beside(draft.temporary(), sqlite::JOURNAL))?;
-    let copied = match sqlite::copy(source, draft.temporary()).await {
+    let _journal = TempPath::try_from_path(sqlite::auxiliary_path(draft.temporary_path(), sqlite::JOURNAL))?;
+    let copied = match sqlite::back_up(source, draft.temporary_path()).await {
         Err(held @ StoreError::Held) => return Err(held).context("stop the dealer if it runs an older version"),
         copied => copied?,
     };
     let report = match copied.schema {
-        Schema::Current => Some(reconcile(draft.temporary()).await?),
+        Schema::Current => Some(reconcile_copy(draft.temporary_path()).await?),
         Schema::Older => None,
     };
     file.sync_all()?;
     draft.publish()?;
-    if let Err(error) = files::sync_name(out) {
+    if let Err(error) = files::sync_parent_folder(out) {
         warn(&format!("warning: the copy's folder cannot be synced to disk: {error}"));
     }
     Ok((copied, report))
 }
 
 /// Rejects a file name that would later get the copy deleted, or mixed with another database's changes.
-fn check_name(out: &Path) -> anyhow::Result<()> {
+fn check_output_name(out: &Path) -> anyhow::Result<()> {
     ensure!(out != Path::new("-"), "expected the name of a file, because the copy must be read back to verify it");
     ensure!(!out.exists(), "the output file already exists; expected the name of a new file");
     for suffix in sqlite::SUFFIXES {
         let is_reserved = out.as_os_str().as_encoded_bytes().ends_with(suffix.as_bytes());
         ensure!(!is_reserved, "the suffix {suffix} is reserved for a database's temporary files; choose another name");
-        let left = sqlite::beside(out, suffix);
-        ensure!(!left.exists(), "{} belongs to another database; choose another name", left.display());
+        let leftover = sqlite::auxiliary_path(out, suffix);
+        ensure!(!leftover.exists(), "{} belongs to another database; choose another name", leftover.display());
     }
     Ok(())
 }
 
-async fn reconcile(path: &Path) -> anyhow::Result<Report> {
+async fn reconcile_copy(path: &Path) -> anyhow::Result<Report> {
     let scope = Scope { salt: World::system().random()?, ..Scope::default() };
     let store = SqliteStore::open_reader(path).await?;
-    let (report, ended) = Box::pin(audit::check(&store, &scope, &mut |_| {})).await;
+    let (report, result) = Box::pin(audit::check(&store, &scope, &mut |_| {})).await;
     store.close().await;
-    ended?;
+    result?;
     Ok(report)
 }
 
 /// Returns one output line for each key that encrypts decks in the copy.
-fn deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String> {
+fn describe_deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &BackupSummary) -> Vec<String> {
     let files = read_keys(args.keys.key_file.iter().cloned(), url.key_path(), |path| Ok(keyfile::load(path)?));
     let line = |(id, decks): &(Vec<u8>, u64)| {
         let found = files.iter().find(|(_, keys)| keys.ids().any(|key| *id == key.0));
@@ -140,9 +141,9 @@ fn deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<Strin
 }
 
 /// Returns one output line for each file that holds a key that signed the copy's log.
-fn log_key(args: &BackupArgs, url: &DatabaseUrl, copied: &Copied) -> Vec<String> {
+fn describe_log_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &BackupSummary) -> Vec<String> {
     let Some(Ok(checkpoint)) = copied.checkpoint.as_deref().map(str::parse::<Checkpoint>) else { return Vec::new() };
-    let default = DefaultKey::of(url).map(|default| default.secret);
+    let default = DefaultKeyFiles::for_database(url).map(|default| default.secret);
     let mut files = read_keys(args.log_keys.files().map(Path::to_owned), default, keyfile::log::load);
     files.retain(|(_, keys)| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok());
     let line = |file: &str| format!("{file}: the key of the log {}", for_terminal(checkpoint.origin()));

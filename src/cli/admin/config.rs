@@ -13,8 +13,8 @@ use crate::cli::exit::CLEAN;
 use crate::config::{ServeConfig, WebhooksConfig, without_password};
 
 /// The maximum width of a comment line in the output.
-const LINE: usize = 100;
-const STRICT: &str = "strict";
+const COMMENT_WIDTH: usize = 100;
+const STRICT_FLAG: &str = "strict";
 
 /// Show the options of `serve`.
 #[derive(Debug, clap::Subcommand)]
@@ -41,18 +41,18 @@ pub(in crate::cli) fn print(options: &Options) -> u8 {
     CLEAN
 }
 
-fn strict() -> Arg {
+fn strict_arg() -> Arg {
     let help = "Fail on anything that `serve` would reject on this machine, such as a missing key file";
-    Arg::new(STRICT).long(STRICT).action(ArgAction::SetTrue).help(help)
+    Arg::new(STRICT_FLAG).long(STRICT_FLAG).action(ArgAction::SetTrue).help(help)
 }
 
 impl Args for Options {
     fn augment_args(command: Command) -> Command {
-        ServeConfig::augment_args(command).arg(strict())
+        ServeConfig::augment_args(command).arg(strict_arg())
     }
 
     fn augment_args_for_update(command: Command) -> Command {
-        ServeConfig::augment_args_for_update(command).arg(strict())
+        ServeConfig::augment_args_for_update(command).arg(strict_arg())
     }
 }
 
@@ -61,8 +61,8 @@ impl FromArgMatches for Options {
         // Parsing the configuration also reports missing options.
         let config = Box::new(ServeConfig::from_arg_matches(matches)?);
         let command = ServeConfig::augment_args(Command::new(""));
-        let options: Result<Vec<_>, _> = command.get_arguments().map(|arg| in_toml(arg, matches)).collect();
-        Ok(Options { text: options?.join("\n"), config, is_strict: matches.get_flag(STRICT) })
+        let options: Result<Vec<_>, _> = command.get_arguments().map(|arg| render_option(arg, matches)).collect();
+        Ok(Options { text: options?.join("\n"), config, is_strict: matches.get_flag(STRICT_FLAG) })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
@@ -72,10 +72,10 @@ impl FromArgMatches for Options {
 }
 
 /// Renders one option as TOML: its help text as a comment, followed by its value.
-fn in_toml(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
+fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
     let help = arg.get_long_help().or_else(|| arg.get_help()).map(ToString::to_string).unwrap_or_default();
     // `clap` strips the final full stop, so add it back.
-    let mut text = comment(&format!("{help}."));
+    let mut text = wrap_as_comment(&format!("{help}."));
     let (name, id) = (arg.get_long().unwrap_or_default(), arg.get_id().as_str());
     if matches.get_raw(id).into_iter().flatten().any(|value| value.to_str().is_none()) {
         let message = format!("--{name} is not UTF-8, so a TOML file cannot hold it\n");
@@ -104,19 +104,23 @@ fn in_toml(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
     }
     // Hide the proxy's user name as well as its password, because the name alone can be a token.
     if let ("https_proxy", Some((_, server))) = (id, values.first().and_then(|url| url.rsplit_once('@'))) {
-        let _ = writeln!(text, "# {name} = {} # {source}, only its host and port", typed(arg, server));
+        let _ = writeln!(text, "# {name} = {} # {source}, only its host and port", to_toml_value(arg, server));
         return Ok(text);
     }
     if let Some(secret) = values.iter().find(|value| arg.is_hide_env_values_set() && without_password(value) != **value)
     {
         // Comment the line out, because the URL could refer to a different database without its password.
-        let _ = writeln!(text, "# {name} = {} # {source}, without its password", typed(arg, &without_password(secret)));
+        let _ = writeln!(
+            text,
+            "# {name} = {} # {source}, without its password",
+            to_toml_value(arg, &without_password(secret))
+        );
         return Ok(text);
     }
     // Omit an empty value only if the default is also empty.
     let has_default = defaults.iter().any(|default| !default.is_empty());
     let values = values.iter().filter(|value| has_default || !value.is_empty());
-    let values: Vec<Value> = values.map(|value| typed(arg, value)).collect();
+    let values: Vec<Value> = values.map(|value| to_toml_value(arg, value)).collect();
     let _ = match (arg.get_action(), &values[..]) {
         (_, []) => writeln!(text, "# {name} ="),
         (ArgAction::Append, values) => {
@@ -128,7 +132,7 @@ fn in_toml(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
 }
 
 /// Converts `value` to the TOML type of the option. For example, `007` stays a string unless the option is numeric.
-fn typed(arg: &Arg, value: &str) -> Value {
+fn to_toml_value(arg: &Arg, value: &str) -> Value {
     let kind = arg.get_value_parser().type_id();
     let is_number = [TypeId::of::<u32>(), TypeId::of::<u64>()].iter().any(|number| kind == *number);
     match (value.parse::<i64>(), value.parse::<bool>()) {
@@ -138,13 +142,13 @@ fn typed(arg: &Arg, value: &str) -> Value {
     }
 }
 
-/// Formats `text` as TOML comment lines, wrapped at `LINE` characters.
-fn comment(text: &str) -> String {
+/// Formats `text` as TOML comment lines, wrapped at `COMMENT_WIDTH` characters.
+fn wrap_as_comment(text: &str) -> String {
     let mut lines = String::new();
     let mut length = usize::MAX;
     for word in text.split_whitespace() {
         length = length.saturating_add(1 + word.chars().count());
-        if length > LINE {
+        if length > COMMENT_WIDTH {
             length = 1 + word.chars().count();
             lines.push_str(if lines.is_empty() { "#" } else { "\n#" });
         }

@@ -6,13 +6,13 @@ use anyhow::{Context, anyhow};
 use clap::builder::FalseyValueParser;
 
 use crate::cli::args::access::CertificateArgs;
-use crate::cli::args::remedy::{self, OptionSet, Target};
+use crate::cli::args::error_hints::{self, OptionSet, Target};
 use crate::cli::exit::{CLEAN, UNAVAILABLE};
 use crate::cli::output::{in_words, warn};
 use crate::client::{Address, Health, check_health};
 
 /// How long the service may take to respond.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Options of `health`.
 #[derive(Clone, Debug, clap::Args)]
@@ -37,16 +37,17 @@ pub struct HealthArgs {
 
 /// Runs one health check and returns the exit code.
 pub(in crate::cli) async fn run(args: &HealthArgs) -> u8 {
-    let asked = async {
+    let check = async {
         let health = if args.live { Health::Live } else { Health::Ready };
         let has_tls = args.tls || args.connect.has_tls();
         let tls = has_tls.then(|| args.certificate.read()).transpose()?;
         let target = Target::select(args.connect.clone(), tls, OptionSet::Health)?;
         check_health(&target.address, None, health).await.with_context(|| args.connect.to_string())
     };
-    let answer = tokio::time::timeout(PATIENCE, Box::pin(remedy::with_remedies(asked))).await;
-    let overdue = format!("no response within {} seconds: check --connect and the dealer's log", PATIENCE.as_secs());
-    match answer.unwrap_or_else(|_| Err(anyhow!("{}: {overdue}", args.connect))) {
+    let result = tokio::time::timeout(TIMEOUT, Box::pin(error_hints::with_error_hints(check))).await;
+    let timeout_message =
+        format!("no response within {} seconds: check --connect and the dealer's log", TIMEOUT.as_secs());
+    match result.unwrap_or_else(|_| Err(anyhow!("{}: {timeout_message}", args.connect))) {
         Ok(()) => {
             say!("SERVING");
             CLEAN

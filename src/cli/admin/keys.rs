@@ -7,7 +7,7 @@ use anyhow::Context;
 use serde_json::json;
 
 use crate::cli::args::database::{self, Mode};
-use crate::cli::args::sealing;
+use crate::cli::args::deck_keys;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{warn, with_warnings};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
@@ -87,7 +87,7 @@ impl Place {
     }
 
     fn keys(&self) -> anyhow::Result<Option<SealingKeys>> {
-        sealing::available_keys(&DatabaseUrl::parse(&self.database)?, &self.keys)
+        deck_keys::available_keys(&DatabaseUrl::parse(&self.database)?, &self.keys)
     }
 }
 
@@ -101,23 +101,23 @@ pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
             anyhow::ensure!(!path.exists(), "key file {} already exists and was not changed", path.display());
             let keys = keyfile::load_or_create(path, &World::system())?;
             say!("{}: key {}", path.display(), keys.current().id());
-            warn(&format!("created a deck key: {}", sealing::BACK_UP));
+            warn(&format!("created a deck key: {}", deck_keys::BACKUP_ADVICE));
             Ok(CLEAN)
         }
         Keys::List { place, json } => {
             let keys = place.keys()?;
-            place.with_store(Mode::Read, async |store| list(store, keys.as_ref(), *json).await).await
+            place.with_store(Mode::Read, async |store| list_keys(store, keys.as_ref(), *json).await).await
         }
         Keys::Rewrap { place } => {
             let keys = place.keys()?.context("there is no key to encrypt with; specify one with --key-file")?;
-            place.with_store(Mode::Write, async |store| rewrap(store, &keys).await).await
+            place.with_store(Mode::Write, async |store| rewrap_decks(store, &keys).await).await
         }
         Keys::Retire { place, key_id } => {
             // Do not echo the argument in the error, because the user may have pasted a secret key instead of an ID.
-            let id = parse_id(key_id).context("the key ID is invalid; expected 32 hexadecimal digits")?;
+            let id = parse_key_id(key_id).context("the key ID is invalid; expected 32 hexadecimal digits")?;
             // The keys are used only to improve the advice on failure, so ignore any error in loading them.
             let is_current = place.keys().ok().flatten().is_some_and(|keys| keys.current().id() == id);
-            place.with_store(Mode::Write, async |store| retire(store, id, is_current).await).await
+            place.with_store(Mode::Write, async |store| retire_key(store, id, is_current).await).await
         }
     }
 }
@@ -138,7 +138,7 @@ async fn for_each_deck(
     }
 }
 
-async fn list(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> anyhow::Result<u8> {
+async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> anyhow::Result<u8> {
     let mut counts: BTreeMap<Vec<u8>, (u64, u64)> = BTreeMap::new();
     for_each_deck(store, async |stored| {
         let (decks, needed) = counts.entry(stored.deck.key_id.clone()).or_default();
@@ -181,7 +181,7 @@ async fn list(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> a
     Ok(CLEAN)
 }
 
-async fn rewrap(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u8> {
+async fn rewrap_decks(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u8> {
     let (world, current) = (World::system(), keys.current());
     let (mut encrypted, mut unchanged) = (0_u64, 0_u64);
     // Maps each failure reason to the number of affected decks and the first affected hand.
@@ -217,7 +217,7 @@ async fn rewrap(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u8> {
     Ok(if failed.is_empty() { CLEAN } else { FINDING })
 }
 
-async fn retire(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::Result<u8> {
+async fn retire_key(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::Result<u8> {
     match with_warnings(store.retire_key(&id.0)).await {
         Ok(()) => {
             say!("key {id} is retired. No deck uses it. Only older backups need its file.");
@@ -251,6 +251,6 @@ async fn retire(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::Resul
     }
 }
 
-fn parse_id(text: &str) -> Option<KeyId> {
+fn parse_key_id(text: &str) -> Option<KeyId> {
     hex::FromHex::from_hex(text).ok().map(KeyId)
 }

@@ -6,7 +6,7 @@ use crate::cli::args::database::upgrade;
 use crate::cli::exit::CLEAN;
 use crate::cli::output::with_warnings;
 use crate::config::DatabaseUrl;
-use crate::store::postgres::{Migrated, PostgresSettings, Upgraded, wait_for_old_dealers};
+use crate::store::postgres::{Migrated, PostgresSettings, UpgradeOutcome, wait_for_old_dealers};
 
 /// Options of `migrate`.
 #[derive(Clone, Debug, clap::Args)]
@@ -28,7 +28,8 @@ pub struct MigrateArgs {
 
 pub(in crate::cli) async fn run(args: &MigrateArgs) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
-    let Upgraded { schema: Migrated { from, to }, is_finished, repaired } = with_warnings(migrate(&url, args)).await?;
+    let UpgradeOutcome { schema: Migrated { from, to }, is_finished, repaired } =
+        with_warnings(migrate(&url, args)).await?;
     if from == to {
         say!("{url}: the schema already has version {to}");
     } else {
@@ -48,7 +49,7 @@ pub(in crate::cli) async fn run(args: &MigrateArgs) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-async fn migrate(url: &DatabaseUrl, args: &MigrateArgs) -> anyhow::Result<Upgraded> {
+async fn migrate(url: &DatabaseUrl, args: &MigrateArgs) -> anyhow::Result<UpgradeOutcome> {
     let (Some(seconds), DatabaseUrl::Postgres(owner)) = (args.wait_for_old_dealers, url) else {
         return upgrade(url, args.finish).await;
     };

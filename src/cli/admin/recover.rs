@@ -4,7 +4,7 @@ use anyhow::Context;
 use uuid::Uuid;
 
 use crate::cli::args::database::{self, Mode};
-use crate::cli::args::sealing;
+use crate::cli::args::deck_keys;
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, Decks, Waits};
@@ -44,7 +44,7 @@ pub struct RecoverArgs {
 /// If the database cannot be opened, or fails.
 pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
     let (url, world) = (DatabaseUrl::parse(&args.database)?, World::system());
-    let keys = match sealing::available_keys(&url, &args.keys)? {
+    let keys = match deck_keys::available_keys(&url, &args.keys)? {
         Some(keys) => keys,
         // Use a throwaway key: this command encrypts nothing, and most hands can be settled without their deck's key.
         None => SealingKey::new(world.random()?).into(),
@@ -53,12 +53,12 @@ pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
     let dealer = Dealer::new(std::sync::Arc::clone(&store), world.clone(), keys, Decks::OsEntropy);
     // Use the database's clock if it has one, as the dealer does. This machine's clock may differ.
     let clock = || store.now().unwrap_or_else(|| Micros(world.now()));
-    let outcome = recover(&dealer, args.dry_run, clock).await;
+    let outcome = recover_hands(&dealer, args.dry_run, clock).await;
     store.close().await;
     outcome.with_context(|| format!("database {url}"))
 }
 
-async fn recover(dealer: &Dealer, dry_run: bool, clock: impl Fn() -> Micros) -> anyhow::Result<u8> {
+async fn recover_hands(dealer: &Dealer, dry_run: bool, clock: impl Fn() -> Micros) -> anyhow::Result<u8> {
     let (mut after, mut due_hands) = (None, Vec::new());
     let (mut counts, mut damaged, mut locked) = ([0_u64; 3], 0_u64, 0_u64);
     loop {
@@ -66,14 +66,14 @@ async fn recover(dealer: &Dealer, dry_run: bool, clock: impl Fn() -> Micros) -> 
         for hand in &open {
             let text = match &hand.waits {
                 Ok(waits) => {
-                    let (kind, text) = describe(*waits, clock());
+                    let (kind, text) = describe_wait(*waits, clock());
                     counts[kind] += 1;
                     match (kind, hand.needs_key) {
-                        (DUE, true) => {
+                        (DUE_INDEX, true) => {
                             locked += 1;
                             format!("{text}, but the key of its deck is missing")
                         }
-                        (DUE, false) => {
+                        (DUE_INDEX, false) => {
                             due_hands.push((hand.table, hand.hand));
                             text
                         }
@@ -122,17 +122,17 @@ async fn recover(dealer: &Dealer, dry_run: bool, clock: impl Fn() -> Micros) -> 
 }
 
 /// The index in `counts` of the hands that are due for settlement.
-const DUE: usize = 2;
+const DUE_INDEX: usize = 2;
 
 /// Describes what a hand is waiting for. Returns the hand's index in `counts` along with the text.
-fn describe(waits: Waits, now: Micros) -> (usize, String) {
+fn describe_wait(waits: Waits, now: Micros) -> (usize, String) {
     match waits {
         Waits::Player(seat) => (0, format!("waits for seat {seat}")),
-        Waits::Cuts(seats) => (0, format!("waits for a cut from {}", seats.in_words().unwrap_or_default())),
+        Waits::Cuts(seats) => (0, format!("waits for a cut from {}", seats.describe().unwrap_or_default())),
         Waits::Settle(due) if due > now => {
             let seconds = (due.0 - now.0) / 1_000_000;
             (1, format!("played out: due for settlement in {seconds} s"))
         }
-        Waits::Settle(_) => (DUE, "played out: due for settlement".to_owned()),
+        Waits::Settle(_) => (DUE_INDEX, "played out: due for settlement".to_owned()),
     }
 }

@@ -9,7 +9,7 @@ use tempfile::NamedTempFile;
 use zeroize::Zeroizing;
 
 use crate::cli::exit::CLEAN;
-use crate::cli::files::{Draft, PRIVATE};
+use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::engine::Micros;
 use crate::identity::{Caller, Role, SigningKey, TokenKeys, TokenRules};
 use crate::input;
@@ -17,7 +17,7 @@ use crate::ledger::HOUSE;
 use crate::world::World;
 
 /// The length of a day in microseconds.
-const DAY: i64 = 24 * 60 * 60 * 1_000_000;
+const MICROS_PER_DAY: i64 = 24 * 60 * 60 * 1_000_000;
 
 /// The subcommands of `tokens` that need no running service.
 #[derive(Clone, Debug, clap::Subcommand)]
@@ -75,32 +75,32 @@ pub(super) struct Claims {
 /// If a file cannot be used, or the name is not valid for the role.
 pub fn run(tokens: &Tokens) -> anyhow::Result<u8> {
     match tokens {
-        Tokens::NewKey { path, jwks } => new_key(path, jwks),
+        Tokens::NewKey { path, jwks } => create_signing_key(path, jwks),
         Tokens::Issue(issue) => {
-            say!("{}", issue.token(Micros(World::system().now()))?);
+            say!("{}", issue.sign_token(Micros(World::system().now()))?);
             Ok(CLEAN)
         }
     }
 }
 
-fn new_key(path: &Path, jwks: &Path) -> anyhow::Result<u8> {
+fn create_signing_key(path: &Path, jwks: &Path) -> anyhow::Result<u8> {
     let key = SigningKey::new(&Zeroizing::new(World::system().random()?)).context("the key cannot be generated")?;
-    let mut set = key_set(jwks).with_context(|| format!("key set {}", jwks.display()))?;
+    let mut set = read_key_set(jwks).with_context(|| format!("key set {}", jwks.display()))?;
     let keys = set.get_mut("keys").and_then(Value::as_array_mut).context("the key set has no keys")?;
     keys.push(key.public());
-    let written = Draft::with(path, PRIVATE, key.pem().as_bytes()).and_then(Draft::publish);
+    let written = AtomicFile::with_contents(path, PRIVATE_MODE, key.pem().as_bytes()).and_then(AtomicFile::publish);
     if written.as_ref().is_err_and(|error| error.kind() == ErrorKind::AlreadyExists) {
         anyhow::bail!("key file {} already exists: use that key, or specify another file", path.display());
     }
     written.with_context(|| format!("key file {}", path.display()))?;
-    write_whole(jwks, &format!("{set:#}\n")).with_context(|| format!("key set {}", jwks.display()))?;
+    replace_atomically(jwks, &format!("{set:#}\n")).with_context(|| format!("key set {}", jwks.display()))?;
     say!("{}: key {}", path.display(), key.id());
     say!("{}: now has its public key", jwks.display());
     Ok(CLEAN)
 }
 
 /// Reads the key set at `path`, or returns an empty set if the file does not exist.
-fn key_set(path: &Path) -> anyhow::Result<Value> {
+fn read_key_set(path: &Path) -> anyhow::Result<Value> {
     match input::read(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(json!({ "keys": [] })),
         read => {
@@ -112,7 +112,7 @@ fn key_set(path: &Path) -> anyhow::Result<Value> {
 }
 
 /// Replaces a file atomically, because a running service may be reading it. The new file is world-readable.
-fn write_whole(path: &Path, text: &str) -> anyhow::Result<()> {
+fn replace_atomically(path: &Path, text: &str) -> anyhow::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);
     let mut file = tempfile::Builder::new().permissions(mode).tempfile_in(folder)?;
@@ -127,11 +127,11 @@ pub(super) fn read_key(path: &Path) -> anyhow::Result<SigningKey> {
     SigningKey::read(&pem).with_context(|| format!("key file {}: expected a secret Ed25519 key", path.display()))
 }
 
-pub(super) const fn after_days(now: Micros, days: i64) -> Micros {
-    Micros(now.0 + days * DAY)
+pub(super) const fn add_days(now: Micros, days: i64) -> Micros {
+    Micros(now.0 + days * MICROS_PER_DAY)
 }
 
-pub(super) fn caller(name: &str, roles: Vec<Role>, expires: Micros) -> anyhow::Result<Caller> {
+pub(super) fn build_caller(name: &str, roles: Vec<Role>, expires: Micros) -> anyhow::Result<Caller> {
     ensure!(
         name != HOUSE || roles != [Role::Player],
         "the name {HOUSE} is reserved for the wallet that receives the rake: give the player another name"
@@ -148,9 +148,9 @@ impl Claims {
 }
 
 impl Issue {
-    fn token(&self, now: Micros) -> anyhow::Result<String> {
+    fn sign_token(&self, now: Micros) -> anyhow::Result<String> {
         let key = read_key(&self.key)?;
         let roles = self.role.iter().filter_map(|name| Role::named(name)).collect();
-        Ok(key.issue(&caller(&self.name, roles, after_days(now, self.days))?, &self.claims.rules()?, now)?)
+        Ok(key.issue(&build_caller(&self.name, roles, add_days(now, self.days))?, &self.claims.rules()?, now)?)
     }
 }

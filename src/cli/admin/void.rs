@@ -41,9 +41,9 @@ pub struct VoidArgs {
 pub async fn run(args: &VoidArgs) -> anyhow::Result<u8> {
     let random: [u8; 32] = World::system().random()?;
     let (hand_id, reason, request_id) = (args.hand.to_string(), args.reason.clone(), hex::encode(random));
-    let ask = pb::VoidHandRequest { hand_id, reason, request_id };
+    let request = pb::VoidHandRequest { hand_id, reason, request_id };
     let mut client = args.access.connect(&args.connect).await?;
-    let hand = client.dealer.void_hand(ask).await?.into_inner().hand.unwrap_or_default();
+    let hand = client.dealer.void_hand(request).await?.into_inner().hand.unwrap_or_default();
     say!("hand {} is void: {}", for_terminal(&hand.hand_id), for_terminal(&hand.void_reason));
     Ok(CLEAN)
 }

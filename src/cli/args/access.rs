@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 
-use super::quoted;
-use super::remedy::{OptionSet, Target, check_before_retrying};
+use super::error_hints::{OptionSet, Target, check_before_retrying};
+use super::shell_quote;
 use crate::client::{Address, Client, Tls};
 use crate::config::TokenConfig;
 use crate::input;
@@ -56,7 +56,8 @@ impl AccessArgs {
             ("certificate-key", &self.certificate.certificate_key),
             ("token-file", &self.token.token_file),
         ];
-        let option = |(name, path): (&str, &Option<PathBuf>)| Some(format!(" --{name} {}", quoted(path.as_ref()?)));
+        let option =
+            |(name, path): (&str, &Option<PathBuf>)| Some(format!(" --{name} {}", shell_quote(path.as_ref()?)));
         format!("--connect {address}{}", files.into_iter().filter_map(option).collect::<String>())
     }
 
@@ -81,7 +82,7 @@ impl AccessArgs {
     pub(in crate::cli) fn target(&self, address: &Address) -> anyhow::Result<Target> {
         let files = || anyhow::Ok(Tls { ca: self.ca.as_deref().map(read).transpose()?, ..self.certificate.read()? });
         let tls = (address.has_tls() || self.ca.is_some()).then(files).transpose()?;
-        Target::select(address.clone().with_token(self.token.token_file.clone()), tls, OptionSet::Usual)
+        Target::select(address.clone().with_token(self.token.token_file.clone()), tls, OptionSet::Standard)
     }
 }
 
@@ -106,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_line_has_each_given_file_in_quotes() {
+    fn command_line_quotes_each_given_file() {
         let certificate = CertificateArgs { certificate: None, certificate_key: None };
         let token = TokenConfig { token_file: Some("ada's token".into()) };
         let access = AccessArgs { ca: Some("ca.pem".into()), certificate, token };

@@ -11,7 +11,7 @@ use tracing::subscriber::NoSubscriber;
 
 use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl};
 use crate::store::postgres::{
-    Migrated, PostgresSettings, PostgresStore, Upgraded, upgrade as upgrade_schema, url_warnings,
+    Migrated, PostgresSettings, PostgresStore, UpgradeOutcome, upgrade as upgrade_schema, url_warnings,
 };
 use crate::store::sqlite::SqliteStore;
 use crate::store::{Store, StoreError};
@@ -24,7 +24,7 @@ pub(in crate::cli) enum Mode {
     /// Write access, which is refused while a dealer is running.
     Write,
     /// Read-only access while a dealer is running, and write access otherwise. [`Store::is_shared`] reports which.
-    WriteIfAlone,
+    WriteIfUnlocked,
     /// Write access that also creates the file if it is missing.
     Create,
 }
@@ -36,24 +36,24 @@ pub(in crate::cli) async fn open(
     mode: Mode,
 ) -> anyhow::Result<Arc<dyn Store>> {
     let context = || format!("database {url}");
-    warn_about(url);
+    warn_about_url(url);
     Ok(match url {
-        DatabaseUrl::Sqlite(path) => Arc::new(Box::pin(open_file(path, mode)).await.with_context(context)?),
+        DatabaseUrl::Sqlite(path) => Arc::new(Box::pin(open_sqlite(path, mode)).await.with_context(context)?),
         DatabaseUrl::Postgres(url) => {
-            let store = PostgresStore::open(settings(url, config)).await.with_context(context)?;
-            Arc::new(if mode == Mode::Read { store.without_game() } else { store })
+            let store = PostgresStore::open(postgres_settings(url, config)).await.with_context(context)?;
+            Arc::new(if mode == Mode::Read { store.without_list_limit() } else { store })
         }
     })
 }
 
-async fn open_file(path: &Path, mode: Mode) -> anyhow::Result<SqliteStore> {
+async fn open_sqlite(path: &Path, mode: Mode) -> anyhow::Result<SqliteStore> {
     if mode != Mode::Create {
         check_readable(path)?;
     }
     Ok(match mode {
         Mode::Read => SqliteStore::open_reader(path).await?,
         Mode::Write => SqliteStore::open_existing(path).await?,
-        Mode::WriteIfAlone => match SqliteStore::open_existing(path).await {
+        Mode::WriteIfUnlocked => match SqliteStore::open_existing(path).await {
             Err(StoreError::Held) => SqliteStore::open_reader(path).await?,
             opened => opened?,
         },
@@ -68,7 +68,7 @@ pub(in crate::cli) fn check_readable(path: &Path) -> io::Result<()> {
 }
 
 /// Reports any warnings about the URL: as log lines in `serve`, or on standard error in other commands.
-pub(in crate::cli) fn warn_about(url: &DatabaseUrl) {
+pub(in crate::cli) fn warn_about_url(url: &DatabaseUrl) {
     let ignored = match url {
         DatabaseUrl::Postgres(url) => Some(url_warnings(&PostgresSettings::of(&url.servers, url.needs_primary))),
         DatabaseUrl::Sqlite(_) => None,
@@ -84,7 +84,7 @@ pub(in crate::cli) fn warn_about(url: &DatabaseUrl) {
 }
 
 /// Builds the Postgres store's settings from the URL and the options.
-pub(in crate::cli) fn settings(url: &PostgresUrl, config: &PostgresConfig) -> PostgresSettings {
+pub(in crate::cli) fn postgres_settings(url: &PostgresUrl, config: &PostgresConfig) -> PostgresSettings {
     PostgresSettings {
         connections: config.database_connections,
         writers: config.database_writers,
@@ -96,18 +96,18 @@ pub(in crate::cli) fn settings(url: &PostgresUrl, config: &PostgresConfig) -> Po
 }
 
 /// Migrates the schema. `url` must use the role that owns it.
-pub(in crate::cli) async fn bring_up_to_date(url: &DatabaseUrl) -> anyhow::Result<Migrated> {
+pub(in crate::cli) async fn migrate_schema(url: &DatabaseUrl) -> anyhow::Result<Migrated> {
     upgrade(url, false).await.map(|upgraded| upgraded.schema)
 }
 
 /// Migrates the schema as its owner. If `finish` is set, older dealers are also locked out.
-pub(in crate::cli) async fn upgrade(url: &DatabaseUrl, finish: bool) -> anyhow::Result<Upgraded> {
+pub(in crate::cli) async fn upgrade(url: &DatabaseUrl, finish: bool) -> anyhow::Result<UpgradeOutcome> {
     let DatabaseUrl::Postgres(owner) = url else {
         anyhow::bail!(
             "{url}: an SQLite database is updated whenever it is opened for writing; expected postgres://..."
         );
     };
-    warn_about(url);
+    warn_about_url(url);
     upgrade_schema(&PostgresSettings::of(&owner.servers, owner.needs_primary), finish)
         .await
         .with_context(|| format!("database {url}"))

@@ -14,9 +14,9 @@ use crate::text::for_terminal;
 
 /// The number of bytes read from the start of a file to detect its type.
 const HEAD_BYTES: u16 = 32 * 1024;
-const SQLITE: &str = "SQLite format 3";
+const SQLITE_MAGIC: &str = "SQLite format 3";
 
-struct Kind {
+struct FileKind {
     name: &'static str,
     /// Advice on how to use a file of this kind.
     usage: &'static str,
@@ -26,152 +26,152 @@ struct Kind {
     matches: fn(&str) -> bool,
 }
 
-const KINDS: &[Kind] = &[
-    Kind {
+const FILE_KINDS: &[FileKind] = &[
+    FileKind {
         name: "an SQLite database",
         usage: "give it to --database",
         readers: &["--database"],
-        matches: |text| text.starts_with(SQLITE),
+        matches: |text| text.starts_with(SQLITE_MAGIC),
     },
-    Kind {
+    FileKind {
         name: "PHH from `razz-dealer export --format phh`",
         usage: "check it with `razz-dealer replay`",
         readers: &["replay"],
-        matches: |text| has_line(text, "variant"),
+        matches: |text| has_line_starting_with(text, "variant"),
     },
-    Kind {
+    FileKind {
         name: "PokerStars text",
         usage: "import it into a tracker",
         readers: &[],
         matches: |text| text.starts_with("PokerStars Hand #"),
     },
-    Kind {
+    FileKind {
         name: "a JSON export",
         usage: "read it with your own programs",
         readers: &[],
         matches: |text| text.starts_with("{\"hand\":{") || (text.starts_with('{') && text.contains("\"rows\":[")),
     },
-    Kind {
+    FileKind {
         name: "a CSV export",
         usage: "open it in a spreadsheet",
         readers: &[],
         matches: |text| text.starts_with("hand_id,"),
     },
-    Kind {
+    FileKind {
         name: "the output of `razz-dealer show`",
         usage: "read it as text",
         readers: &[],
-        matches: |text| text.starts_with("Hand ") && has_line(text, "Razz "),
+        matches: |text| text.starts_with("Hand ") && has_line_starting_with(text, "Razz "),
     },
-    Kind {
+    FileKind {
         name: "evidence from `razz-dealer evidence`",
         usage: "check it with `razz-dealer verify FILE --verifier-key KEY`",
         readers: &["verify"],
         matches: |text| text.contains(EVIDENCE_FORMAT),
     },
-    Kind {
+    FileKind {
         name: "a proof from `razz-dealer proof`",
         usage: "check it with `razz-dealer verify --proof FILE`",
         readers: &["verify", "--proof"],
         matches: |text| text.contains("razz.proof.v1"),
     },
-    Kind {
+    FileKind {
         name: "a file of receipts from `razz-dealer cut`",
         usage: "give it to --receipts of `evidence` and `verify`",
         readers: &["--receipts"],
         matches: |text| text.starts_with('{') && text.contains("\"hand_number\"") && text.contains("\"player_id\""),
     },
-    Kind {
+    FileKind {
         name: "a checkpoint from `razz-dealer tlog checkpoint`",
         usage: "give it to `razz-dealer reconcile --checkpoint`",
         readers: &["--checkpoint"],
-        matches: |text| saved::checkpoints(text).iter().any(Result::is_ok),
+        matches: |text| saved::find_checkpoints(text).iter().any(Result::is_ok),
     },
-    Kind {
+    FileKind {
         name: "a state file from `razz-dealer reconcile --full`",
         usage: "give it to `razz-dealer reconcile --state`",
         readers: &["--state"],
         matches: |text| text.starts_with("{\"razz_audit_state\""),
     },
-    Kind {
+    FileKind {
         name: "a deck key from `razz-dealer keys new`",
         usage: "give it to --key-file",
         readers: &["--key-file"],
-        matches: |text| has_line(text, "razz-dealer-key v"),
+        matches: |text| has_line_starting_with(text, "razz-dealer-key v"),
     },
-    Kind {
+    FileKind {
         name: "a log key from `razz-dealer tlog new-key`",
         usage: "give it to --tlog-key-file",
         readers: &["--tlog-key-file", "verifier-key"],
-        matches: |text| has_line(text, "PRIVATE+KEY+"),
+        matches: |text| has_line_starting_with(text, "PRIVATE+KEY+"),
     },
-    Kind {
+    FileKind {
         name: "a verifier key from `razz-dealer tlog verifier-key`",
         usage: "give it to --verifier-key",
         readers: &["--verifier-key", "--old-verifier-key"],
         matches: |text| text.lines().any(|line| line.parse::<Verifier>().is_ok()),
     },
-    Kind {
+    FileKind {
         name: "a card key from `razz-dealer cards new-key`",
         usage: "give it to `cards open --key` or `verify --card-key`",
         readers: &["--card-key", "open --key"],
         matches: |text| text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit()),
     },
-    Kind {
+    FileKind {
         name: "a token from `razz-dealer tokens issue`",
         usage: "give it to --token-file",
         readers: &["--token-file"],
         matches: |text| text.starts_with("eyJ"),
     },
-    Kind {
+    FileKind {
         name: "a public key set from `razz-dealer tokens new-key --jwks`",
         usage: "give it to `razz-dealer serve --token-keys`",
         readers: &["--token-keys", "--jwks"],
         matches: |text| text.contains("\"kty\""),
     },
-    Kind {
+    FileKind {
         name: "a PEM certificate",
         usage: "give it to --ca, --certificate, --client-ca or --tls-certificate",
         readers: &["--ca", "--certificate", "--client-ca", "--tls-certificate"],
         matches: |text| text.contains("-BEGIN CERTIFICATE-"),
     },
-    Kind {
+    FileKind {
         name: "a PEM private key",
         usage: "give it to `tokens issue --key`, --tls-key or --certificate-key",
         readers: &["issue --key", "invite --key", "--tls-key", "--certificate-key"],
         matches: |text| text.contains("PRIVATE KEY-"),
     },
-    Kind {
+    FileKind {
         name: "a webhook secret",
         usage: "give it to --webhook-secret-file",
         readers: &["--webhook-secret-file"],
-        matches: |text| has_line(text, "whsec_"),
+        matches: |text| has_line_starting_with(text, "whsec_"),
     },
-    Kind {
+    FileKind {
         name: "a configuration file from `razz-dealer config print`",
         usage: "give it to --config",
         readers: &["--config"],
-        matches: |text| has_line(text, "database =") || has_line(text, "listen ="),
+        matches: |text| has_line_starting_with(text, "database =") || has_line_starting_with(text, "listen ="),
     },
 ];
 
-fn has_line(text: &str, start: &str) -> bool {
+fn has_line_starting_with(text: &str, start: &str) -> bool {
     text.lines().any(|line| line.starts_with(start))
 }
 
-/// The input files given to a command, each paired with its entry in [`Kind::readers`].
+/// The input files given to a command, each paired with its entry in [`FileKind::readers`].
 #[derive(Default)]
-pub(in crate::cli) struct Inputs(Vec<(&'static str, PathBuf)>);
+pub(in crate::cli) struct InputFiles(Vec<(&'static str, PathBuf)>);
 
-impl std::fmt::Debug for Inputs {
+impl std::fmt::Debug for InputFiles {
     /// Omits the values, because one may be a URL with a password.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Inputs").finish_non_exhaustive()
     }
 }
 
-impl Inputs {
-    pub fn of(mut matches: &ArgMatches) -> Inputs {
+impl InputFiles {
+    pub fn from_matches(mut matches: &ArgMatches) -> InputFiles {
         let (mut command, mut inputs) = ("", Vec::new());
         while let Some(subcommand) = matches.subcommand() {
             (command, matches) = subcommand;
@@ -182,19 +182,21 @@ impl Inputs {
                 "key" => format!("{command} --key"),
                 _ => format!("--{}", id.replace('_', "-")),
             };
-            let Some(reader) = KINDS.iter().flat_map(|kind| kind.readers).find(|it| **it == name) else { continue };
+            let Some(reader) = FILE_KINDS.iter().flat_map(|kind| kind.readers).find(|it| **it == name) else {
+                continue;
+            };
             for value in matches.try_get_raw(id).ok().flatten().into_iter().flatten() {
                 let sqlite = value.to_str().and_then(|url| url.strip_prefix("sqlite:"));
                 inputs.push((*reader, sqlite.map_or_else(|| value.into(), PathBuf::from)));
             }
         }
-        Inputs(inputs)
+        InputFiles(inputs)
     }
 
     /// Reports the file type hints if the command failed, by appending them to its error or printing them.
-    pub fn explain(&self, outcome: anyhow::Result<u8>) -> anyhow::Result<u8> {
+    pub fn add_hints(&self, outcome: anyhow::Result<u8>) -> anyhow::Result<u8> {
         if let Ok(UNUSABLE | UNAVAILABLE) = outcome {
-            self.warn();
+            self.print_hints();
         }
         outcome.map_err(|error| {
             self.hints().fold(error, |error, hint| reword(&error, format!("{}\n  {hint}", in_words(&error))))
@@ -202,7 +204,7 @@ impl Inputs {
     }
 
     /// Prints the file type hints to standard error.
-    pub fn warn(&self) {
+    pub fn print_hints(&self) {
         self.hints().for_each(|hint| warn(&hint));
     }
 
@@ -212,17 +214,17 @@ impl Inputs {
         self.0.iter().filter(|(_, path)| path.is_file()).filter_map(|(reader, path)| {
             let mut head = Zeroizing::new(Vec::with_capacity(HEAD_BYTES.into()));
             File::open(path).ok()?.take(HEAD_BYTES.into()).read_to_end(&mut head).ok()?;
-            if head.starts_with(SQLITE.as_bytes()) {
+            if head.starts_with(SQLITE_MAGIC.as_bytes()) {
                 // Keep only the magic string, because the header's zero bytes would be mistaken for UTF-16.
-                head.truncate(SQLITE.len());
+                head.truncate(SQLITE_MAGIC.len());
             }
-            let text = saved::text(&head);
-            let mut kinds = KINDS.iter().filter(|kind| (kind.matches)(text.trim()));
+            let text = saved::decode_leniently(&head);
+            let mut kinds = FILE_KINDS.iter().filter(|kind| (kind.matches)(text.trim()));
             if kinds.clone().any(|kind| kind.readers.contains(reader)) {
                 return None;
             }
-            let (Kind { name, usage, .. }, path) = (kinds.next()?, path.to_string_lossy());
-            let expected = KINDS.iter().find(|kind| kind.readers.contains(reader))?.name;
+            let (FileKind { name, usage, .. }, path) = (kinds.next()?, path.to_string_lossy());
+            let expected = FILE_KINDS.iter().find(|kind| kind.readers.contains(reader))?.name;
             Some(format!("`{reader}` expects {expected}. {} is {name}: {usage}", for_terminal(&path)))
         })
     }

@@ -12,14 +12,14 @@ use crate::evidence::{Signer, Verifier, saved};
 use crate::{input, keyfile};
 
 /// Loads the keys from `--tlog-key-file`. The result is empty if the option is not set.
-pub(in crate::cli) fn configured(config: &LogKeysConfig) -> anyhow::Result<Vec<Signer>> {
+pub(in crate::cli) fn load_configured(config: &LogKeysConfig) -> anyhow::Result<Vec<Signer>> {
     let keys: Vec<_> = config.files().map(load_existing).collect::<Result<_, _>>()?;
-    of_one_log(keys.concat())
+    check_names_and_dedup(keys.concat())
 }
 
 /// Loads the keys from the file next to an SQLite database. The result is empty for Postgres or a missing file.
-pub(in crate::cli) fn beside(url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
-    DefaultKey::of(url).map_or(Ok(Vec::new()), |default| default.load())
+pub(in crate::cli) fn load_default(url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
+    DefaultKeyFiles::for_database(url).map_or(Ok(Vec::new()), |default| default.load())
 }
 
 /// Loads the keys from a file, and fails if the file does not exist.
@@ -29,7 +29,7 @@ pub(in crate::cli) fn load_existing(path: &Path) -> anyhow::Result<Vec<Signer>> 
 }
 
 /// Checks that all keys have the same name, and removes duplicates.
-fn of_one_log(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
+fn check_names_and_dedup(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
     let mut distinct: Vec<Signer> = Vec::new();
     for key in keys {
         let (first, name) = (distinct.first().unwrap_or(&key).verifier().name(), key.verifier().name());
@@ -51,7 +51,7 @@ fn of_one_log(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
 /// checkpoint and get a forgery signed. Permission to start is therefore a permit file outside the database. The permit
 /// is written before the key, identifies that key, and is removed once the log has started. Losing a file can never
 /// grant permission.
-pub(in crate::cli) struct DefaultKey {
+pub(in crate::cli) struct DefaultKeyFiles {
     /// The path of the secret key file.
     pub secret: PathBuf,
     /// The path of the file with the house's verifier keys, current keys first.
@@ -59,23 +59,23 @@ pub(in crate::cli) struct DefaultKey {
     permit: PathBuf,
 }
 
-impl DefaultKey {
+impl DefaultKeyFiles {
     /// Returns the default paths for an SQLite database, or `None` for Postgres.
-    pub fn of(url: &DatabaseUrl) -> Option<DefaultKey> {
+    pub fn for_database(url: &DatabaseUrl) -> Option<DefaultKeyFiles> {
         let DatabaseUrl::Sqlite(database) = url else { return None };
         let secret = database.with_added_extension("tlog-key");
         let [public, permit] = ["pub", "start"].map(|extension| secret.with_added_extension(extension));
-        Some(DefaultKey { secret, public, permit })
+        Some(DefaultKeyFiles { secret, public, permit })
     }
 
     /// Loads the signing keys. The result is empty if the file does not exist.
     pub fn load(&self) -> anyhow::Result<Vec<Signer>> {
-        of_one_log(keyfile::log::load(&self.secret)?.unwrap_or_default())
+        check_names_and_dedup(keyfile::log::load(&self.secret)?.unwrap_or_default())
     }
 
     /// Writes a new key, and the permit to start the log with that key.
     pub fn create(&self, key: &Signer) -> anyhow::Result<()> {
-        write(&self.permit, &verifier_lines(std::slice::from_ref(key)))?;
+        write_durably(&self.permit, &verifier_lines(std::slice::from_ref(key)))?;
         keyfile::log::create(&self.secret, key)
     }
 
@@ -85,50 +85,52 @@ impl DefaultKey {
     }
 
     /// Records that the log has started by removing the permit file, if it exists.
-    pub fn set_started(&self) -> anyhow::Result<()> {
+    pub fn mark_started(&self) -> anyhow::Result<()> {
         match fs::remove_file(&self.permit) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             removed => removed
-                .and_then(|()| files::sync_name(&self.permit))
+                .and_then(|()| files::sync_parent_folder(&self.permit))
                 .with_context(|| format!("the log was started, but {} must be deleted", self.permit.display())),
         }
     }
 
     /// Returns all verifier keys ever published next to the database, except any that were deleted by hand.
-    pub fn published(&self) -> anyhow::Result<Vec<Verifier>> {
-        Ok(verifier_keys::distinct([keys_in(&self.old())?, keys_in(&self.public)?].concat()))
+    pub fn load_published(&self) -> anyhow::Result<Vec<Verifier>> {
+        Ok(verifier_keys::deduplicate(
+            [read_verifier_keys(&self.old_keys_path())?, read_verifier_keys(&self.public)?].concat(),
+        ))
     }
 
     /// Puts `keys` first in the verifier key file. Older keys are kept, because older evidence verifies only with them.
     /// `FILE.old` lists just the older keys.
     pub fn publish(&self, keys: &[Signer]) -> anyhow::Result<()> {
-        let mut old = self.published()?;
+        let mut old = self.load_published()?;
         old.retain(|old| keys.iter().all(|key| key.verifier() != old));
-        let old = verifier_keys::lines(&old);
-        for (path, text) in [(&self.public, verifier_lines(keys) + &old), (&self.old(), old)] {
-            if !verifier_keys::text_if_any(path).is_ok_and(|there| there == text) {
-                write(path, &text)?;
+        let old = verifier_keys::format_lines(&old);
+        for (path, text) in [(&self.public, verifier_lines(keys) + &old), (&self.old_keys_path(), old)] {
+            if !verifier_keys::read_text_or_empty(path).is_ok_and(|existing| existing == text) {
+                write_durably(path, &text)?;
             }
         }
         Ok(())
     }
 
-    fn old(&self) -> PathBuf {
+    fn old_keys_path(&self) -> PathBuf {
         self.public.with_added_extension("old")
     }
 }
 
 /// Reads the verifier keys in a file. Damaged lines are skipped, so that the other keys remain usable.
-fn keys_in(path: &Path) -> anyhow::Result<Vec<Verifier>> {
-    let text = verifier_keys::text_if_any(path).with_context(|| format!("file {}", path.display()))?;
-    Ok(text.lines().flat_map(saved::verifier_keys).flatten().collect())
+fn read_verifier_keys(path: &Path) -> anyhow::Result<Vec<Verifier>> {
+    let text = verifier_keys::read_text_or_empty(path).with_context(|| format!("file {}", path.display()))?;
+    Ok(text.lines().flat_map(saved::find_verifier_keys).flatten().collect())
 }
 
 fn verifier_lines(keys: &[Signer]) -> String {
-    verifier_keys::lines(keys.iter().map(Signer::verifier))
+    verifier_keys::format_lines(keys.iter().map(Signer::verifier))
 }
 
-fn write(path: &Path, text: &str) -> anyhow::Result<()> {
-    let written = files::replace(path, text.as_bytes()).and_then(|()| files::sync_name(path));
+fn write_durably(path: &Path, text: &str) -> anyhow::Result<()> {
+    let written = files::replace(path, text.as_bytes()).and_then(|()| files::sync_parent_folder(path));
     written.with_context(|| format!("file {}", path.display()))
 }

@@ -2,11 +2,11 @@
 
 pub(super) mod access;
 pub(super) mod database;
+pub(super) mod database_guard;
+pub(super) mod deck_keys;
+pub(super) mod error_hints;
 pub(super) mod file_kinds;
-pub(super) mod house;
 pub(super) mod log_keys;
-pub(super) mod remedy;
-pub(super) mod sealing;
 pub(super) mod times;
 pub(super) mod verifier_keys;
 pub(super) mod zone;
@@ -37,6 +37,6 @@ pub(super) fn parse_currency(text: &str) -> Result<Currency, String> {
 }
 
 /// Quotes a path as a single shell word.
-pub(super) fn quoted(path: &std::path::Path) -> String {
+pub(super) fn shell_quote(path: &std::path::Path) -> String {
     format!("'{}'", path.to_string_lossy().replace('\'', r"'\''"))
 }

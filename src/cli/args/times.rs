@@ -62,7 +62,7 @@ impl FromStr for Time {
         (Day::parse(text).map(Time::StartOf))
             .or_else(|| text.parse().ok().map(Time::Exact))
             .or_else(|| local("%Y-%m-%d %H:%M").or_else(|| local("%Y-%m-%d %H:%M:%S%.f")).map(Time::Local))
-            .or_else(|| span(&text.to_ascii_lowercase()).map(Time::Ago))
+            .or_else(|| parse_span(&text.to_ascii_lowercase()).map(Time::Ago))
             .ok_or_else(|| {
                 time_error(
                     text,
@@ -89,7 +89,7 @@ fn time_error(text: &str, expected: &str) -> String {
 }
 
 /// Parses a span such as `7d` or `2 hours ago`. The unit `m` is rejected, because it could mean minutes or months.
-fn span(text: &str) -> Option<Span> {
+fn parse_span(text: &str) -> Option<Span> {
     if text == "now" {
         return Some(Span::new());
     }
@@ -146,7 +146,7 @@ impl Period {
     }
 
     /// Returns the whole calendar day that contains `time`, even if that day is not 24 hours long.
-    pub fn of_day(time: Time, now: &ZonedDateTime) -> anyhow::Result<Period> {
+    pub fn day_containing(time: Time, now: &ZonedDateTime) -> anyhow::Result<Period> {
         let day = match time {
             Time::StartOf(day) => day,
             _ => Day::Date(now.time_zone().to_datetime(time.resolve(now).context("--day")?).date()),
@@ -164,7 +164,7 @@ impl Period {
 
 impl fmt::Display for Period {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match [self.from, self.until].map(|time| time.map(|time| on_the_clock(time, &self.zone))) {
+        match [self.from, self.until].map(|time| time.map(|time| format_local_time(time, &self.zone))) {
             [Some(from), Some(until)] => write!(out, "from {from} until {until}"),
             [Some(from), None] => write!(out, "from {from}"),
             [None, Some(until)] => write!(out, "until {until}"),
@@ -175,7 +175,7 @@ impl fmt::Display for Period {
 }
 
 /// Formats a local time such as `2027-01-31 18:00`. The UTC offset is added if a clock change makes it ambiguous.
-pub(in crate::cli) fn on_the_clock(time: Timestamp, zone: &TimeZone) -> String {
+pub(in crate::cli) fn format_local_time(time: Timestamp, zone: &TimeZone) -> String {
     let is_ambiguous = zone.to_ambiguous_timestamp(zone.to_datetime(time)).is_ambiguous();
     time.to_zoned_datetime(zone.clone()).strftime(if is_ambiguous { "%F %H:%M%:z" } else { "%F %H:%M" }).to_string()
 }
@@ -185,7 +185,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_count_back_across_a_change_of_the_clock() {
+    fn relative_times_resolve_across_daylight_saving_change() {
         // The previous day in Berlin had only 23 hours, and has not yet ended in UTC.
         let now: ZonedDateTime = "2027-03-29T00:30+02:00[Europe/Berlin]".parse().expect("a time");
         let cases = [

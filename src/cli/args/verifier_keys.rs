@@ -28,37 +28,37 @@ pub(in crate::cli) fn load<'a>(
     option: &str,
     values: impl IntoIterator<Item = &'a String>,
 ) -> anyhow::Result<Vec<Verifier>> {
-    let keys: Result<Vec<_>, _> = values.into_iter().map(|value| read(value)).collect();
+    let keys: Result<Vec<_>, _> = values.into_iter().map(|value| parse_keys_or_file(value)).collect();
     // Drop the error chain, so that a missing file counts as a usage error rather than an outage.
-    Ok(distinct(keys.map_err(|why| anyhow::anyhow!("{option}: {}", text::for_terminal(&why)))?.concat()))
+    Ok(deduplicate(keys.map_err(|why| anyhow::anyhow!("{option}: {}", text::for_terminal(&why)))?.concat()))
 }
 
-fn read(value: &str) -> Result<Vec<Verifier>, String> {
-    match saved::verifier_keys(&saved::text(value.as_bytes())) {
+fn parse_keys_or_file(value: &str) -> Result<Vec<Verifier>, String> {
+    match saved::find_verifier_keys(&saved::decode_leniently(value.as_bytes())) {
         Ok(keys) => Ok(keys),
         Err(why) if !Path::new(value).exists() => Err(format!("{why}. No file has that name either")),
         Err(_) => {
             let file = input::read_raw(value).map_err(|error| format!("file {value}: {error}"))?;
-            saved::verifier_keys(&saved::text(&file)).map_err(|why| format!("file {value}: {why}"))
+            saved::find_verifier_keys(&saved::decode_leniently(&file)).map_err(|why| format!("file {value}: {why}"))
         }
     }
 }
 
 /// Reads a verifier key file as text. Returns an empty string if the file does not exist.
-pub(in crate::cli) fn text_if_any(path: &Path) -> io::Result<String> {
+pub(in crate::cli) fn read_text_or_empty(path: &Path) -> io::Result<String> {
     match input::read_raw(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
-        read => Ok(saved::text(&read?).to_string()),
+        read => Ok(saved::decode_leniently(&read?).to_string()),
     }
 }
 
 /// Formats `keys` as the contents of a key file, one per line.
-pub(in crate::cli) fn lines<'a>(keys: impl IntoIterator<Item = &'a Verifier>) -> String {
+pub(in crate::cli) fn format_lines<'a>(keys: impl IntoIterator<Item = &'a Verifier>) -> String {
     keys.into_iter().map(|key| key.to_string() + "\n").collect()
 }
 
 /// Removes duplicate keys, preserving their order.
-pub(in crate::cli) fn distinct(keys: impl IntoIterator<Item = Verifier>) -> Vec<Verifier> {
+pub(in crate::cli) fn deduplicate(keys: impl IntoIterator<Item = Verifier>) -> Vec<Verifier> {
     let mut distinct = Vec::new();
     for key in keys {
         if !distinct.contains(&key) {

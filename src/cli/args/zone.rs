@@ -17,23 +17,23 @@ pub(in crate::cli) fn name(zone: &TimeZone) -> &str {
 }
 
 /// Returns this machine's time zone. If its name cannot be determined, prints a warning and returns UTC.
-pub(in crate::cli) fn of_machine() -> TimeZone {
+pub(in crate::cli) fn system_zone() -> TimeZone {
     const LOCAL: &str = "/etc/localtime";
     let setting = std::env::var("TZ").unwrap_or_else(|_| LOCAL.to_owned());
     let setting = setting.trim_start_matches(':');
     if setting.is_empty() || (setting == LOCAL && !std::path::Path::new(LOCAL).exists()) {
         return TimeZone::UTC;
     }
-    let linked = || in_path(std::fs::canonicalize(setting).ok()?.to_str()?);
+    let linked = || zone_from_path(std::fs::canonicalize(setting).ok()?.to_str()?);
     // Where `/etc/localtime` is a copy rather than a link, some systems store the name in `/etc/timezone`.
-    let beside = || parse(&input::read_text("/etc/timezone").ok().filter(|_| setting == LOCAL)?).ok();
-    in_path(setting).or_else(linked).or_else(beside).unwrap_or_else(|| {
+    let from_etc_timezone = || parse(&input::read_text("/etc/timezone").ok().filter(|_| setting == LOCAL)?).ok();
+    zone_from_path(setting).or_else(linked).or_else(from_etc_timezone).unwrap_or_else(|| {
         warn(&format!("warning: {setting} does not name a time zone, so UTC is used: choose one with --time-zone"));
         TimeZone::UTC
     })
 }
 
 /// Returns the zone named by the longest suffix of `path` that is a valid zone name.
-fn in_path(path: &str) -> Option<TimeZone> {
+fn zone_from_path(path: &str) -> Option<TimeZone> {
     std::iter::successors(Some(path), |rest| Some(rest.split_once('/')?.1)).find_map(|rest| parse(rest).ok())
 }

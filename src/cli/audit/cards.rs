@@ -7,9 +7,9 @@ use anyhow::Context;
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
-use crate::cli::bytes::{from_hex, in_base64, read_bytes};
+use crate::cli::bytes::{decode_hex_or_base64, decode_lowercase_hex, encode_base64};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::files::{Draft, PRIVATE};
+use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::engine::Seat;
 use crate::evidence::saved;
 use crate::fairness::{CardSecret, HandRef, Revealed, take_over};
@@ -38,10 +38,10 @@ pub struct Open {
     #[arg(long, value_name = "FILE")]
     pub key: PathBuf,
     /// The ID of the hand.
-    #[arg(long, value_name = "ID", value_parser = spelled::<Uuid>)]
+    #[arg(long, value_name = "ID", value_parser = parse_canonical::<Uuid>)]
     pub hand: Uuid,
     /// The seat that the cards were dealt to, from 1 to 8.
-    #[arg(long, value_name = "N", value_parser = spelled::<u8>)]
+    #[arg(long, value_name = "N", value_parser = parse_canonical::<u8>)]
     pub seat: u8,
     /// The `sealed_cards` value from `GetHand` or `GetCardProofs`, in hexadecimal or base64.
     #[arg(long, value_name = "BYTES")]
@@ -49,7 +49,7 @@ pub struct Open {
 }
 
 /// Parses a value, accepting only the canonical form that the service uses.
-fn spelled<T: FromStr + ToString>(text: &str) -> Result<T, String> {
+fn parse_canonical<T: FromStr + ToString>(text: &str) -> Result<T, String> {
     let value = text.parse().ok().filter(|value: &T| value.to_string() == text);
     value.ok_or_else(|| "expected a plain number, or a lower-case UUID with hyphens".to_owned())
 }
@@ -69,19 +69,19 @@ fn new_key(path: &Path) -> anyhow::Result<u8> {
     let bytes = Zeroizing::new(World::system().random::<32>()?);
     let digits = Zeroizing::new(hex::encode(bytes.as_slice()));
     let text = Zeroizing::new([&digits, "\n"].concat());
-    let made = Draft::with(path, PRIVATE, text.as_bytes()).and_then(Draft::publish);
-    made.with_context(|| format!("key file {}", path.display()))?;
+    let written = AtomicFile::with_contents(path, PRIVATE_MODE, text.as_bytes()).and_then(AtomicFile::publish);
+    written.with_context(|| format!("key file {}", path.display()))?;
     let public = CardSecret::new(*bytes).card_key();
     say!("{}: card_key {public:?}", for_terminal(&path.to_string_lossy()));
-    say!("in JSON: {}", in_base64(public.bytes()));
+    say!("in JSON: {}", encode_base64(public.bytes()));
     Ok(CLEAN)
 }
 
 /// Reads a player's secret key from a file.
 pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
     let context = || format!("key file {}", path.display());
-    let text = saved::text(&Zeroizing::new(input::read_raw(path).with_context(context)?));
-    let bytes = from_hex(text.trim()).filter(|bytes| bytes.len() == 32);
+    let text = saved::decode_leniently(&Zeroizing::new(input::read_raw(path).with_context(context)?));
+    let bytes = decode_lowercase_hex(text.trim()).filter(|bytes| bytes.len() == 32);
     let bytes =
         Zeroizing::new(bytes.with_context(|| format!("{}: expected 64 lower-case hexadecimal digits", context()))?);
     let mut key = Zeroizing::new([0; 32]);
@@ -92,9 +92,9 @@ pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
 fn open_cards(open: &Open) -> anyhow::Result<u8> {
     let secret = read_secret(&open.key)?;
     let seat = Seat::new(open.seat).context("--seat: expected a seat from 1 to 8")?;
-    let sealed = read_bytes(&open.sealed).context("--sealed: expected bytes in hexadecimal or in base64")?;
-    let of = HandRef(open.hand.into_bytes());
-    match take_over(&secret, of, seat, &sealed) {
+    let sealed = decode_hex_or_base64(&open.sealed).context("--sealed: expected bytes in hexadecimal or in base64")?;
+    let hand = HandRef(open.hand.into_bytes());
+    match take_over(&secret, hand, seat, &sealed) {
         Ok(cards) => {
             for Revealed { position, card, salt } in cards {
                 say!("position {position}: {card} salt {}", hex::encode(salt));

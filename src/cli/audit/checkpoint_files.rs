@@ -8,19 +8,19 @@ use anyhow::anyhow;
 
 use crate::cli::output::in_words;
 use crate::evidence::Checkpoint;
-use crate::evidence::saved::{self, Restored};
+use crate::evidence::saved::{self, RecoveredCheckpoint};
 use crate::input;
 use crate::text::for_terminal;
 
 /// The extension of checkpoint files. This constant and the next three define the layout of a log watcher's folder.
 pub(super) const EXTENSION: &str = "checkpoint";
-pub(super) const KEYS: &str = "verifier-key";
-pub(super) const COMPARED: &str = ".compared";
-pub(super) const ALARMS: &str = "alarms";
+pub(super) const KEYS_FILE: &str = "verifier-key";
+pub(super) const COMPARED_FILE: &str = ".compared";
+pub(super) const ALARMS_FOLDER: &str = "alarms";
 
 /// A checkpoint that is saved in a file.
 #[derive(Clone)]
-pub(super) struct Kept {
+pub(super) struct SavedCheckpoint {
     pub checkpoint: Checkpoint,
     /// The checkpoint's note, exactly as the dealer signed it.
     pub note: String,
@@ -28,38 +28,40 @@ pub(super) struct Kept {
 }
 
 /// Returns the file name under which a log watcher saves the checkpoint of a tree with `size` leaves.
-pub(super) fn name_of(size: u64) -> String {
+pub(super) fn file_name_for_size(size: u64) -> String {
     format!("{size:020}.{EXTENSION}")
 }
 
 /// Whether `path` is named like a checkpoint file. Hidden files do not count, because folders copied from macOS contain
 /// files such as `._1.checkpoint`.
-pub(super) fn is_named_checkpoint(path: &Path) -> bool {
+pub(super) fn has_checkpoint_name(path: &Path) -> bool {
     let is_hidden = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
     path.extension().is_some_and(|extension| extension == EXTENSION) && !is_hidden
 }
 
 /// Whether `path` is one of the files that a log watcher writes to `folder` when it raises an alarm.
-pub(super) fn is_of_alarm(folder: &Path, path: &Path) -> bool {
-    let above = path.strip_prefix(folder).ok().and_then(|inside| inside.ancestors().nth(2));
+pub(super) fn is_alarm_file(folder: &Path, path: &Path) -> bool {
+    let grandparent = path.strip_prefix(folder).ok().and_then(|inside| inside.ancestors().nth(2));
     let names = ["finding.txt", "kept.note", "offered.note", "latest.note"];
-    above.is_some_and(|above| above.ends_with(ALARMS)) && names.iter().any(|name| path.ends_with(name))
+    grandparent.is_some_and(|grandparent| grandparent.ends_with(ALARMS_FOLDER))
+        && names.iter().any(|name| path.ends_with(name))
 }
 
 /// Lists the files in a folder and its subfolders in sorted order. A log watcher's key file, comparison cache and
 /// temporary files are left out, unless they contain a checkpoint.
-pub(super) fn list(folder: &Path) -> io::Result<Vec<PathBuf>> {
+pub(super) fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let (path, name) = (entry.path(), entry.file_name());
         // `file_type` does not follow symlinks, which could form a cycle.
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            paths.extend(list(&path).unwrap_or_else(|_| vec![path]));
+            paths.extend(list_files(&path).unwrap_or_else(|_| vec![path]));
             continue;
         }
-        let is_own = name == KEYS || name == COMPARED || name.as_encoded_bytes().starts_with(b".razz-dealer-");
-        if !is_own || read_listed(&path).iter().any(Result::is_ok) {
+        let is_watcher_file =
+            name == KEYS_FILE || name == COMPARED_FILE || name.as_encoded_bytes().starts_with(b".razz-dealer-");
+        if !is_watcher_file || read_listed(&path).iter().any(Result::is_ok) {
             paths.push(path);
         }
     }
@@ -68,38 +70,45 @@ pub(super) fn list(folder: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 /// Reads a file, and returns a result for each checkpoint in it. The list is never empty. Signatures are not verified.
-pub(super) fn read(path: &Path) -> Vec<anyhow::Result<Kept>> {
-    let kept = |Restored { checkpoint, note }| Kept { checkpoint, note, path: path.to_owned() };
+pub(super) fn read_checkpoints(path: &Path) -> Vec<anyhow::Result<SavedCheckpoint>> {
+    let to_saved =
+        |RecoveredCheckpoint { checkpoint, note }| SavedCheckpoint { checkpoint, note, path: path.to_owned() };
     match input::read_raw(path) {
-        Ok(bytes) => saved::checkpoints(&saved::text(&bytes)).into_iter().map(|found| Ok(kept(found?))).collect(),
+        Ok(bytes) => saved::find_checkpoints(&saved::decode_leniently(&bytes))
+            .into_iter()
+            .map(|found| Ok(to_saved(found?)))
+            .collect(),
         Err(error) => vec![Err(error.into())],
     }
 }
 
-/// Like [`read`], but for a path from [`list`]. Rejects anything but a regular file, because reading a pipe or a device
-/// could block forever.
-pub(super) fn read_listed(path: &Path) -> Vec<anyhow::Result<Kept>> {
+/// Like [`read_checkpoints`], but for a path from [`list_files`]. Rejects anything but a regular file, because reading
+/// a pipe or a device could block forever.
+pub(super) fn read_listed(path: &Path) -> Vec<anyhow::Result<SavedCheckpoint>> {
     match fs::metadata(path) {
         Ok(found) if found.is_dir() && path.is_symlink() => vec![Err(anyhow!("it is a link to a folder"))],
         Ok(found) if found.is_dir() => vec![Err(anyhow!("the folder cannot be listed"))],
         Ok(found) if !found.is_file() => vec![Err(anyhow!("it is not a regular file"))],
-        _ => read(path),
+        _ => read_checkpoints(path),
     }
 }
 
 /// Returns the checkpoints in a file that pass `check`, and a one-line warning if anything in the file was skipped.
-pub(super) fn sift(path: &Path, check: impl Fn(&Checkpoint) -> anyhow::Result<()>) -> (Vec<Kept>, Option<String>) {
+pub(super) fn read_valid(
+    path: &Path,
+    check: impl Fn(&Checkpoint) -> anyhow::Result<()>,
+) -> (Vec<SavedCheckpoint>, Option<String>) {
     let (mut passed, mut error) = (Vec::new(), None);
     for found in read_listed(path) {
-        match found.and_then(|kept| check(&kept.checkpoint).map(|()| kept)) {
-            Ok(kept) => passed.push(kept),
+        match found.and_then(|saved| check(&saved.checkpoint).map(|()| saved)) {
+            Ok(saved) => passed.push(saved),
             Err(why) => error = error.or(Some(why)),
         }
     }
     let part = if passed.is_empty() { "" } else { "a part of " };
-    (passed, error.map(|why| format!("{part}{} is skipped: {}", about(path), in_words(&why))))
+    (passed, error.map(|why| format!("{part}{} is skipped: {}", describe_file(path), in_words(&why))))
 }
 
-pub(super) fn about(path: &Path) -> String {
+pub(super) fn describe_file(path: &Path) -> String {
     format!("file {}", for_terminal(&path.to_string_lossy()))
 }

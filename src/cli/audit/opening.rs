@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::source::Source;
+use super::source::HandSource;
 use crate::cli::args::database::Mode;
 use crate::dealer::DealerError;
 use crate::pb;
@@ -35,7 +35,7 @@ impl OpeningArgs {
 
     /// Builds the options for opening the deck, or returns `None` without `--open`. Reuse the result for retries: it
     /// contains the idempotency key, so the opening is recorded only once.
-    pub(super) async fn options(&self, source: &mut Source) -> anyhow::Result<Option<pb::OpenDeckOptions>> {
+    pub(super) async fn options(&self, source: &mut HandSource) -> anyhow::Result<Option<pb::OpenDeckOptions>> {
         let Some(reason) = self.reason.clone().filter(|_| self.open) else { return Ok(None) };
         let opened_by = match &self.auditor {
             Some(auditor) => auditor.clone(),
@@ -48,7 +48,7 @@ impl OpeningArgs {
 
 /// Calls `OpenDeck`.
 pub(super) async fn open_deck(
-    source: &mut Source,
+    source: &mut HandSource,
     hand: Uuid,
     options: pb::OpenDeckOptions,
 ) -> anyhow::Result<pb::OpenDeckResponse> {
@@ -56,8 +56,8 @@ pub(super) async fn open_deck(
     if quiet {
         // A dealer on schema 1 would ignore `quiet` and notify the table's watchers. Behind a load balancer, each call
         // may reach a different dealer, so first check that all dealers support the option.
-        let ask = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
-        if !source.list_deck_openings(ask).await?.quiet_available {
+        let request = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
+        if !source.list_deck_openings(request).await?.quiet_available {
             return Err(DealerError::UpgradeNotFinished("--quiet").into());
         }
     }
@@ -66,6 +66,7 @@ pub(super) async fn open_deck(
 
 /// Returns the login name of the current user, or the UID if no name is set, as is common in containers.
 fn login_name() -> String {
-    let named = ["USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok().filter(|it| !it.is_empty()));
-    named.unwrap_or_else(|| format!("uid {}", rustix::process::getuid().as_raw()))
+    let from_env =
+        ["USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()));
+    from_env.unwrap_or_else(|| format!("uid {}", rustix::process::getuid().as_raw()))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use super::source::{Source, SourceArgs};
+use super::source::{HandSource, SourceArgs};
 use crate::cli::args::database::Mode;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::warn;
@@ -33,7 +33,7 @@ pub(in crate::cli) struct OpeningsArgs {
 /// Prints the deck openings, and returns the exit code.
 pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
     let mut source = args.source.open(Mode::Read).await?;
-    let listed = list(args, &mut source).await;
+    let listed = print_openings(args, &mut source).await;
     source.close().await;
     let (count, damaged) = listed?;
     if count == 0 {
@@ -46,27 +46,27 @@ pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
 }
 
 /// Prints the openings on all pages. Returns the number of openings, and the IDs of the tables with damaged records.
-async fn list(args: &OpeningsArgs, source: &mut Source) -> anyhow::Result<(usize, BTreeSet<String>)> {
+async fn print_openings(args: &OpeningsArgs, source: &mut HandSource) -> anyhow::Result<(usize, BTreeSet<String>)> {
     let id = |id: Option<Uuid>| id.map(|id| id.to_string()).unwrap_or_default();
-    let mut ask =
+    let mut request =
         pb::ListDeckOpeningsRequest { table_id: id(args.table), hand_id: id(args.hand), ..Default::default() };
     let (mut count, mut damaged) = (0, BTreeSet::new());
     loop {
-        let page = source.list_deck_openings(ask.clone()).await?;
+        let page = source.list_deck_openings(request.clone()).await?;
         for opening in &page.openings {
-            say!("{}", for_message(&line(opening)));
+            say!("{}", for_message(&format_opening(opening)));
         }
         count += page.openings.len();
         damaged.extend(page.damaged_table_ids);
         if page.next_page_token.is_empty() {
             return Ok((count, damaged));
         }
-        ask.page_token = page.next_page_token;
+        request.page_token = page.next_page_token;
     }
 }
 
 /// Formats an opening as one line. User-supplied text is quoted, so that a name cannot pose as an authenticated caller.
-fn line(opening: &pb::DeckOpening) -> String {
+fn format_opening(opening: &pb::DeckOpening) -> String {
     let pb::DeckOpening { hand_id, table_id, hand_number, opened_by, caller_name, reason, .. } = opening;
     let time = prost_types::Timestamp { nanos: 0, ..opening.time.unwrap_or_default() };
     let hand = if hand_id.is_empty() { "archived" } else { hand_id };

@@ -8,18 +8,18 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 
-use crate::cli::files::Draft;
+use crate::cli::files::AtomicFile;
 use crate::ledger::HandId;
 
 pub(super) enum Output {
     /// Standard output, a pipe or a device. Writes to a stream cannot be undone.
     Stream(Box<dyn Write + Send>),
-    File(Draft, File),
+    File(AtomicFile, File),
     /// A folder with one `.phh` file for each hand.
     Folder {
         path: PathBuf,
         mode: u32,
-        drafts: Vec<Draft>,
+        drafts: Vec<AtomicFile>,
     },
 }
 
@@ -33,7 +33,7 @@ impl Output {
         if path.metadata().is_ok_and(|found| found.file_type().is_fifo() || found.file_type().is_char_device()) {
             return Ok(Output::Stream(Box::new(OpenOptions::new().write(true).open(path).with_context(name)?)));
         }
-        let (draft, file) = Draft::create(path, mode).with_context(name)?;
+        let (draft, file) = AtomicFile::create(path, mode).with_context(name)?;
         Ok(Output::File(draft, file))
     }
 
@@ -42,7 +42,7 @@ impl Output {
         let Output::Folder { path, mode, drafts } = self else { return self.append(text) };
         let path = path.join(format!("{hand}.phh"));
         let name = || path.display().to_string();
-        let (draft, mut file) = Draft::create(&path, *mode).with_context(name)?;
+        let (draft, mut file) = AtomicFile::create(&path, *mode).with_context(name)?;
         file.write_all(text.as_bytes()).with_context(name)?;
         drafts.push(draft);
         Ok(true)

@@ -10,7 +10,7 @@ use super::verify::FORMAT;
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::files::{Draft, PRIVATE};
+use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::client::{Address, Client};
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::fairness::{Multiproof, OpenedDeck, OpenedFrom, Revealed};
@@ -67,18 +67,18 @@ pub struct ProofArgs {
 }
 
 /// The fields that all proofs of a hand have in common.
-struct Head {
+struct ProofHeader {
     hand: String,
     root: Vec<u8>,
 }
 
-impl Head {
-    fn new(hand: Uuid, root: &[u8]) -> Head {
+impl ProofHeader {
+    fn new(hand: Uuid, root: &[u8]) -> ProofHeader {
         say!("root {}", hex::encode(root));
-        Head { hand: hand.to_string(), root: root.to_vec() }
+        ProofHeader { hand: hand.to_string(), root: root.to_vec() }
     }
 
-    fn proof(&self, kind: &str, rest: Value) -> Value {
+    fn build_proof(&self, kind: &str, rest: Value) -> Value {
         let mut proof = json!({
             "format": FORMAT,
             "kind": kind,
@@ -98,9 +98,9 @@ impl Head {
 /// If the service or the database is unreachable or refuses the request, or if a file cannot be written.
 pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
     let proofs = match (&args.connect, &args.database) {
-        (Some(address), _) if args.deck => Some(opened(args, address).await?),
-        (Some(address), _) => asked(args, address).await?,
-        (None, Some(url)) => recorded(args, url).await?,
+        (Some(address), _) if args.deck => Some(open_deck_for_proof(args, address).await?),
+        (Some(address), _) => proofs_from_service(args, address).await?,
+        (None, Some(url)) => proofs_from_database(args, url).await?,
         (None, None) => anyhow::bail!("expected --connect or --database"),
     };
     let Some(proofs) = proofs else {
@@ -109,8 +109,8 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
     };
     std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
     // Check all paths before writing any file, so that a name clash does not leave a partial set of proofs.
-    proofs.iter().try_for_each(|(name, _)| must_be_new(&args.out.join(name)))?;
-    let drafts = proofs.iter().map(|(name, proof)| draft(&args.out.join(name), proof));
+    proofs.iter().try_for_each(|(name, _)| ensure_new_file(&args.out.join(name)))?;
+    let drafts = proofs.iter().map(|(name, proof)| stage_proof_file(&args.out.join(name), proof));
     for draft in drafts.collect::<anyhow::Result<Vec<_>>>()? {
         let path = draft.path().display().to_string();
         draft.publish().with_context(|| format!("file {path}"))?;
@@ -126,20 +126,20 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
 type Proofs = Vec<(String, Value)>;
 
 /// Builds the proofs from the hand's records alone. Returns `None` if no card was dealt.
-async fn recorded(args: &ProofArgs, url: &str) -> anyhow::Result<Option<Proofs>> {
+async fn proofs_from_database(args: &ProofArgs, url: &str) -> anyhow::Result<Option<Proofs>> {
     let url = DatabaseUrl::parse(url)?;
     let store = database::open(&url, &args.postgres, database::Mode::Read).await?;
-    let found = stored(args, &*store).await;
+    let found = load_hand(args, &*store).await;
     store.close().await;
     let (id, cards) = found.with_context(|| format!("database {url}"))?;
-    let head = Head::new(Uuid::from_bytes(id.0), &cards.bond.root);
-    let hand = cards.proof().map(|proof| ("hand.json".to_owned(), multiproof(&head, &proof)));
-    let deck = cards.opened_deck().map(|deck| ("deck.json".to_owned(), whole_deck(&head, &deck)));
+    let header = ProofHeader::new(Uuid::from_bytes(id.0), &cards.bond.root);
+    let hand = cards.proof().map(|proof| ("hand.json".to_owned(), hand_proof_json(&header, &proof)));
+    let deck = cards.opened_deck().map(|deck| ("deck.json".to_owned(), deck_proof_json(&header, &deck)));
     Ok(cards.has_cards().then(|| hand.into_iter().chain(deck).collect()))
 }
 
 /// Loads the requested hand from the store.
-async fn stored(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandId, HandCards)> {
+async fn load_hand(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandId, HandCards)> {
     let id = match (args.hand, args.table.map(|table| TableId(table.into_bytes())), args.number) {
         (Some(hand), ..) => Some(HandId(hand.into_bytes())),
         (None, Some(table), Some(number)) => store.hand_id(table, number).await?,
@@ -147,7 +147,7 @@ async fn stored(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandId, 
         (None, None, _) => None,
     };
     let Some(id) = id else {
-        months::check(store, months::ALL_HANDS).await.context("the hand was not found")?;
+        months::check_range(store, months::ALL_HANDS).await.context("the hand was not found")?;
         anyhow::bail!("there is no such hand");
     };
     let hand = months::find_hand(store, id).await?.with_context(|| format!("there is no hand {id}"))?;
@@ -155,10 +155,10 @@ async fn stored(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandId, 
 }
 
 /// Returns the ID of the requested hand. With `--table`, asks the service for the table's latest hand.
-async fn known(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
+async fn resolve_hand_id(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
     let Some(table) = args.table else { return args.hand.context("expected --hand or --table") };
-    let get = pb::GetTableRequest { table_id: table.to_string(), as_player: String::new() };
-    let found = client.tables.get_table(get).await?.into_inner().table.unwrap_or_default();
+    let request = pb::GetTableRequest { table_id: table.to_string(), as_player: String::new() };
+    let found = client.tables.get_table(request).await?.into_inner().table.unwrap_or_default();
     match found.hand {
         Some(hand) => Ok(hand.hand_id.parse()?),
         None if found.next_hand_number > 1 => anyhow::bail!(
@@ -169,80 +169,81 @@ async fn known(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
 }
 
 /// Builds the proof file for a deck whose opening is part of the hand's records.
-fn whole_deck(head: &Head, deck: &OpenedDeck) -> Value {
+fn deck_proof_json(header: &ProofHeader, deck: &OpenedDeck) -> Value {
     let order: Vec<String> = deck.order.iter().map(ToString::to_string).collect();
     let rest = match &deck.from {
         OpenedFrom::Script { salts } => json!({ "order": order, "salts_key": hex::encode(salts.bytes()) }),
         OpenedFrom::Seed(seed) => json!({ "order": order, "seed": hex::encode(seed.bytes()) }),
     };
-    head.proof("deck", rest)
+    header.build_proof("deck", rest)
 }
 
-fn multiproof(head: &Head, proof: &Multiproof) -> Value {
+fn hand_proof_json(header: &ProofHeader, proof: &Multiproof) -> Value {
     let card = |shown: &Revealed| {
         let (card, salt) = (shown.card.to_string(), hex::encode(shown.salt));
         json!({ "position": shown.position, "card": card, "salt": salt })
     };
     let nodes: Vec<String> = proof.nodes.iter().map(hex::encode).collect();
-    head.proof("hand", json!({ "cards": proof.cards.iter().map(card).collect::<Vec<_>>(), "nodes": nodes }))
+    header.build_proof("hand", json!({ "cards": proof.cards.iter().map(card).collect::<Vec<_>>(), "nodes": nodes }))
 }
 
 /// Fetches the proofs of the cards that the viewer may see. Returns `None` if no card was dealt.
-async fn asked(args: &ProofArgs, address: &Address) -> anyhow::Result<Option<Proofs>> {
+async fn proofs_from_service(args: &ProofArgs, address: &Address) -> anyhow::Result<Option<Proofs>> {
     let as_player = args.player.clone().unwrap_or_default();
     let mut client = args.access.connect(address).await?;
-    let hand = known(args, &mut client).await?;
-    let ask = pb::GetCardProofsRequest { hand_id: hand.to_string(), as_player };
-    let told = client.fairness.get_card_proofs(ask).await?.into_inner();
-    let head = Head::new(hand, &told.commitment.unwrap_or_default().deck_root);
+    let hand = resolve_hand_id(args, &mut client).await?;
+    let request = pb::GetCardProofsRequest { hand_id: hand.to_string(), as_player };
+    let response = client.fairness.get_card_proofs(request).await?.into_inner();
+    let header = ProofHeader::new(hand, &response.commitment.unwrap_or_default().deck_root);
     let mut proofs = Proofs::new();
-    for card in told.cards.iter().filter(|card| !card.card.is_empty()) {
+    for card in response.cards.iter().filter(|card| !card.card.is_empty()) {
         let rest = json!({
             "position": card.position,
             "card": card.card,
             "salt": hex::encode(&card.salt),
-            "path": nodes(&card.path),
+            "path": encode_nodes(&card.path),
         });
-        proofs.push((format!("card-{}.json", card.position), head.proof("card", rest)));
+        proofs.push((format!("card-{}.json", card.position), header.build_proof("card", rest)));
     }
-    Ok((!told.cards.is_empty()).then_some(proofs))
+    Ok((!response.cards.is_empty()).then_some(proofs))
 }
 
 /// Opens the whole deck for an audit, and returns its proof.
-async fn opened(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
+async fn open_deck_for_proof(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
     // Check the output path before opening the deck, because an opening is recorded permanently.
-    must_be_new(&args.out.join("deck.json"))?;
-    let name: [u8; 16] = World::system().random()?;
+    ensure_new_file(&args.out.join("deck.json"))?;
+    let nonce: [u8; 16] = World::system().random()?;
     let mut client = args.access.connect(address).await?;
-    let hand = known(args, &mut client).await?;
-    let ask = pb::OpenDeckRequest {
+    let hand = resolve_hand_id(args, &mut client).await?;
+    let request = pb::OpenDeckRequest {
         quiet: false,
         hand_id: hand.to_string(),
         opened_by: args.auditor.clone().unwrap_or_default(),
         reason: args.reason.clone().unwrap_or_default(),
-        request_id: format!("proof-{}", hex::encode(name)),
+        request_id: format!("proof-{}", hex::encode(nonce)),
     };
-    let told = client.audits.open_deck(ask).await?.into_inner();
-    let (commitment, order) = (told.commitment.unwrap_or_default(), told.deck);
-    let head = Head::new(hand, &commitment.deck_root);
+    let response = client.audits.open_deck(request).await?.into_inner();
+    let (commitment, order) = (response.commitment.unwrap_or_default(), response.deck);
+    let header = ProofHeader::new(hand, &commitment.deck_root);
     anyhow::ensure!(
         !commitment.seed.is_empty(),
         "the deck was not shuffled but scripted, so there is no seed to check"
     );
     let rest = json!({ "order": order, "seed": hex::encode(commitment.seed) });
-    Ok(vec![("deck.json".to_owned(), head.proof("deck", rest))])
+    Ok(vec![("deck.json".to_owned(), header.build_proof("deck", rest))])
 }
 
-fn nodes(nodes: &[Vec<u8>]) -> Vec<String> {
+fn encode_nodes(nodes: &[Vec<u8>]) -> Vec<String> {
     nodes.iter().map(hex::encode).collect()
 }
 
-fn must_be_new(path: &Path) -> anyhow::Result<()> {
+fn ensure_new_file(path: &Path) -> anyhow::Result<()> {
     anyhow::ensure!(!path.exists(), "file {} already exists, and will not be overwritten", path.display());
     Ok(())
 }
 
-fn draft(path: &Path, proof: &Value) -> anyhow::Result<Draft> {
+fn stage_proof_file(path: &Path, proof: &Value) -> anyhow::Result<AtomicFile> {
     // Make the file private, because a proof may contain hidden cards.
-    Draft::with(path, PRIVATE, format!("{proof:#}\n").as_bytes()).with_context(|| format!("file {}", path.display()))
+    AtomicFile::with_contents(path, PRIVATE_MODE, format!("{proof:#}\n").as_bytes())
+        .with_context(|| format!("file {}", path.display()))
 }

@@ -6,13 +6,13 @@ use anyhow::Context;
 
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database::{self, Mode};
-use crate::cli::args::sealing;
+use crate::cli::args::deck_keys;
 use crate::client::{self, Address, Client};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, Decks};
 use crate::evidence::Signer;
 use crate::fairness::SealingKey;
-use crate::grpc::Direct;
+use crate::grpc::InProcessApi;
 use crate::pb;
 use crate::store::StoreError;
 use crate::world::World;
@@ -38,20 +38,20 @@ pub(super) struct SourceArgs {
 }
 
 /// A service or a database, behind the same set of calls.
-pub(super) enum Source {
+pub(super) enum HandSource {
     Service { client: Box<Client>, address: Box<Address> },
-    Database { direct: Direct, url: DatabaseUrl, has_deck_keys: bool },
+    Database { direct: InProcessApi, url: DatabaseUrl, has_deck_keys: bool },
 }
 
 /// Creates a dealer on a database, without background jobs. The caller must close the dealer's store when done.
-pub(super) async fn dealer(
+pub(super) async fn open_dealer(
     url: &DatabaseUrl,
     postgres: &PostgresConfig,
     keys: &KeysConfig,
     mode: Mode,
 ) -> anyhow::Result<Dealer> {
     let world = World::system();
-    let keys = match sealing::available_keys(url, keys)? {
+    let keys = match deck_keys::available_keys(url, keys)? {
         Some(keys) => keys,
         // A throwaway key is enough: this dealer encrypts no decks, and all public cards are in the records.
         None => SealingKey::new(world.random()?).into(),
@@ -66,8 +66,8 @@ pub(super) async fn dealer(
 }
 
 impl SourceArgs {
-    /// Connects to the service, or opens the database. Call [`Source::close`] when done.
-    pub async fn open(&self, mode: Mode) -> anyhow::Result<Source> {
+    /// Connects to the service, or opens the database. Call [`HandSource::close`] when done.
+    pub async fn open(&self, mode: Mode) -> anyhow::Result<HandSource> {
         self.open_with(mode, |_| Ok(Vec::new())).await
     }
 
@@ -77,16 +77,16 @@ impl SourceArgs {
         &self,
         mode: Mode,
         log_keys: impl FnOnce(&DatabaseUrl) -> anyhow::Result<Vec<Signer>>,
-    ) -> anyhow::Result<Source> {
+    ) -> anyhow::Result<HandSource> {
         let Some(url) = &self.database else {
             let client = Box::new(self.access.connect(&self.connect).await?);
-            return Ok(Source::Service { client, address: Box::new(self.connect.clone()) });
+            return Ok(HandSource::Service { client, address: Box::new(self.connect.clone()) });
         };
         let url = DatabaseUrl::parse(url)?;
         let log_keys = log_keys(&url)?;
-        let has_deck_keys = sealing::available_keys(&url, &self.keys)?.is_some();
-        let dealer = dealer(&url, &self.postgres, &self.keys, mode).await?.with_log_keys(log_keys);
-        Ok(Source::Database { direct: Direct(Arc::new(dealer)), url, has_deck_keys })
+        let has_deck_keys = deck_keys::available_keys(&url, &self.keys)?.is_some();
+        let dealer = open_dealer(&url, &self.postgres, &self.keys, mode).await?.with_log_keys(log_keys);
+        Ok(HandSource::Database { direct: InProcessApi(Arc::new(dealer)), url, has_deck_keys })
     }
 }
 
@@ -95,17 +95,18 @@ macro_rules! calls {
     ($($service:ident.$call:ident($request:ident) -> $response:ident;)+) => {
         $(pub async fn $call(&mut self, ask: pb::$request) -> anyhow::Result<pb::$response> {
             let answer = match self {
-                Source::Service { client, address } => {
-                    Box::pin(client.$service.$call(ask)).await.map_err(|status| client::explain_loss(status, address))
+                HandSource::Service { client, address } => {
+                    let response = Box::pin(client.$service.$call(ask)).await;
+                    response.map_err(|status| client::explain_connection_loss(status, address))
                 }
-                Source::Database { direct, .. } => Box::pin(direct.$call(ask)).await,
+                HandSource::Database { direct, .. } => Box::pin(direct.$call(ask)).await,
             };
-            Ok(answer.map_err(|status| self.explain(status.into()))?.into_inner())
+            Ok(answer.map_err(|status| self.add_hint(status.into()))?.into_inner())
         })+
     };
 }
 
-impl Source {
+impl HandSource {
     calls! {
         log.get_checkpoint(GetCheckpointRequest) -> GetCheckpointResponse;
         log.get_evidence(GetEvidenceRequest) -> GetEvidenceResponse;
@@ -116,7 +117,7 @@ impl Source {
 
     /// Returns the name in the caller's token or certificate, or `None` if the caller is not authenticated.
     pub async fn caller_name(&mut self) -> anyhow::Result<Option<String>> {
-        let Source::Service { client, .. } = self else { return Ok(None) };
+        let HandSource::Service { client, .. } = self else { return Ok(None) };
         let info = client
             .server
             .get_server_info(pb::GetServerInfoRequest {})
@@ -126,30 +127,30 @@ impl Source {
     }
 
     pub async fn close(self) {
-        if let Source::Database { direct, .. } = self {
+        if let HandSource::Database { direct, .. } = self {
             direct.0.store().close().await;
         }
     }
 
     /// Adds context to an error, and a hint if the user can fix the problem.
-    fn explain(&self, error: anyhow::Error) -> anyhow::Error {
-        match (self, reason(&error).as_str()) {
-            (Source::Service { address, .. }, "METHOD_NOT_FOUND") => {
+    fn add_hint(&self, error: anyhow::Error) -> anyhow::Error {
+        match (self, error_reason(&error).as_str()) {
+            (HandSource::Service { address, .. }, "METHOD_NOT_FOUND") => {
                 anyhow::anyhow!("the service at {address} is too old for this command: upgrade all its dealers")
             }
-            (Source::Service { .. }, _) => error,
+            (HandSource::Service { .. }, _) => error,
             // Replace the error, because it would mention the throwaway key that `dealer` generated.
-            (Source::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
+            (HandSource::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
                 anyhow::anyhow!("database {url}: reading hidden cards requires the deck's key: add --key-file")
             }
-            (Source::Database { url, .. }, "DECK_UNREADABLE") => error
+            (HandSource::Database { url, .. }, "DECK_UNREADABLE") => error
                 .context(format!("database {url}: reading hidden cards requires this database's key in --key-file")),
-            (Source::Database { url, .. }, _) => error.context(format!("database {url}")),
+            (HandSource::Database { url, .. }, _) => error.context(format!("database {url}")),
         }
     }
 }
 
 /// Returns the error reason of the gRPC status in `error`, or an empty string if there is none.
-pub(super) fn reason(error: &anyhow::Error) -> String {
+pub(super) fn error_reason(error: &anyhow::Error) -> String {
     error.downcast_ref().map(client::reason).unwrap_or_default()
 }

@@ -22,12 +22,12 @@ const EXAMPLES: &str = include_str!("examples.txt");
 
 /// Adds option headings and examples to each subcommand, and moves its detailed text from `-h` to `--help`.
 pub(super) fn organize(root: clap::Command) -> clap::Command {
-    root.mut_subcommands(|command| organize_below("", command))
+    root.mut_subcommands(|command| organize_subcommand("", command))
 }
 
-fn organize_below(parents: &str, command: clap::Command) -> clap::Command {
+fn organize_subcommand(parents: &str, command: clap::Command) -> clap::Command {
     let path = format!("{parents}{} ", command.get_name());
-    let command = options::group(command).mut_subcommands(|command| organize_below(&path, command));
+    let command = options::group_by_heading(command).mut_subcommands(|command| organize_subcommand(&path, command));
     let examples: Vec<&str> = EXAMPLES.lines().filter(|line| line.starts_with(&path)).collect();
     if examples.is_empty() {
         return command;

@@ -30,7 +30,7 @@ const GROUPS: [(&str, &str, &str); 10] = [
 /// The minimum number of options for which a command's help has headings.
 const MIN_OPTIONS: usize = 6;
 
-pub(super) fn group(mut command: Command) -> Command {
+pub(super) fn group_by_heading(mut command: Command) -> Command {
     if command.get_arguments().count() < MIN_OPTIONS {
         return command;
     }

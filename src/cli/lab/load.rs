@@ -10,7 +10,7 @@ use anyhow::Context;
 use tokio::task::spawn_blocking;
 
 use crate::cli::args::access::AccessArgs;
-use crate::cli::args::{database, remedy};
+use crate::cli::args::{database, error_hints};
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE, exit_code};
 use crate::cli::output::{in_words, warn};
 use crate::client::Address;
@@ -120,7 +120,7 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     let threads = ServiceThreads::start()?;
     let service = if args.connect.is_empty() {
         let (args, clock) = (args.clone(), clock.clone());
-        Some(threads.run(async move { start(&args, clock).await }).await?)
+        Some(threads.run(async move { start_embedded_service(&args, clock).await }).await?)
     } else {
         None
     };
@@ -137,7 +137,7 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     };
     let addresses = match &service {
         Some(service) => vec![service.addr().into()],
-        None => addresses(&args).await?,
+        None => resolve_addresses(&args).await?,
     };
     let plan = Plan {
         addresses,
@@ -183,7 +183,7 @@ async fn run_players(args: &LoadArgs, plan: Plan, clock: World) -> anyhow::Resul
 
 async fn run_watchers(args: &LoadArgs, watchers: u32, clock: World) -> anyhow::Result<u8> {
     let plan = WatchPlan {
-        addresses: addresses(args).await?,
+        addresses: resolve_addresses(args).await?,
         tables: args.tables as usize,
         watchers: watchers as usize,
         warm_up: Duration::from_secs(args.warm_up.unwrap_or(1).into()),
@@ -225,9 +225,9 @@ impl Rounds {
     }
 }
 
-async fn addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
+async fn resolve_addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
     let targets = args.connect.iter().map(|address| args.access.target(address)).collect::<Result<Vec<_>, _>>()?;
-    match remedy::check_before_retrying(&targets).await {
+    match error_hints::check_before_retrying(&targets).await {
         // Only warn here: the players count rejected calls in their report, which determines the exit code.
         Err(error) if args.watchers.is_none() && exit_code(&error) == UNUSABLE => warn(&in_words(&error)),
         checked => checked?,
@@ -236,9 +236,9 @@ async fn addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
 }
 
 /// Starts the service in this process.
-async fn start(args: &LoadArgs, clock: World) -> anyhow::Result<Embedded> {
+async fn start_embedded_service(args: &LoadArgs, clock: World) -> anyhow::Result<Embedded> {
     let store: Arc<dyn Store> = match &args.database {
-        Some(url) => open(url, args).await?,
+        Some(url) => open_store(url, args).await?,
         None => Arc::new(temporary_store().await?),
     };
     Embedded::start_with_reports(store, clock).await
@@ -247,16 +247,16 @@ async fn start(args: &LoadArgs, clock: World) -> anyhow::Result<Embedded> {
 async fn open_scratch(url: &str, config: &PostgresConfig) -> anyhow::Result<Arc<dyn Store>> {
     let url = DatabaseUrl::parse(url)?;
     if let DatabaseUrl::Postgres(_) = url {
-        database::bring_up_to_date(&url).await?;
+        database::migrate_schema(&url).await?;
     }
     database::open(&url, config, database::Mode::Create).await
 }
 
-async fn open(url: &str, args: &LoadArgs) -> anyhow::Result<Arc<dyn Store>> {
+async fn open_store(url: &str, args: &LoadArgs) -> anyhow::Result<Arc<dyn Store>> {
     let url = DatabaseUrl::parse(url)?;
     match &url {
         DatabaseUrl::Postgres(server) if args.one_by_one => {
-            let settings = PostgresSettings { batches: false, ..database::settings(server, &args.postgres) };
+            let settings = PostgresSettings { batches: false, ..database::postgres_settings(server, &args.postgres) };
             Ok(Arc::new(PostgresStore::open(settings).await.with_context(|| format!("database {url}"))?))
         }
         _ => database::open(&url, &args.postgres, database::Mode::Create).await,

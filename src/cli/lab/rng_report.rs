@@ -27,7 +27,7 @@ pub struct RngReportArgs {
     os: bool,
 
     /// Write a chart of how often each card appeared at each position to this SVG file.
-    #[arg(long, value_name = "FILE.svg", value_parser = svg_path)]
+    #[arg(long, value_name = "FILE.svg", value_parser = parse_svg_path)]
     picture: Option<PathBuf>,
 
     /// Print the report as a JSON object.
@@ -41,7 +41,7 @@ fn at_least(minimum: u64) -> clap::builder::RangedU64ValueParser {
     clap::value_parser!(u64).range(minimum..)
 }
 
-fn svg_path(path: &str) -> Result<PathBuf, String> {
+fn parse_svg_path(path: &str) -> Result<PathBuf, String> {
     let path = PathBuf::from(path);
     let is_svg = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("svg"));
     if is_svg { Ok(path) } else { Err("the picture is an SVG file, so its name must end in .svg".to_owned()) }
@@ -54,7 +54,7 @@ fn svg_path(path: &str) -> Result<PathBuf, String> {
 pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
     // Check the output file first, because the shuffles take a while.
     if let Some(path) = &args.picture {
-        files::check_writable(path).with_context(|| describe(path))?;
+        files::check_writable(path).with_context(|| describe_picture(path))?;
     }
     let (world, bar) = (World::system(), progress_bar(args.shuffles));
     let deal = |hand| match args.seed {
@@ -65,7 +65,7 @@ pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
     bar.finish_and_clear();
     let report = report?;
     if let Some(path) = &args.picture {
-        files::replace(path, svg(&report).as_bytes()).with_context(|| describe(path))?;
+        files::replace(path, svg(&report).as_bytes()).with_context(|| describe_picture(path))?;
     }
     let seeds = args.seed.map_or("from the operating system".to_owned(), |seed| format!("from the number {seed}"));
     if args.json {
@@ -73,7 +73,7 @@ pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
     } else {
         say!("{}", report.text(&seeds));
         if let Some(path) = &args.picture {
-            say!("\n{}: {HOW_TO_READ}", describe(path));
+            say!("\n{}: {HOW_TO_READ}", describe_picture(path));
         }
     }
     Ok(report_code(&report))
@@ -84,7 +84,7 @@ pub fn report_code(report: &Report) -> u8 {
     if report.passes() { CLEAN } else { FINDING }
 }
 
-fn describe(path: &Path) -> String {
+fn describe_picture(path: &Path) -> String {
     format!("picture {}", path.display())
 }
 

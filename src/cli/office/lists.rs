@@ -31,13 +31,13 @@ impl FilterArgs {
     }
 
     /// Returns the selected currency, or `None` for all currencies.
-    fn one_currency(&self) -> Option<&str> {
+    fn selected_currency(&self) -> Option<&str> {
         (!self.all_currencies).then(|| self.currency.name())
     }
 
     fn frame(&self, noun: &str, currency: Option<&str>) -> Frame {
         match &self.player {
-            Some(player) => Frame::new(&format!("{noun} of {player}"), currency).of_players(),
+            Some(player) => Frame::new(&format!("{noun} of {player}"), currency).with_player_hints(),
             None => Frame::new(noun, currency),
         }
     }
@@ -52,11 +52,11 @@ async fn find_table(
     let id = match table.map(|text| Uuid::try_parse(text).map_err(|_| text)).transpose() {
         Ok(id) => id.map(|id| id.to_string()).unwrap_or_default(),
         Err(name) => {
-            let names = TableNames::all(service, currency).await?;
+            let names = TableNames::read_all(service, currency).await?;
             return Ok((names.find(name)?, names));
         }
     };
-    match TableNames::newest(service, currency).await {
+    match TableNames::read_newest(service, currency).await {
         // A cashier may list transfers but not tables, so fall back to printing table IDs.
         Err(error) if error.downcast_ref::<Failed>().is_some_and(|failed| failed.reason == "NOT_ALLOWED") => {
             Ok((id, TableNames::default()))
@@ -80,7 +80,7 @@ pub(in crate::cli) struct TablesArgs {
 }
 
 /// Prints the tables.
-pub(in crate::cli) async fn tables(args: &TablesArgs) -> anyhow::Result<u8> {
+pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8> {
     let (filter, service) = (&args.filter, args.service.connect().await?);
     let request = pb::ListTablesRequest {
         player_id: filter.player_id(),
@@ -94,7 +94,7 @@ pub(in crate::cli) async fn tables(args: &TablesArgs) -> anyhow::Result<u8> {
         service.check_currency(filter.currency.name(), &settings.currency).map(|()| (settings, table))
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    let frame = filter.frame("Tables", filter.one_currency());
+    let frame = filter.frame("Tables", filter.selected_currency());
     frame.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(row).collect()).await
 }
 
@@ -118,11 +118,11 @@ pub(in crate::cli) struct HandsArgs {
 }
 
 /// Prints the hands.
-pub(in crate::cli) async fn hands(args: &HandsArgs) -> anyhow::Result<u8> {
+pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let period = args.period.resolve(args.list.format())?;
     let (filter, service) = (&args.filter, args.service.connect().await?);
     // With `--table` but no `--currency`, the table may be in any currency.
-    let currency = filter.one_currency().filter(|name| args.table.is_none() || !name.is_empty());
+    let currency = filter.selected_currency().filter(|name| args.table.is_none() || !name.is_empty());
     let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
     let [start_time, end_time] = period.bounds();
     let wanted = pb::HandFilter {
@@ -153,7 +153,7 @@ pub(in crate::cli) struct WalletsArgs {
 }
 
 /// Prints the wallets.
-pub(in crate::cli) async fn wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
+pub(in crate::cli) async fn list_wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
     let (filter, service) = (&args.filter, args.service.connect().await?);
     let request = pb::ListWalletsRequest {
         player_id: filter.player_id(),
@@ -162,7 +162,7 @@ pub(in crate::cli) async fn wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
         ..Default::default()
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    filter.frame("Wallets", filter.one_currency()).print(args.list.format(), records::WALLETS, pages, Ok).await
+    filter.frame("Wallets", filter.selected_currency()).print(args.list.format(), records::WALLETS, pages, Ok).await
 }
 
 /// Options of `transfers`.
@@ -186,10 +186,10 @@ pub(in crate::cli) struct TransfersArgs {
 }
 
 /// Prints the transfers.
-pub(in crate::cli) async fn transfers(args: &TransfersArgs) -> anyhow::Result<u8> {
+pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Result<u8> {
     let period = args.period.resolve(args.list.format())?;
     let (filter, service) = (&args.filter, args.service.connect().await?);
-    let currency = filter.one_currency().filter(|name| args.table.is_none() || !name.is_empty());
+    let currency = filter.selected_currency().filter(|name| args.table.is_none() || !name.is_empty());
     let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
     let [start_time, end_time] = period.bounds();
     let request = pb::ListTransfersRequest {
@@ -224,11 +224,11 @@ pub(in crate::cli) struct TableHistoryArgs {
 }
 
 /// Prints the changes to a table.
-pub(in crate::cli) async fn table_history(args: &TableHistoryArgs) -> anyhow::Result<u8> {
+pub(in crate::cli) async fn list_table_history(args: &TableHistoryArgs) -> anyhow::Result<u8> {
     let service = args.service.connect().await?;
     let (table_id, names) = find_table(&service, Some(&args.table), None).await?;
     let frame = Frame::new(&format!("History of table {}", names.label(&table_id)), None)
-        .time_zone(args.time_zone.clone().unwrap_or_else(zone::of_machine));
+        .time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
     let request = pb::ListTableChangesRequest { table_id, ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
     frame.print(args.list.format(), records::TABLE_CHANGES, pages, Ok).await

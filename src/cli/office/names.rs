@@ -4,30 +4,30 @@ use std::collections::BTreeMap;
 
 use anyhow::bail;
 
-use super::options::ALL;
+use super::options::NO_LIMIT;
 use super::service::Service;
 use crate::pb;
 use crate::text::for_terminal;
 
 /// How many of the newest tables are shown by name. This limits the calls that are made just to look up names.
-const NAMED_TABLES: usize = 5000;
+const MAX_NAMED_TABLES: usize = 5000;
 
 #[derive(Default)]
 pub(super) struct TableNames {
     pub by_id: BTreeMap<String, String>,
     /// The number of tables with each name.
-    uses: BTreeMap<String, usize>,
+    name_counts: BTreeMap<String, usize>,
 }
 
 impl TableNames {
     /// Reads the names of the newest tables in a currency. `None` means all currencies.
-    pub async fn newest(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
-        TableNames::read(service, currency, NAMED_TABLES).await
+    pub async fn read_newest(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
+        TableNames::read(service, currency, MAX_NAMED_TABLES).await
     }
 
     /// Reads the names of all tables, which [`TableNames::find`] requires.
-    pub async fn all(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
-        TableNames::read(service, currency, ALL).await
+    pub async fn read_all(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
+        TableNames::read(service, currency, NO_LIMIT).await
     }
 
     async fn read(service: &Service, currency: Option<&str>, limit: usize) -> anyhow::Result<TableNames> {
@@ -43,7 +43,7 @@ impl TableNames {
             for table in tables {
                 let name = table.settings.unwrap_or_default().display_name;
                 if !name.trim().is_empty() {
-                    *names.uses.entry(name.clone()).or_default() += 1;
+                    *names.name_counts.entry(name.clone()).or_default() += 1;
                     names.by_id.insert(table.table_id, name);
                 }
             }
@@ -60,7 +60,7 @@ impl TableNames {
     /// name.
     pub fn label(&self, id: &str) -> String {
         let name = self.name(id);
-        match self.uses.get(name) {
+        match self.name_counts.get(name) {
             None => id.to_owned(),
             Some(1) => name.to_owned(),
             Some(_) => format!("{name} ({id})"),

@@ -26,14 +26,14 @@ pub(super) struct PeriodArgs {
 impl PeriodArgs {
     /// Resolves the options to a period, relative to the current time.
     pub fn resolve(&self, format: Format) -> anyhow::Result<Period> {
-        let time_zone = self.time_zone.clone().unwrap_or_else(zone::of_machine);
+        let time_zone = self.time_zone.clone().unwrap_or_else(zone::system_zone);
         // CSV output does not state its time zone as text and JSON do, so report it on standard error.
         if format == Format::Csv && self.time_zone.is_none() {
             warn(&format!("times and days are in {}", zone::name(&time_zone)));
         }
         let now = now_in(time_zone)?;
         match self.day {
-            Some(day) => Period::of_day(day, &now),
+            Some(day) => Period::day_containing(day, &now),
             None => Period::between(self.from, self.until, &now),
         }
     }
@@ -81,10 +81,10 @@ impl FormatArgs {
 }
 
 /// The row limit that means unlimited.
-pub(super) const ALL: usize = usize::MAX;
+pub(super) const NO_LIMIT: usize = usize::MAX;
 
 /// The number of hands in text output when `--limit` is not given.
-const RECENT_HANDS: usize = 50;
+const DEFAULT_HAND_LIMIT: usize = 50;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct ListArgs {
@@ -101,17 +101,17 @@ impl ListArgs {
     }
 
     pub fn limit(&self) -> usize {
-        self.limit.unwrap_or(ALL)
+        self.limit.unwrap_or(NO_LIMIT)
     }
 
     /// Returns the row limit for a list of hands. CSV and JSON are unlimited by default, because users compute totals
     /// from them.
     pub fn hand_limit(&self) -> usize {
-        self.limit.unwrap_or(if self.format() == Format::Text { RECENT_HANDS } else { ALL })
+        self.limit.unwrap_or(if self.format() == Format::Text { DEFAULT_HAND_LIMIT } else { NO_LIMIT })
     }
 }
 
 fn parse_limit(text: &str) -> Result<usize, &'static str> {
-    let limit = if text == "all" { Some(ALL) } else { text.parse().ok() };
+    let limit = if text == "all" { Some(NO_LIMIT) } else { text.parse().ok() };
     limit.filter(|limit| *limit > 0).ok_or("expected a positive number or `all`")
 }

@@ -3,10 +3,10 @@
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
-use super::columns::align;
+use super::columns::align_rows;
 use super::names::TableNames;
 use super::options::Format;
-use super::service::{List, Pages};
+use super::service::{ListCall, Pages};
 use crate::cli::args::times::Period;
 use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
@@ -62,7 +62,7 @@ impl Frame {
     }
 
     /// Adds the hints for a list that is filtered by player.
-    pub fn of_players(mut self) -> Frame {
+    pub fn with_player_hints(mut self) -> Frame {
         self.hints.insert(0, "the spelling of each player's ID (case matters)");
         if self.fields.contains(&("currency", "".into())) {
             self.hints.push("the currency (without --currency, only the default currency is included)");
@@ -88,7 +88,7 @@ impl Frame {
 
     /// Prints the title, then `lines`, then the totals.
     pub fn print_text(&self, lines: Vec<String>) {
-        let blocks = [vec![self.title.clone()], lines, align(&self.totals, &self.zone, &self.names)];
+        let blocks = [vec![self.title.clone()], lines, align_rows(&self.totals, &self.zone, &self.names)];
         let escape = |block: &Vec<String>| block.iter().map(|line| for_message(line)).collect::<Vec<_>>().join("\n");
         say!("{}", blocks.iter().filter(|block| !block.is_empty()).map(escape).collect::<Vec<_>>().join("\n\n"));
     }
@@ -97,7 +97,7 @@ impl Frame {
     pub fn print_totals(&self, format: Format) {
         match format {
             Format::Text => self.print_text(Vec::new()),
-            Format::Json => say!("{{{}}}", members(&self.fields)),
+            Format::Json => say!("{{{}}}", json_members(&self.fields)),
             Format::Csv => {
                 let numbers = self.fields.iter().filter(|(_, value)| value.is_number());
                 let (keys, values): (Vec<_>, Vec<_>) = numbers.map(|(key, value)| (*key, value.to_string())).unzip();
@@ -107,7 +107,7 @@ impl Frame {
     }
 
     /// Prints a list and returns the exit code. `rows` validates or converts each page.
-    pub async fn print<L: List, R>(
+    pub async fn print<L: ListCall, R>(
         self,
         format: Format,
         columns: &[Column<R>],
@@ -122,7 +122,7 @@ impl Frame {
             }
         }
         printer.finish(pages.has_more());
-        warn_if_cut(&pages);
+        warn_if_truncated(&pages);
         for id in &pages.damaged {
             warn(&format!("{id} is omitted because it cannot be read: run `razz-dealer reconcile` for details"));
         }
@@ -131,14 +131,14 @@ impl Frame {
 }
 
 /// Prints a warning if the limit truncated the list.
-pub(super) fn warn_if_cut<L: List>(pages: &Pages<'_, L>) {
+pub(super) fn warn_if_truncated<L: ListCall>(pages: &Pages<'_, L>) {
     if pages.has_more() {
         warn("there are more rows: `--limit all` prints them");
     }
 }
 
 /// Formats `fields` in order as the members of a JSON object, without the braces.
-fn members(fields: &[(&str, Value)]) -> String {
+fn json_members(fields: &[(&str, Value)]) -> String {
     let members: Vec<String> = fields.iter().map(|(key, value)| format!("\"{key}\":{value}")).collect();
     for_json(&members.join(",")).into_owned()
 }
@@ -163,7 +163,7 @@ impl<'a, R> Printer<'a, R> {
         let buffer = match format {
             Format::Text => String::new(),
             Format::Csv => csv_line(&columns.iter().map(|column| column.key).collect::<Vec<_>>()),
-            Format::Json => format!("{{{},\"rows\":[", members(&frame.fields)),
+            Format::Json => format!("{{{},\"rows\":[", json_members(&frame.fields)),
         };
         let headings = columns.iter().filter_map(|column| column.heading).map(Cell::text).collect();
         Printer { frame, format, columns, buffer, table: vec![headings], is_empty: true }
@@ -180,7 +180,7 @@ impl<'a, R> Printer<'a, R> {
             }
             Format::Json => {
                 let fields: Vec<_> = cells.map(|(key, cell)| (key, cell.to_json(zone, &names.by_id))).collect();
-                self.buffer.extend([if self.is_empty { "\n{" } else { ",\n{" }, &members(&fields), "}"]);
+                self.buffer.extend([if self.is_empty { "\n{" } else { ",\n{" }, &json_members(&fields), "}"]);
             }
         }
         self.is_empty = false;
@@ -195,7 +195,7 @@ impl<'a, R> Printer<'a, R> {
         self.flush();
         match self.format {
             Format::Text if self.is_empty => self.frame.print_text(vec!["Nothing was found.".to_owned()]),
-            Format::Text => self.frame.print_text(align(&self.table, &self.frame.zone, &self.frame.names)),
+            Format::Text => self.frame.print_text(align_rows(&self.table, &self.frame.zone, &self.frame.names)),
             Format::Csv => {}
             Format::Json => say!("\n],\"has_more\":{has_more}}}"),
         }

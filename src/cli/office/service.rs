@@ -13,8 +13,8 @@ use crate::pb;
 /// The maximum page size that the service allows.
 const PAGE_SIZE: i32 = 1000;
 /// The delays before each retry. Together they exceed the one second that a rate limit takes to recover.
-const PAUSES_MS: [u64; 3] = [100, 400, 1500];
-const USUAL_TIMEOUT: Duration = Duration::from_mins(1);
+const RETRY_DELAYS_MS: [u64; 3] = [100, 400, 1500];
+const DEFAULT_TIMEOUT: Duration = Duration::from_mins(1);
 
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Connection")]
@@ -32,20 +32,20 @@ pub(in crate::cli) struct ServiceArgs {
 
 impl ServiceArgs {
     pub(super) async fn connect(&self) -> anyhow::Result<Service> {
-        self.connect_with_timeout(USUAL_TIMEOUT).await
+        self.connect_with_timeout(DEFAULT_TIMEOUT).await
     }
 
     /// Connects to the service. The timeout is `--timeout` if given, and `default` otherwise.
     pub(super) async fn connect_with_timeout(&self, default: Duration) -> anyhow::Result<Service> {
-        let within = self.timeout.map_or(default, Duration::from_secs);
-        let connected = timeout(within, self.access.connect(&self.connect)).await;
-        let client = connected.map_err(|_| overdue(&self.connect, within))??;
-        Ok(Service { client, address: self.connect.to_string(), within })
+        let call_timeout = self.timeout.map_or(default, Duration::from_secs);
+        let connected = timeout(call_timeout, self.access.connect(&self.connect)).await;
+        let client = connected.map_err(|_| timeout_error(&self.connect, call_timeout))??;
+        Ok(Service { client, address: self.connect.to_string(), call_timeout })
     }
 }
 
-fn overdue(address: &impl std::fmt::Display, within: Duration) -> Failed {
-    let message = format!("the service at {address} did not respond within {within:?}: try a longer --timeout");
+fn timeout_error(address: &impl std::fmt::Display, call_timeout: Duration) -> Failed {
+    let message = format!("the service at {address} did not respond within {call_timeout:?}: try a longer --timeout");
     Failed { reason: "DEADLINE_EXCEEDED".to_owned(), again: true, message, facts: [].into() }
 }
 
@@ -53,24 +53,24 @@ fn overdue(address: &impl std::fmt::Display, within: Duration) -> Failed {
 pub(super) struct Service {
     client: Client,
     address: String,
-    within: Duration,
+    call_timeout: Duration,
 }
 
 impl Service {
     /// Sends a request, and retries if the service is busy or the connection is lost.
-    pub async fn call<C: Call>(&self, request: C) -> anyhow::Result<C::Answer> {
-        let mut pauses = PAUSES_MS.into_iter();
+    pub async fn call<C: Call>(&self, request: C) -> anyhow::Result<C::Response> {
+        let mut delays = RETRY_DELAYS_MS.into_iter();
         loop {
-            let answer = timeout(self.within, Box::pin(request.clone().send(self.client.clone()))).await;
-            match (answer.map_err(|_| overdue(&self.address, self.within))?, pauses.next()) {
-                (Ok(answer), _) => return Ok(answer),
-                (Err(failed), Some(pause)) if failed.again => sleep(Duration::from_millis(pause)).await,
-                (Err(failed), _) => return Err(self.explain(failed)),
+            let response = timeout(self.call_timeout, Box::pin(request.clone().send(self.client.clone()))).await;
+            match (response.map_err(|_| timeout_error(&self.address, self.call_timeout))?, delays.next()) {
+                (Ok(response), _) => return Ok(response),
+                (Err(failed), Some(delay)) if failed.again => sleep(Duration::from_millis(delay)).await,
+                (Err(failed), _) => return Err(self.add_error_context(failed)),
             }
         }
     }
 
-    fn explain(&self, failed: Failed) -> anyhow::Error {
+    fn add_error_context(&self, failed: Failed) -> anyhow::Error {
         let service = format!("the service at {}", self.address);
         match failed.reason.as_str() {
             // A dealer reports an unknown method with an error reason, but a proxy sends only the gRPC status code.
@@ -82,24 +82,30 @@ impl Service {
 
     /// Fetches the first page of a list. Returns that response with its rows removed, and a pager that yields at most
     /// `limit` rows.
-    pub async fn list<L: List>(&self, request: L, limit: usize) -> anyhow::Result<(L::Answer, Pages<'_, L>)> {
-        let mut pages =
-            Pages { service: self, request, rows: Vec::new(), token: String::new(), damaged: Vec::new(), left: limit };
+    pub async fn list<L: ListCall>(&self, request: L, limit: usize) -> anyhow::Result<(L::Response, Pages<'_, L>)> {
+        let mut pages = Pages {
+            service: self,
+            request,
+            rows: Vec::new(),
+            token: String::new(),
+            damaged: Vec::new(),
+            remaining: limit,
+        };
         let first = pages.fetch().await?;
         Ok((first, pages))
     }
 
     /// Checks that a row is in the requested currency. An older service ignores the currency in a request, and its rows
     /// could be mistaken for the requested ones.
-    pub fn check_currency(&self, asked: &str, answered: &str) -> anyhow::Result<()> {
-        let is_right = asked.is_empty() || asked == answered;
-        ensure!(is_right, "the service at {} is too old to support currencies: upgrade it", self.address);
+    pub fn check_currency(&self, requested: &str, returned: &str) -> anyhow::Result<()> {
+        let is_match = requested.is_empty() || requested == returned;
+        ensure!(is_match, "the service at {} is too old to support currencies: upgrade it", self.address);
         Ok(())
     }
 }
 
 /// A pager over the remaining rows of a list.
-pub(super) struct Pages<'a, L: List> {
+pub(super) struct Pages<'a, L: ListCall> {
     service: &'a Service,
     request: L,
     /// Rows that have been fetched but not yet returned.
@@ -108,18 +114,18 @@ pub(super) struct Pages<'a, L: List> {
     /// The IDs of the rows that the service could not read.
     pub damaged: Vec<String>,
     /// How many more rows the limit allows.
-    left: usize,
+    remaining: usize,
 }
 
-impl<L: List> Pages<'_, L> {
+impl<L: ListCall> Pages<'_, L> {
     /// Returns the next non-empty batch of rows, or `None` at the end of the list or at the limit.
     pub async fn next(&mut self) -> anyhow::Result<Option<Vec<L::Row>>> {
         // A page can be empty even though more pages follow.
         while self.rows.is_empty() && !self.token.is_empty() {
             self.fetch().await?;
         }
-        let count = self.rows.len().min(self.left);
-        self.left -= count;
+        let count = self.rows.len().min(self.remaining);
+        self.remaining -= count;
         Ok((count > 0).then(|| self.rows.drain(..count).collect()))
     }
 
@@ -128,74 +134,74 @@ impl<L: List> Pages<'_, L> {
         !self.rows.is_empty()
     }
 
-    async fn fetch(&mut self) -> anyhow::Result<L::Answer> {
+    async fn fetch(&mut self) -> anyhow::Result<L::Response> {
         // Request one row beyond the limit to detect truncation. A page token alone does not prove that more rows
         // exist.
-        let size = i32::try_from(self.left.saturating_add(1)).unwrap_or(PAGE_SIZE).min(PAGE_SIZE);
-        let answer = self.service.call(self.request.page(size, take(&mut self.token))).await;
+        let size = i32::try_from(self.remaining.saturating_add(1)).unwrap_or(PAGE_SIZE).min(PAGE_SIZE);
+        let response = self.service.call(self.request.with_page(size, take(&mut self.token))).await;
         // `ListTransfers` fails at a damaged row, but its error includes a page token to resume from.
-        if let Some(failed) = answer.as_ref().err().and_then(|error| error.downcast_ref::<Failed>())
+        if let Some(failed) = response.as_ref().err().and_then(|error| error.downcast_ref::<Failed>())
             && let Some(token) = failed.facts.get("nextPageToken")
         {
             self.token.clone_from(token);
             self.damaged.push(format!("a row ({})", failed.message));
-            return Ok(L::Answer::default());
+            return Ok(L::Response::default());
         }
-        let mut answer = answer?;
-        (self.rows, self.token) = L::take_page(&mut answer);
-        self.damaged.extend_from_slice(L::damaged(&answer));
-        Ok(answer)
+        let mut response = response?;
+        (self.rows, self.token) = L::take_page(&mut response);
+        self.damaged.extend_from_slice(L::damaged_ids(&response));
+        Ok(response)
     }
 }
 
 /// A request that is safe to retry.
 pub(super) trait Call: Clone + Send {
-    type Answer: Default + Send;
+    type Response: Default + Send;
 
-    fn send(self, client: Client) -> impl Future<Output = Result<Self::Answer, Failed>> + Send;
+    fn send(self, client: Client) -> impl Future<Output = Result<Self::Response, Failed>> + Send;
 }
 
 /// A request with a paginated response.
-pub(super) trait List: Call {
+pub(super) trait ListCall: Call {
     type Row: Send;
 
-    fn page(&self, size: i32, token: String) -> Self;
+    fn with_page(&self, size: i32, token: String) -> Self;
 
     /// Removes the rows and the next page token from a response, and returns them.
-    fn take_page(answer: &mut Self::Answer) -> (Vec<Self::Row>, String);
+    fn take_page(response: &mut Self::Response) -> (Vec<Self::Row>, String);
 
     /// Returns the IDs of the unreadable rows that the page omits.
-    fn damaged(_answer: &Self::Answer) -> &[String] {
+    fn damaged_ids(_response: &Self::Response) -> &[String] {
         &[]
     }
 }
 
 macro_rules! calls {
     ($(
-        $request:ident => $answer:ident $([$rows:ident: $row:ident $(, $damaged:ident)?])?,
+        $request:ident => $response:ident $([$rows:ident: $row:ident $(, $damaged:ident)?])?,
         $service:ident.$method:ident;
     )+) => {$(
         impl Call for pb::$request {
-            type Answer = pb::$answer;
+            type Response = pb::$response;
 
-            async fn send(self, mut client: Client) -> Result<pb::$answer, Failed> {
+            async fn send(self, mut client: Client) -> Result<pb::$response, Failed> {
                 Ok(client.$service.$method(self).await?.into_inner())
             }
         }
 
-        $(impl List for pb::$request {
+        $(impl ListCall for pb::$request {
             type Row = pb::$row;
 
-            fn page(&self, page_size: i32, page_token: String) -> Self {
+            fn with_page(&self, page_size: i32, page_token: String) -> Self {
                 Self { page_size, page_token, ..self.clone() }
             }
 
-            fn take_page(answer: &mut pb::$answer) -> (Vec<pb::$row>, String) {
-                (take(&mut answer.$rows), take(&mut answer.next_page_token))
+            fn take_page(response: &mut pb::$response) -> (Vec<pb::$row>, String) {
+                (take(&mut response.$rows), take(&mut response.next_page_token))
             }
 
-            $(fn damaged(answer: &pb::$answer) -> &[String] {
-                &answer.$damaged
+            $(fn damaged_ids(response: &pb::$response) -> &[String] {
+                &response.$damaged
             })?
         })?
     )+};

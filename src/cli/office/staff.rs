@@ -14,7 +14,7 @@ use crate::pb;
 use crate::text::for_terminal;
 use crate::world::World;
 
-fn help(effect: &str, roles: &str) -> String {
+fn build_help(effect: &str, roles: &str) -> String {
     format!(
         "{effect}\n\nRequires the role {roles}. `razz-dealer staff-records` shows who made each change and why.\n\n\
          Exit codes: 0 success, 2 wrong usage or the service rejected the request, 3 the service is unavailable.\n\
@@ -22,25 +22,25 @@ fn help(effect: &str, roles: &str) -> String {
     )
 }
 
-const SUSPEND: &str = "\
+const SUSPEND_HELP: &str = "\
 A suspension applies to all currencies. At a cash table, the player finishes the current hand and then leaves. In a
 tournament, the player sits out and keeps paying antes.
 
 Each suspension belongs to a case, and all suspensions without --case-id share one case. The player is suspended while
 any of their cases is open, and withdrawals are blocked while any case blocks them. A second suspension in the same case
 replaces the first.";
-const REINSTATE: &str = "\
+const REINSTATE_HELP: &str = "\
 Ends one case, and lists any other open cases that keep the player suspended. The exit code is 0 even if some remain.
 Seats are not changed, so a tournament player must sit in again.";
-const PAUSE: &str = "\
+const PAUSE_HELP: &str = "\
 The pause applies to all tables with the same currency and start time as this table. Hands in progress continue.";
-const RESUME: &str = "The current level or break continues with its remaining time.";
-const REVOKE: &str = "\
+const RESUME_HELP: &str = "The current level or break continues with its remaining time.";
+const REVOKE_HELP: &str = "\
 The caller's open calls and streams are ended. Tokens issued afterwards are accepted, so also disable the account at
 your identity provider. Certificates, and tokens without an `iat` claim, are rejected until you run `tokens restore`.
 
 The service has no list of callers, so it cannot detect a misspelt name.";
-const RESTORE: &str = "\
+const RESTORE_HELP: &str = "\
 Revoked tokens with an `iat` claim, such as those from `tokens issue`, stay revoked. Issue a new token instead.";
 
 #[derive(Clone, Debug, clap::Args)]
@@ -62,9 +62,9 @@ pub(in crate::cli) struct UndoArgs {
 }
 
 #[derive(Clone, Debug, clap::Subcommand)]
-pub(in crate::cli) enum Change {
+pub(in crate::cli) enum StaffCommand {
     /// Suspend a player from play.
-    #[command(after_help = help(SUSPEND, "operator or platform"))]
+    #[command(after_help = build_help(SUSPEND_HELP, "operator or platform"))]
     Suspend {
         /// The ID of the player to suspend.
         #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
@@ -83,7 +83,7 @@ pub(in crate::cli) enum Change {
         args: StopArgs,
     },
     /// End a player's suspension.
-    #[command(after_help = help(REINSTATE, "operator or platform"))]
+    #[command(after_help = build_help(REINSTATE_HELP, "operator or platform"))]
     Reinstate {
         /// The ID of the player to reinstate.
         #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
@@ -95,7 +95,7 @@ pub(in crate::cli) enum Change {
         args: UndoArgs,
     },
     /// Pause a tournament: stop its clock and deal no new hands.
-    #[command(after_help = help(PAUSE, "table-manager or platform"))]
+    #[command(after_help = build_help(PAUSE_HELP, "table-manager or platform"))]
     Pause {
         /// The ID or name of any table in the tournament.
         table: String,
@@ -103,7 +103,7 @@ pub(in crate::cli) enum Change {
         args: StopArgs,
     },
     /// Resume a paused tournament.
-    #[command(after_help = help(RESUME, "table-manager or platform"))]
+    #[command(after_help = build_help(RESUME_HELP, "table-manager or platform"))]
     Resume {
         /// The ID or name of any table in the tournament.
         table: String,
@@ -113,9 +113,9 @@ pub(in crate::cli) enum Change {
 }
 
 #[derive(Clone, Debug, clap::Subcommand)]
-pub(in crate::cli) enum TokenChange {
+pub(in crate::cli) enum RevocationCommand {
     /// Make a running service reject a caller's existing tokens and certificates.
-    #[command(after_help = help(REVOKE, "operator"))]
+    #[command(after_help = build_help(REVOKE_HELP, "operator"))]
     Revoke {
         /// The caller's name. For a player, use the player ID.
         name: String,
@@ -123,7 +123,7 @@ pub(in crate::cli) enum TokenChange {
         args: StopArgs,
     },
     /// Make a running service accept a revoked caller's certificates again, as well as their tokens without `iat`.
-    #[command(after_help = help(RESTORE, "operator"))]
+    #[command(after_help = build_help(RESTORE_HELP, "operator"))]
     Restore {
         /// The caller's name. For a player, use the player ID.
         name: String,
@@ -132,69 +132,75 @@ pub(in crate::cli) enum TokenChange {
     },
 }
 
-pub(in crate::cli) async fn change(change: Change) -> anyhow::Result<u8> {
-    let request_id = request_id()?;
+pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
+    let request_id = new_request_id()?;
     Ok(match change {
-        Change::Suspend { player, block_withdrawals, case_id, allow_no_wallet, args: StopArgs { reason, service } } => {
+        StaffCommand::Suspend {
+            player,
+            block_withdrawals,
+            case_id,
+            allow_no_wallet,
+            args: StopArgs { reason, service },
+        } => {
             let (player_id, case_id) = (player.to_string(), case_id.unwrap_or_default());
             let request =
                 pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
             suspend(&service.connect().await?, request).await?
         }
-        Change::Reinstate { player, case_id, args: UndoArgs { reason, service } } => {
+        StaffCommand::Reinstate { player, case_id, args: UndoArgs { reason, service } } => {
             let (player_id, case_id) = (player.to_string(), case_id.unwrap_or_default());
             let request = pb::ReinstatePlayerRequest { player_id, reason, request_id, case_id };
             reinstate(&service.connect().await?, request).await?
         }
-        Change::Pause { table, args: StopArgs { reason, service } } => {
+        StaffCommand::Pause { table, args: StopArgs { reason, service } } => {
             let service = service.connect().await?;
-            let table_id = table_id(&service, &table).await?;
-            let answer = service.call(pb::PauseTournamentRequest { table_id, reason, request_id }).await?;
-            done(answer.record, &format!("the tournament of table {table} is paused"))
+            let table_id = resolve_table_id(&service, &table).await?;
+            let response = service.call(pb::PauseTournamentRequest { table_id, reason, request_id }).await?;
+            print_outcome(response.record, &format!("the tournament of table {table} is paused"))
         }
-        Change::Resume { table, args: UndoArgs { reason, service } } => {
+        StaffCommand::Resume { table, args: UndoArgs { reason, service } } => {
             let service = service.connect().await?;
-            let table_id = table_id(&service, &table).await?;
-            let answer = service.call(pb::ResumeTournamentRequest { table_id, reason, request_id }).await?;
-            done(answer.record, &format!("the tournament of table {table} goes on"))
+            let table_id = resolve_table_id(&service, &table).await?;
+            let response = service.call(pb::ResumeTournamentRequest { table_id, reason, request_id }).await?;
+            print_outcome(response.record, &format!("the tournament of table {table} goes on"))
         }
     })
 }
 
-pub(in crate::cli) async fn change_tokens(change: TokenChange) -> anyhow::Result<u8> {
-    let request_id = request_id()?;
+pub(in crate::cli) async fn run_revocation(change: RevocationCommand) -> anyhow::Result<u8> {
+    let request_id = new_request_id()?;
     Ok(match change {
-        TokenChange::Revoke { name, args: StopArgs { reason, service } } => {
+        RevocationCommand::Revoke { name, args: StopArgs { reason, service } } => {
             let outcome =
                 format!("any tokens and certificates of exactly the name \"{name}\" are revoked; new tokens work");
             let request = pb::RevokeTokensRequest { name, reason, request_id };
-            done(service.connect().await?.call(request).await?.record, &outcome)
+            print_outcome(service.connect().await?.call(request).await?.record, &outcome)
         }
-        TokenChange::Restore { name, args: UndoArgs { reason, service } } => {
+        RevocationCommand::Restore { name, args: UndoArgs { reason, service } } => {
             let outcome =
                 format!("\"{name}\" may use certificates and tokens without `iat`; other revoked tokens stay revoked");
             let request = pb::RestoreTokensRequest { name, reason, request_id };
-            done(service.connect().await?.call(request).await?.record, &outcome)
+            print_outcome(service.connect().await?.call(request).await?.record, &outcome)
         }
     })
 }
 
 async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow::Result<u8> {
-    let answer = service.call(request.clone()).await?;
-    let (player, record) = (request.player_id, answer.record.unwrap_or_default());
+    let response = service.call(request.clone()).await?;
+    let (player, record) = (request.player_id, response.record.unwrap_or_default());
     ensure!(
         record.case_id == request.case_id,
         "the service is too old to support cases: it suspended {player} in the shared case instead, which replaces \
          any earlier suspension"
     );
-    let can = match (record.block_withdrawals, record.case_id.as_str()) {
+    let withdrawals = match (record.block_withdrawals, record.case_id.as_str()) {
         (true, _) => "cannot withdraw",
         (false, "") => "can still withdraw; this lifts any earlier block",
         (false, _) => "can still withdraw",
     };
-    let code = done(Some(record), &format!("{player} is suspended, and {can}"));
-    if answer.open_cases.iter().any(|case| !case.case_id.is_empty()) {
-        print_cases(&answer.open_cases);
+    let code = print_outcome(Some(record), &format!("{player} is suspended, and {withdrawals}"));
+    if response.open_cases.iter().any(|case| !case.case_id.is_empty()) {
+        print_cases(&response.open_cases);
     }
     Ok(code)
 }
@@ -202,7 +208,7 @@ async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow
 async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> anyhow::Result<u8> {
     let player = request.player_id.clone();
     if !request.case_id.is_empty() {
-        check_case(service, &player, &request.case_id).await?;
+        check_case_exists(service, &player, &request.case_id).await?;
     }
     let is_shared = request.case_id.is_empty();
     let pb::ReinstatePlayerResponse { record, open_cases } = service.call(request).await?;
@@ -211,7 +217,7 @@ async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> an
         Some(false) => "is still suspended, and can withdraw",
         Some(true) => "is still suspended, and cannot withdraw",
     };
-    let code = done(record, &format!("{player} {state}"));
+    let code = print_outcome(record, &format!("{player} {state}"));
     print_cases(&open_cases);
     if is_shared && !open_cases.is_empty() {
         warn("without --case-id, only the shared case ends. To end one of these cases, add its --case-id");
@@ -221,7 +227,7 @@ async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> an
 
 /// Checks that the player has a case with this ID. A 0.2.0 dealer would ignore the ID and end the shared case. Such a
 /// dealer lists no record with a case ID, so it fails this check.
-async fn check_case(service: &Service, player: &str, case_id: &str) -> anyhow::Result<()> {
+async fn check_case_exists(service: &Service, player: &str, case_id: &str) -> anyhow::Result<()> {
     let request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
     let (_, mut pages) = service.list(request, usize::MAX).await?;
     while let Some(records) = pages.next().await? {
@@ -240,19 +246,19 @@ fn print_cases(open: &[pb::OpenCase]) {
     }
 }
 
-fn request_id() -> anyhow::Result<String> {
+fn new_request_id() -> anyhow::Result<String> {
     let random: [u8; 32] = World::system().random()?;
     Ok(hex::encode(random))
 }
 
-async fn table_id(service: &Service, id_or_name: &str) -> anyhow::Result<String> {
+async fn resolve_table_id(service: &Service, id_or_name: &str) -> anyhow::Result<String> {
     match Uuid::try_parse(id_or_name) {
         Ok(id) => Ok(id.to_string()),
-        Err(_) => TableNames::all(service, None).await?.find(id_or_name),
+        Err(_) => TableNames::read_all(service, None).await?.find(id_or_name),
     }
 }
 
-fn done(record: Option<pb::StaffRecord>, outcome: &str) -> u8 {
+fn print_outcome(record: Option<pb::StaffRecord>, outcome: &str) -> u8 {
     say!("staff record {}: {}", record.unwrap_or_default().number, for_terminal(outcome));
     CLEAN
 }

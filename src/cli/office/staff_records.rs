@@ -33,7 +33,7 @@ pub(in crate::cli) struct StaffRecordsArgs {
 }
 
 /// Prints the staff records.
-pub(in crate::cli) async fn run(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
+pub(in crate::cli) async fn list_staff_records(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
     let frame = match &args.subject {
         Some(subject) => Frame::new(&format!("Staff records of {subject}"), None)
             .hint("the spelling of the subject (case matters, and a pause's subject is its table ID)"),
@@ -43,7 +43,7 @@ pub(in crate::cli) async fn run(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
     let request =
         pb::ListStaffRecordsRequest { subject: args.subject.clone().unwrap_or_default(), ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    let frame = frame.time_zone(args.time_zone.clone().unwrap_or_else(zone::of_machine));
-    let columns = records::staff_records(args.with_cases || !matches!(args.list.format(), Format::Csv));
+    let frame = frame.time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
+    let columns = records::staff_record_columns(args.with_cases || !matches!(args.list.format(), Format::Csv));
     frame.print(args.list.format(), columns, pages, Ok).await
 }

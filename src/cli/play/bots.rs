@@ -15,7 +15,7 @@ use crate::pb;
 use crate::world::World;
 
 /// The conventional exit code after Ctrl-C.
-const INTERRUPTED: i32 = 130;
+const EXIT_INTERRUPTED: i32 = 130;
 
 /// Options of `bots`.
 #[derive(Clone, Debug, clap::Args)]
@@ -30,11 +30,11 @@ pub struct BotsArgs {
     #[arg(long, value_name = "CHIPS", value_parser = clap::value_parser!(i64).range(1..))]
     buy_in: Option<i64>,
     /// How long a bot thinks before acting, in seconds. Use 0 to play as fast as possible.
-    #[arg(long, value_name = "SECONDS", default_value = "1.5", value_parser = seconds)]
+    #[arg(long, value_name = "SECONDS", default_value = "1.5", value_parser = parse_seconds)]
     pace: Duration,
     /// Let players cut the deck at the new table, and wait up to this long for their cuts (0.1 to 10 seconds). Such a
     /// table has seven seats. The bots cut at any table that allows it.
-    #[arg(long, value_name = "SECONDS", value_parser = cut_time, conflicts_with = "table")]
+    #[arg(long, value_name = "SECONDS", value_parser = parse_cut_time, conflicts_with = "table")]
     cut_time: Option<prost_types::Duration>,
     /// The address of the service, such as `localhost:50051`.
     #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
@@ -44,13 +44,13 @@ pub struct BotsArgs {
     access: AccessArgs,
 }
 
-fn seconds(text: &str) -> Result<Duration, String> {
+fn parse_seconds(text: &str) -> Result<Duration, String> {
     let pace = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
     pace.filter(|pace| pace.as_secs() <= 3600).ok_or_else(|| "expected seconds, such as 0.5".to_owned())
 }
 
-fn cut_time(text: &str) -> Result<prost_types::Duration, &'static str> {
-    let millis = seconds(text).ok().and_then(|time| u32::try_from(time.as_millis()).ok());
+fn parse_cut_time(text: &str) -> Result<prost_types::Duration, &'static str> {
+    let millis = parse_seconds(text).ok().and_then(|time| u32::try_from(time.as_millis()).ok());
     let time = millis.filter(|millis| Cut::WAIT_MS.contains(millis)).map(|millis| Duration::from_millis(millis.into()));
     time.and_then(|time| time.try_into().ok()).ok_or("expected 0.1 to 10 seconds")
 }
@@ -70,7 +70,7 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
             let table = client.tables.get_table(get).await?.into_inner().table.unwrap_or_default();
             (table_id, room_for(&table, wanted).map_err(anyhow::Error::msg)?)
         }
-        None => (new_table(&mut client, &world, args.cut_time).await?, at_new_table),
+        None => (create_bot_table(&mut client, &world, args.cut_time).await?, at_new_table),
     };
     if players < wanted {
         say!("There is no seat for more than {players} of the {wanted} bots.");
@@ -90,7 +90,7 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
         // Exit immediately on a second signal, so that the user need not wait for an unresponsive service.
         if let Ok(second) = stop_signal() {
             second.await;
-            std::process::exit(INTERRUPTED);
+            std::process::exit(EXIT_INTERRUPTED);
         }
     });
     let stop = async { stop.1.await.unwrap_or_default() };
@@ -98,7 +98,7 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-async fn new_table(
+async fn create_bot_table(
     client: &mut Client,
     world: &World,
     cut_time: Option<prost_types::Duration>,

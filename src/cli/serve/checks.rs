@@ -3,7 +3,7 @@
 use anyhow::{Context, anyhow};
 
 use super::{connections, console, process, telemetry_settings, webhooks};
-use crate::cli::args::{database, house, log_keys, sealing, verifier_keys};
+use crate::cli::args::{database, database_guard, deck_keys, log_keys, verifier_keys};
 use crate::cli::output::in_words;
 use crate::config::{DatabaseUrl, IdentityConfig, ServeConfig};
 use crate::evidence::{Signer, Verifier};
@@ -18,7 +18,7 @@ use crate::webhooks::Receiver;
 use crate::world::World;
 
 /// Options that passed all checks.
-pub(in crate::cli) struct Checked {
+pub(in crate::cli) struct ValidatedConfig {
     pub database: DatabaseUrl,
     /// The database URL for `--migrate`, with the role that owns the schema.
     pub owner: DatabaseUrl,
@@ -32,7 +32,7 @@ pub(in crate::cli) struct Checked {
 }
 
 /// A configuration error that prevents `serve` from starting.
-pub(in crate::cli) struct Mistake {
+pub(in crate::cli) struct ConfigError {
     pub error: anyhow::Error,
     /// Whether the same options could work on another machine, with different files or environment variables.
     depends_on_machine: bool,
@@ -40,28 +40,28 @@ pub(in crate::cli) struct Mistake {
 
 /// The configuration errors found so far, in the order of the checks.
 #[derive(Default)]
-struct Mistakes(Vec<Mistake>);
+struct ConfigErrors(Vec<ConfigError>);
 
-impl Mistakes {
+impl ConfigErrors {
     /// Returns the value on success. Otherwise records an error that would occur on any machine.
-    fn wrong<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
-        checked.map_err(|error| self.0.push(Mistake { error: error.into(), depends_on_machine: false })).ok()
+    fn record_invalid<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
+        checked.map_err(|error| self.0.push(ConfigError { error: error.into(), depends_on_machine: false })).ok()
     }
 
     /// Returns the value on success. Otherwise records a machine-specific error, such as a missing file or option.
-    fn missing<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
+    fn record_missing<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
         checked.map_err(|error| self.add_missing(error.into())).ok()
     }
 
     /// Checks that neither the service nor its console is accidentally exposed to other machines.
     fn check_addresses(&mut self, config: &ServeConfig) {
-        self.wrong(process::check_trust(config));
-        self.missing(process::check_listen(config));
-        self.missing(console::check(config));
+        self.record_invalid(process::check_trust(config));
+        self.record_missing(process::check_listen(config));
+        self.record_missing(console::check(config));
     }
 
     fn add_missing(&mut self, error: anyhow::Error) {
-        self.0.push(Mistake { error, depends_on_machine: true });
+        self.0.push(ConfigError { error, depends_on_machine: true });
     }
 }
 
@@ -69,8 +69,8 @@ impl Mistakes {
 ///
 /// # Errors
 /// One error that lists all problems.
-pub(super) fn check(config: &ServeConfig) -> anyhow::Result<Checked> {
-    find(config).map_err(in_one_error)
+pub(super) fn check(config: &ServeConfig) -> anyhow::Result<ValidatedConfig> {
+    run_all_checks(config).map_err(combine_errors)
 }
 
 /// Runs the checks of `serve` for `config print`. A configuration file is often written before its keys exist, or for
@@ -79,21 +79,21 @@ pub(super) fn check(config: &ServeConfig) -> anyhow::Result<Checked> {
 /// # Errors
 /// One error that lists all problems.
 pub(in crate::cli) fn check_for_print(config: &ServeConfig, is_strict: bool) -> anyhow::Result<()> {
-    let mistakes = find(config).err().unwrap_or_default();
-    if mistakes.iter().any(|mistake| is_strict || !mistake.depends_on_machine) {
-        return Err(in_one_error(mistakes));
+    let errors = run_all_checks(config).err().unwrap_or_default();
+    if errors.iter().any(|problem| is_strict || !problem.depends_on_machine) {
+        return Err(combine_errors(errors));
     }
-    for mistake in mistakes {
-        eprintln!("razz-dealer: warning: `serve` would not start here: {}", in_words(&mistake.error));
+    for problem in errors {
+        eprintln!("razz-dealer: warning: `serve` would not start here: {}", in_words(&problem.error));
     }
     Ok(())
 }
 
-fn in_one_error(mut mistakes: Vec<Mistake>) -> anyhow::Error {
-    if mistakes.len() == 1 {
-        return mistakes.remove(0).error;
+fn combine_errors(mut errors: Vec<ConfigError>) -> anyhow::Error {
+    if errors.len() == 1 {
+        return errors.remove(0).error;
     }
-    let list: Vec<_> = mistakes.iter().map(|mistake| format!("\n- {}", in_words(&mistake.error))).collect();
+    let list: Vec<_> = errors.iter().map(|problem| format!("\n- {}", in_words(&problem.error))).collect();
     anyhow!("{} options are invalid:{}", list.len(), list.concat())
 }
 
@@ -101,62 +101,63 @@ fn in_one_error(mut mistakes: Vec<Mistake>) -> anyhow::Error {
 ///
 /// # Errors
 /// A separate error for each problem found.
-pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>> {
-    let mut mistakes = Mistakes::default();
+pub(in crate::cli) fn run_all_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<ConfigError>> {
+    let mut errors = ConfigErrors::default();
     for error in telemetry_settings(config).check() {
         // Every telemetry setting except the log filter depends on the machine's `OTEL_*` variables.
         let depends_on_machine = !matches!(error, TelemetryError::Filter { .. } | TelemetryError::NoLevel { .. });
-        mistakes.0.push(Mistake { error: error.into(), depends_on_machine });
+        errors.0.push(ConfigError { error: error.into(), depends_on_machine });
     }
-    mistakes.check_addresses(config);
-    let database = mistakes.wrong(DatabaseUrl::parse(&config.database));
+    errors.check_addresses(config);
+    let database = errors.record_invalid(DatabaseUrl::parse(&config.database));
     let owner = match config.owner_database.as_deref() {
-        Some(url) => mistakes.wrong(DatabaseUrl::parse(url)),
+        Some(url) => errors.record_invalid(DatabaseUrl::parse(url)),
         None => database.clone(),
     };
     if let (true, Some(DatabaseUrl::Postgres(_)), Some(DatabaseUrl::Sqlite(_))) = (config.migrate, &database, &owner) {
-        mistakes.wrong::<(), _>(Err(anyhow!("--owner-database is an SQLite file; expected postgres://...")));
+        errors.record_invalid::<(), _>(Err(anyhow!("--owner-database is an SQLite file; expected postgres://...")));
     }
     for url in [database.as_ref(), config.owner_database.as_ref().and(owner.as_ref())].into_iter().flatten() {
         if let DatabaseUrl::Postgres(servers) = url {
-            let checked = check_urls(&database::settings(servers, &config.postgres));
-            mistakes.missing(checked.with_context(|| format!("database {url}")));
+            let checked = check_urls(&database::postgres_settings(servers, &config.postgres));
+            errors.record_missing(checked.with_context(|| format!("database {url}")));
         }
     }
-    let keys = mistakes.missing(sealing::configured_keys(&config.keys));
+    let keys = errors.record_missing(deck_keys::configured_keys(&config.keys));
     if let (Some(DatabaseUrl::Postgres(_)), Some(None)) = (&database, &keys) {
         // Do not create a key automatically, because dealers that share the database would each create their own.
-        mistakes.add_missing(anyhow!(sealing::NEEDS_KEY_FILE));
+        errors.add_missing(anyhow!(deck_keys::NEEDS_KEY_FILE));
     }
     if let (Some(path), Some(None)) = (database.as_ref().and_then(DatabaseUrl::key_path), &keys) {
         // A missing file is not an error, because it is created later.
-        mistakes.missing(keyfile::load(&path));
+        errors.record_missing(keyfile::load(&path));
     }
-    let log_keys = mistakes.missing(log_keys::configured(&config.log_keys)).unwrap_or_default();
+    let log_keys = errors.record_missing(log_keys::load_configured(&config.log_keys)).unwrap_or_default();
     let old = config.old_verifier_key.iter().filter(|value| !value.trim().is_empty());
-    let old_verifier_keys = mistakes.missing(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
+    let old_verifier_keys = errors.record_missing(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
     if let Some(url) = &database {
-        mistakes.missing(house::check_not_lost(url, !matches!(keys, Some(None))));
+        errors.record_missing(database_guard::check_not_lost(url, !matches!(keys, Some(None))));
     }
     if config.owner_database.is_some() && !config.migrate {
-        mistakes.add_missing(anyhow!("--owner-database (RAZZ_OWNER_DATABASE) is only for --migrate"));
+        errors.add_missing(anyhow!("--owner-database (RAZZ_OWNER_DATABASE) is only for --migrate"));
     }
     let proxy = Proxy::new(&config.proxy.https_proxy, &config.proxy.no_proxy);
-    let proxy = mistakes.wrong(proxy.map_err(anyhow::Error::msg));
+    let proxy = errors.record_invalid(proxy.map_err(anyhow::Error::msg));
     // Skip the token keys if the proxy setting is invalid, rather than fetching them without the proxy.
-    let route = mistakes.wrong(check_key_url(config)).and(proxy.as_ref());
-    let callers = route.and_then(|proxy| mistakes.missing(callers(config, proxy.as_ref())));
-    let tls = connections::tls(config).map(|files| files.check()).unwrap_or_default();
+    let route = errors.record_invalid(check_key_url(config)).and(proxy.as_ref());
+    let callers = route.and_then(|proxy| errors.record_missing(build_authenticator(config, proxy.as_ref())));
+    let tls = connections::tls_files(config).map(|files| files.check()).unwrap_or_default();
     for error in config.tls.missing().map(anyhow::Error::msg).into_iter().chain(tls) {
-        mistakes.add_missing(error);
+        errors.add_missing(error);
     }
-    let receivers =
-        mistakes.missing(webhooks::receivers(&config.webhooks, proxy.flatten().as_ref())).unwrap_or_default();
-    match (database, owner, keys, callers, mistakes.0.len()) {
+    let receivers = errors
+        .record_missing(webhooks::build_receivers(&config.webhooks, proxy.flatten().as_ref()))
+        .unwrap_or_default();
+    match (database, owner, keys, callers, errors.0.len()) {
         (Some(database), Some(owner), Some(keys), Some(callers), 0) => {
-            Ok(Checked { database, owner, keys, log_keys, old_verifier_keys, callers, receivers })
+            Ok(ValidatedConfig { database, owner, keys, log_keys, old_verifier_keys, callers, receivers })
         }
-        _ => Err(mistakes.0),
+        _ => Err(errors.0),
     }
 }
 
@@ -165,10 +166,10 @@ pub(in crate::cli) fn find(config: &ServeConfig) -> Result<Checked, Vec<Mistake>
 /// # Errors
 /// One error that lists all problems.
 pub(super) fn check_sandbox(config: &ServeConfig) -> anyhow::Result<Callers> {
-    let mut mistakes = Mistakes::default();
-    mistakes.check_addresses(config);
-    let callers = mistakes.wrong(check_key_url(config).and_then(|()| callers(config, None)));
-    callers.filter(|_| mistakes.0.is_empty()).ok_or_else(|| in_one_error(mistakes.0))
+    let mut errors = ConfigErrors::default();
+    errors.check_addresses(config);
+    let callers = errors.record_invalid(check_key_url(config).and_then(|()| build_authenticator(config, None)));
+    callers.filter(|_| errors.0.is_empty()).ok_or_else(|| combine_errors(errors.0))
 }
 
 fn check_key_url(config: &ServeConfig) -> anyhow::Result<()> {
@@ -176,7 +177,7 @@ fn check_key_url(config: &ServeConfig) -> anyhow::Result<()> {
 }
 
 /// Builds the authenticator for callers: tokens, client certificates, or no authentication.
-fn callers(config: &ServeConfig, proxy: Option<&Proxy>) -> anyhow::Result<Callers> {
+fn build_authenticator(config: &ServeConfig, proxy: Option<&Proxy>) -> anyhow::Result<Callers> {
     let IdentityConfig { token_keys, token_audience, token_issuer, token_roles_claim, token_client_id } =
         config.identity.clone();
     match (token_keys, &config.tls.client_ca) {

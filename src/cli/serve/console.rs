@@ -9,13 +9,13 @@ use jiff::tz::TimeZone;
 use tokio::net::TcpListener;
 
 use super::{connections, process};
-use crate::cli::args::remedy::{OptionSet, Target};
+use crate::cli::args::error_hints::{OptionSet, Target};
 use crate::cli::args::{VerifierKeys, zone};
 use crate::cli::console_server;
 use crate::cli::exit::CLEAN;
 use crate::cli::signals::stop_signal;
 use crate::client::{Address, Pool, Problem, ProblemKind, Tls};
-use crate::config::{ServeConfig, own_address, switch};
+use crate::config::{ServeConfig, parse_listen_address, parse_switch};
 use crate::console::{Access, Console};
 use crate::evidence::Verifier;
 use crate::grpc::{ROLES, Site, TlsFiles};
@@ -39,7 +39,7 @@ pub(in crate::cli) struct ConsoleArgs {
     /// The address to serve the console on. Port 0 selects a free port. Unless the dealer checks tokens, this must be a
     /// loopback address.
     #[arg(long, env = "RAZZ_CONSOLE_LISTEN", default_value = "127.0.0.1:8080", value_name = "ADDR",
-          value_parser = own_address)]
+          value_parser = parse_listen_address)]
     listen: SocketAddr,
 
     /// Serve HTTPS with the certificate chain in this PEM file. A renewed file is used without a restart.
@@ -67,34 +67,34 @@ pub(in crate::cli) struct ConsoleArgs {
     log: String,
 
     /// Write each log line as a JSON object.
-    #[arg(long, env = "RAZZ_LOG_JSON", value_parser = switch)]
+    #[arg(long, env = "RAZZ_LOG_JSON", value_parser = parse_switch)]
     log_json: bool,
 }
 
 impl ConsoleArgs {
-    fn dealer(&self) -> anyhow::Result<Address> {
+    fn dealer_address(&self) -> anyhow::Result<Address> {
         let ca = self.ca.as_deref().map(|path| input::read(path).with_context(|| format!("--ca {}", path.display())));
         let tls = (self.connect.has_tls() || self.ca.is_some()).then_some(Tls { ca: ca.transpose()?, identity: None });
         Ok(Target::select(self.connect.clone(), tls, OptionSet::Console)?.address)
     }
 
-    fn tls(&self) -> Option<TlsFiles> {
+    fn tls_files(&self) -> Option<TlsFiles> {
         let (certificate, key) = self.tls_certificate.clone().zip(self.tls_key.clone())?;
         Some(TlsFiles { certificate, key, client_ca: None, accepts_no_certificate: true })
     }
 }
 
 pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
-    let (dealer, verifier_keys) = (args.dealer()?, args.verifier_keys.load()?);
+    let (dealer, verifier_keys) = (args.dealer_address()?, args.verifier_keys.load()?);
     let (log, log_json) = (args.log.clone(), args.log_json);
     let settings = telemetry::Settings { log, log_json, otlp_endpoint: None, metrics_listen: None };
     let telemetry = Telemetry::start(&settings, &World::system()).await?;
     process::exit_on_panic();
     let pool = Pool::new(dealer.clone());
-    let access = ask_for_access(&pool, &dealer).await?;
+    let access = detect_access_control(&pool, &dealer).await?;
     check_address("--listen", args.listen, &access)?;
-    let max_connections = process::fit_open_files(args.max_connections, process::POOL_FILES, 1)?;
-    let bound = Bound::new(args.listen, args.tls(), max_connections, pool, access).await?;
+    let max_connections = process::cap_to_open_file_limit(args.max_connections, process::CONSOLE_POOL_FILES, 1)?;
+    let bound = BoundConsole::new(args.listen, args.tls_files(), max_connections, pool, access).await?;
     // Install the signal handlers first, because a script may stop the console as soon as it reads the URL.
     let stop = stop_signal()?;
     say!("The console is at {}", bound.url);
@@ -104,7 +104,7 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
 }
 
 /// Calls the dealer without a token to find out whether it authenticates callers.
-async fn ask_for_access(pool: &Pool, dealer: &Address) -> anyhow::Result<Access> {
+async fn detect_access_control(pool: &Pool, dealer: &Address) -> anyhow::Result<Access> {
     match pool.identify(None).await {
         Ok(caller) if caller.caller_name.is_empty() => Ok(Access::Open),
         Ok(caller) => bail!(
@@ -119,7 +119,7 @@ async fn ask_for_access(pool: &Pool, dealer: &Address) -> anyhow::Result<Access>
 
 fn check_address(option: &str, address: SocketAddr, access: &Access) -> anyhow::Result<()> {
     ensure!(
-        *access == Access::Tokens || process::is_local(address),
+        *access == Access::Tokens || process::is_loopback(address),
         "{option} {address}: the dealer has no access control, so every visitor could move chips and open decks. Give \
          the dealer --token-keys, or use 127.0.0.1:{}",
         address.port()
@@ -127,7 +127,7 @@ fn check_address(option: &str, address: SocketAddr, access: &Access) -> anyhow::
     Ok(())
 }
 
-const fn access_of(config: &ServeConfig) -> Access {
+const fn configured_access(config: &ServeConfig) -> Access {
     if config.identity.token_keys.is_some() { Access::Tokens } else { Access::Open }
 }
 
@@ -139,36 +139,36 @@ pub(super) fn check(config: &ServeConfig) -> anyhow::Result<()> {
         "--console: visitors sign in with a token, but this dealer accepts only certificates. Add --token-keys"
     );
     ensure!(address != config.listen || address.port() == 0, "--console and --listen need different ports");
-    check_address("--console", address, &access_of(config))
+    check_address("--console", address, &configured_access(config))
 }
 
 /// Binds the listener for `serve --console`. This console calls the dealer's listener like any other client.
-pub(super) async fn bind(config: &ServeConfig, dealer: SocketAddr, limit: u32) -> anyhow::Result<Option<Bound>> {
+pub(super) async fn bind(config: &ServeConfig, dealer: SocketAddr, limit: u32) -> anyhow::Result<Option<BoundConsole>> {
     let Some(address) = config.console else { return Ok(None) };
     // Do not request client certificates, or browsers would prompt their users for one.
-    let tls = connections::tls(config).map(|files| TlsFiles { client_ca: None, ..files });
-    let dealer = if tls.is_some() { Address::of_own_tls_listener(dealer)? } else { dealer.into() };
-    Bound::new(address, tls, limit, Pool::new(dealer), access_of(config)).await.map(Some)
+    let tls = connections::tls_files(config).map(|files| TlsFiles { client_ca: None, ..files });
+    let dealer = if tls.is_some() { Address::for_local_tls_listener(dealer)? } else { dealer.into() };
+    BoundConsole::new(address, tls, limit, Pool::new(dealer), configured_access(config)).await.map(Some)
 }
 
 /// A console that has bound its port but is not serving requests yet.
-pub(super) struct Bound {
+pub(super) struct BoundConsole {
     pub url: String,
     site: Site,
     pool: Pool,
     access: Access,
 }
 
-impl Bound {
+impl BoundConsole {
     async fn new(
         address: SocketAddr,
         tls: Option<TlsFiles>,
         max_connections: u32,
         pool: Pool,
         access: Access,
-    ) -> anyhow::Result<Bound> {
+    ) -> anyhow::Result<BoundConsole> {
         let listener = TcpListener::bind(address).await.with_context(|| format!("console address {address}"))?;
-        if tls.is_none() && !process::is_local(address) {
+        if tls.is_none() && !process::is_loopback(address) {
             tracing::warn!(
                 "the console uses plain HTTP, so others on the network can read its visitors' tokens: add \
                  --tls-certificate and --tls-key, or put a proxy with TLS in front of it"
@@ -176,12 +176,12 @@ impl Bound {
         }
         let scheme = if tls.is_some() { "https" } else { "http" };
         let url = format!("{scheme}://{}/", Address::from(listener.local_addr()?));
-        Ok(Bound { url, site: Site::new(listener, max_connections).with_tls(tls)?, pool, access })
+        Ok(BoundConsole { url, site: Site::new(listener, max_connections).with_tls(tls)?, pool, access })
     }
 
     pub async fn serve(self, verifier_keys: Vec<Verifier>, zone: Option<TimeZone>, stop: impl Future<Output = ()>) {
-        let Bound { site, pool, access, .. } = self;
-        let time_zone = zone.unwrap_or_else(zone::of_machine);
+        let BoundConsole { site, pool, access, .. } = self;
+        let time_zone = zone.unwrap_or_else(zone::system_zone);
         let console = Console { pool, roles: ROLES, access, verifier_keys, time_zone, world: World::system() };
         console_server::serve_until(site, Arc::new(console), stop).await;
     }

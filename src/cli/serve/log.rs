@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 
-use crate::cli::args::log_keys::DefaultKey;
+use crate::cli::args::log_keys::DefaultKeyFiles;
 use crate::cli::args::verifier_keys;
 use crate::cli::output::in_words;
 use crate::config::DatabaseUrl;
@@ -16,29 +16,29 @@ use crate::tlog::{Log, LogError};
 use crate::world::World;
 
 /// How long shutdown waits for the final hashing and signing of the log.
-const LAST_TURN: Duration = Duration::from_secs(2);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns the keys that sign the log: the configured keys, or else those next to an SQLite database. Logs their
 /// verifier keys, or the reason why there are no keys.
-pub(super) async fn prepare(
+pub(super) async fn prepare_signing_keys(
     url: &DatabaseUrl,
     mut keys: Vec<Signer>,
     store: &Arc<dyn Store>,
     world: &World,
 ) -> Vec<Signer> {
-    match DefaultKey::of(url) {
+    match DefaultKeyFiles::for_database(url) {
         Some(default) if !keys.is_empty() => {
             // Publish the keys only if one of them signed the checkpoint, so that a wrong key never becomes trusted.
             let latest = Log::new(Arc::clone(store), Vec::new()).checkpoint(0).await;
             if latest.is_ok_and(|latest| latest.checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
-                publish(&default, &keys);
+                publish_verifier_keys(&default, &keys);
             }
         }
         None if !keys.is_empty() => {}
-        Some(default) => match set_up(&default, store, world).await {
+        Some(default) => match set_up_default_key(&default, store, world).await {
             Ok(found) => keys = found,
             Err(error) => {
-                tracing::error!("this dealer does not sign the log, but play continues: {}", in_words(&error))
+                tracing::error!("this dealer does not sign the log, but play continues: {}", in_words(&error));
             }
         },
         None => tracing::warn!(
@@ -54,22 +54,26 @@ pub(super) async fn prepare(
 
 /// Loads or creates the default key, and starts the log if the key has never signed. Only the process that has the
 /// database open calls this. Starting the log hashes only one batch, so a long history does not delay start-up.
-async fn set_up(default: &DefaultKey, store: &Arc<dyn Store>, world: &World) -> anyhow::Result<Vec<Signer>> {
+async fn set_up_default_key(
+    default: &DefaultKeyFiles,
+    store: &Arc<dyn Store>,
+    world: &World,
+) -> anyhow::Result<Vec<Signer>> {
     let mut keys = default.load().context("fix or restore the key file, and restart the dealer")?;
     if keys.is_empty() {
-        keys.push(create(default, store, world).await?);
+        keys.push(create_default_key(default, store, world).await?);
     }
     if default.may_start(&keys) {
         let log = Log::new(Arc::clone(store), keys.clone());
         log.start().await.context("the log cannot be started; the dealer will retry when it next starts")?;
-        default.set_started()?;
+        default.mark_started()?;
         tracing::info!(key_file = %default.secret.display(), "started the signed log with a new key: back it up");
     }
-    publish(default, &keys);
+    publish_verifier_keys(default, &keys);
     Ok(keys)
 }
 
-fn publish(default: &DefaultKey, keys: &[Signer]) {
+fn publish_verifier_keys(default: &DefaultKeyFiles, keys: &[Signer]) {
     if let Err(error) = default.publish(keys) {
         tracing::warn!("the verifier key cannot be written: {}", in_words(&error));
     }
@@ -77,12 +81,14 @@ fn publish(default: &DefaultKey, keys: &[Signer]) {
 
 /// Returns the keys that verify the house's evidence: the signers' keys, the configured `old` keys, and those published
 /// next to an SQLite database. Logs the old keys. No key is read from the database, whose owner could add one.
-pub(super) fn house_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifier>) -> Vec<Verifier> {
-    let published = DefaultKey::of(url).map_or(Ok(Vec::new()), |default| default.published()).unwrap_or_else(|error| {
-        tracing::warn!("the old verifier keys cannot be read: {}", in_words(&error));
-        Vec::new()
-    });
-    let keys = verifier_keys::distinct(signers.iter().map(Signer::verifier).cloned().chain(old).chain(published));
+pub(super) fn trusted_verifier_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifier>) -> Vec<Verifier> {
+    let published = DefaultKeyFiles::for_database(url)
+        .map_or(Ok(Vec::new()), |default| default.load_published())
+        .unwrap_or_else(|error| {
+            tracing::warn!("the old verifier keys cannot be read: {}", in_words(&error));
+            Vec::new()
+        });
+    let keys = verifier_keys::deduplicate(signers.iter().map(Signer::verifier).cloned().chain(old).chain(published));
     for key in keys.iter().skip(signers.len()) {
         tracing::info!(old_verifier_key = %key, "an old verifier key is still accepted for evidence");
     }
@@ -91,7 +97,11 @@ pub(super) fn house_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifie
 
 /// Creates a log key. Fails if another key has already signed this database, because only an operator may decide to
 /// start a new log.
-async fn create(default: &DefaultKey, store: &Arc<dyn Store>, world: &World) -> anyhow::Result<Signer> {
+async fn create_default_key(
+    default: &DefaultKeyFiles,
+    store: &Arc<dyn Store>,
+    world: &World,
+) -> anyhow::Result<Signer> {
     match Log::new(Arc::clone(store), Vec::new()).checkpoint(0).await {
         Err(LogError::NotSigned) => {}
         Err(error) => return Err(error.into()),
@@ -110,11 +120,11 @@ async fn create(default: &DefaultKey, store: &Arc<dyn Store>, world: &World) -> 
 }
 
 /// Hashes and signs the last commits before shutdown. They would otherwise stay unsigned until a dealer runs again.
-pub(super) async fn last_turn(log: &Log) {
-    let why = match tokio::time::timeout(LAST_TURN, log.catch_up()).await {
+pub(super) async fn flush_on_shutdown(log: &Log) {
+    let why = match tokio::time::timeout(FLUSH_TIMEOUT, log.catch_up()).await {
         Ok(Ok(())) => return,
         Ok(Err(error)) => error.to_string(),
-        Err(_) => format!("the final update took more than {} seconds", LAST_TURN.as_secs()),
+        Err(_) => format!("the final update took more than {} seconds", FLUSH_TIMEOUT.as_secs()),
     };
     tracing::warn!("the log was not brought up to date before shutdown, so the next dealer will do that: {why}");
 }

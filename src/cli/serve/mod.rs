@@ -18,7 +18,7 @@ use anyhow::Context;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 
-use super::args::{database, house, sealing};
+use super::args::{database, database_guard, deck_keys};
 use super::exit::{CLEAN, UNAVAILABLE};
 use super::signals::stop_signal;
 use crate::config::{DatabaseUrl, ServeConfig};
@@ -27,7 +27,7 @@ use crate::evidence::Verifier;
 use crate::grpc::{self, Callers, Incoming};
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
-use checks::Checked;
+use checks::ValidatedConfig;
 
 fn telemetry_settings(config: &ServeConfig) -> telemetry::Settings {
     telemetry::Settings {
@@ -43,32 +43,32 @@ pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
     let checked = checks::check(config)?;
     let telemetry = Telemetry::start(&settings, &World::system()).await?;
     process::exit_on_panic();
-    let ended = serve(config, checked).await;
-    if let Err(error) = &ended
+    let result = serve(config, checked).await;
+    if let Err(error) = &result
         && telemetry.is_sent()
     {
         // Log the error so that it reaches the OTLP collector. `main` prints it to standard error in any case.
         tracing::error!("{error:#}");
     }
     telemetry.end().await;
-    ended
+    result
 }
 
-async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
-    let Checked { database: url, owner, keys, log_keys, old_verifier_keys, callers, receivers } = checked;
+async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result<u8> {
+    let ValidatedConfig { database: url, owner, keys, log_keys, old_verifier_keys, callers, receivers } = checked;
     let world = World::system();
-    let (incoming, address, console) = listen(config, callers).await?;
+    let (incoming, address, console) = bind_listeners(config, callers).await?;
     if config.migrate && matches!(url, DatabaseUrl::Postgres(_)) {
-        let migrated = database::bring_up_to_date(&owner).await?;
+        let migrated = database::migrate_schema(&owner).await?;
         tracing::info!(from = migrated.from, to = migrated.to, "the schema is up to date");
     }
-    let (store, writable) = house::open(&url, &config.postgres).await?;
+    let (store, writable) = database_guard::open(&url, &config.postgres).await?;
     let keys = match (keys, url.key_path()) {
         (None, Some(path)) => {
             let is_new = !path.exists() && store.decks(None, 1).await.is_ok_and(|decks| decks.is_empty());
-            sealing::load_or_create(&path, is_new, &world)?
+            deck_keys::load_or_create(&path, is_new, &world)?
         }
-        (keys, _) => keys.context(sealing::NEEDS_KEY_FILE)?,
+        (keys, _) => keys.context(deck_keys::NEEDS_KEY_FILE)?,
     };
     let current = keys.current().id();
     if store.old_keys().await?.get(&current.0[..]) == Some(&true) {
@@ -78,10 +78,10 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
     let limits = Limits {
         cache_bytes: config.cache_mib as usize * 1024 * 1024,
         commands: config.max_commands,
-        reads: connections::reads(config),
+        reads: connections::max_concurrent_reads(config),
     };
-    let log_keys = log::prepare(&url, log_keys, &store, &world).await;
-    let house_keys = log::house_keys(&url, &log_keys, old_verifier_keys);
+    let log_keys = log::prepare_signing_keys(&url, log_keys, &store, &world).await;
+    let house_keys = log::trusted_verifier_keys(&url, &log_keys, old_verifier_keys);
     let dealer = Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, limits);
     let dealer = Arc::new(dealer.with_log_keys(log_keys));
     let webhooks = webhooks::start(&config.webhooks, receivers, dealer.log()).await?;
@@ -96,21 +96,21 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
     tracing::info!(%address, database, console = console.as_ref().map(|console| console.url.as_str()), "serving");
     let (closing, is_closing) = oneshot::channel();
     let jobs = Arc::clone(&dealer).run(async move { _ = is_closing.await });
-    let is_told_to_stop = Arc::new(AtomicBool::new(false));
-    let told = Arc::clone(&is_told_to_stop);
+    let is_stop_requested = Arc::new(AtomicBool::new(false));
+    let stop_flag = Arc::clone(&is_stop_requested);
     let stop = async move {
         stop.await;
-        told.store(true, Ordering::Relaxed);
+        stop_flag.store(true, Ordering::Relaxed);
         _ = closing.send(());
     };
-    let stop = with_console(console, house_keys, stop);
+    let stop = serve_console_until(console, house_keys, stop);
     tokio::select! {
         served = grpc::serve_calls(incoming, Arc::clone(&dealer), Some(writable), Box::pin(stop)) => served?,
         () = jobs => {}
     }
-    tokio::join!(log::last_turn(dealer.log()), webhooks.stop());
+    tokio::join!(log::flush_on_shutdown(dealer.log()), webhooks.stop());
     store.close().await;
-    if !is_told_to_stop.load(Ordering::Relaxed) {
+    if !is_stop_requested.load(Ordering::Relaxed) {
         tracing::error!("a server task stopped unexpectedly, so the dealer is exiting");
         return Ok(UNAVAILABLE);
     }
@@ -119,12 +119,12 @@ async fn serve(config: &ServeConfig, checked: Checked) -> anyhow::Result<u8> {
 }
 
 /// Binds the listeners of the service and its console.
-async fn listen(
+async fn bind_listeners(
     config: &ServeConfig,
     callers: Callers,
-) -> anyhow::Result<(Incoming, SocketAddr, Option<console::Bound>)> {
+) -> anyhow::Result<(Incoming, SocketAddr, Option<console::BoundConsole>)> {
     process::warn_about_access(config);
-    process::survive_file_size_limit()?;
+    process::handle_sigxfsz()?;
     let max_connections = process::max_connections(config)?;
     let listener = TcpListener::bind(config.listen).await.with_context(|| format!("address {}", config.listen))?;
     let address = listener.local_addr()?;
@@ -136,7 +136,11 @@ async fn listen(
 
 /// Serves the console, if any, until `stop` completes. The dealer stops only afterwards, so that it can respond to the
 /// console's last calls, and the console never sends a token to a port that the dealer has released.
-async fn with_console(console: Option<console::Bound>, keys: Vec<Verifier>, stop: impl Future<Output = ()>) {
+async fn serve_console_until(
+    console: Option<console::BoundConsole>,
+    keys: Vec<Verifier>,
+    stop: impl Future<Output = ()>,
+) {
     match console {
         Some(console) => Box::pin(console.serve(keys, None, stop)).await,
         None => stop.await,

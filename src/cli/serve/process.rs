@@ -15,16 +15,16 @@ use crate::world::panics;
 
 /// The number of file descriptors reserved for things other than client connections: the database file and its log, the
 /// standard streams, and the runtime.
-const OTHER_FILES: u64 = 64;
+const RESERVED_FILES: u64 = 64;
 /// The sockets reserved for a console's connections to its dealer. The count is doubled, because an old connection may
 /// still be closing when its replacement opens.
-pub(super) const POOL_FILES: u64 = 2 * Pool::MAX_CONNECTIONS as u64;
+pub(super) const CONSOLE_POOL_FILES: u64 = 2 * Pool::MAX_CONNECTIONS as u64;
 
 /// Keeps keys out of core dumps, and hides them from other processes of the same user.
 ///
 /// # Errors
 /// If the operating system rejects the change.
-pub(in crate::cli) fn forbid_core_dumps() -> anyhow::Result<()> {
+pub(in crate::cli) fn disable_core_dumps() -> anyhow::Result<()> {
     let none = Rlimit { current: Some(0), maximum: Some(0) };
     setrlimit(Resource::Core, none).context("cannot disable core dumps, which would contain keys")?;
     // If core dumps are piped to a program, Linux ignores the size limit and checks only the dumpable flag.
@@ -35,7 +35,7 @@ pub(in crate::cli) fn forbid_core_dumps() -> anyhow::Result<()> {
 }
 
 /// Makes a write past the file size limit fail as on a full disk. By default, SIGXFSZ would kill the process.
-pub(super) fn survive_file_size_limit() -> std::io::Result<()> {
+pub(super) fn handle_sigxfsz() -> std::io::Result<()> {
     signal_hook::flag::register(signal_hook::consts::SIGXFSZ, std::sync::Arc::default()).map(drop)
 }
 
@@ -59,7 +59,7 @@ pub(super) fn exit_on_panic() {
     }));
 }
 
-fn checks_callers(config: &ServeConfig) -> bool {
+fn has_authentication(config: &ServeConfig) -> bool {
     config.identity.token_keys.is_some() || config.tls.client_ca.is_some()
 }
 
@@ -68,7 +68,7 @@ fn checks_callers(config: &ServeConfig) -> bool {
 /// # Errors
 /// If `--trust-callers` is set together with `--token-keys` or `--client-ca`.
 pub(super) fn check_trust(config: &ServeConfig) -> anyhow::Result<()> {
-    let is_both = checks_callers(config) && config.trust_callers;
+    let is_both = has_authentication(config) && config.trust_callers;
     ensure!(!is_both, "--trust-callers conflicts with --token-keys and --client-ca: remove --trust-callers");
     Ok(())
 }
@@ -80,7 +80,7 @@ pub(super) fn check_trust(config: &ServeConfig) -> anyhow::Result<()> {
 pub(super) fn check_listen(config: &ServeConfig) -> anyhow::Result<()> {
     let listen = config.listen;
     ensure!(
-        checks_callers(config) || config.trust_callers || is_local(listen),
+        has_authentication(config) || config.trust_callers || is_loopback(listen),
         "--listen {listen}: other machines may reach this address, and there is no access control without \
          --token-keys. Add it, or listen on 127.0.0.1, or add --trust-callers if only your own platform can reach it"
     );
@@ -90,21 +90,21 @@ pub(super) fn check_listen(config: &ServeConfig) -> anyhow::Result<()> {
 /// Logs a warning if `--trust-callers` exposes the service to other machines.
 pub(super) fn warn_about_access(config: &ServeConfig) {
     let listen = config.listen;
-    if config.trust_callers && !is_local(listen) {
+    if config.trust_callers && !is_loopback(listen) {
         tracing::warn!(%listen, "there is no access control: anyone who can connect to this address can do anything");
     }
 }
 
 /// Whether only this machine can reach the address.
-pub(super) fn is_local(address: SocketAddr) -> bool {
+pub(super) fn is_loopback(address: SocketAddr) -> bool {
     address.ip().to_canonical().is_loopback()
 }
 
 /// Returns the dealer's connection limit. The console, if enabled, has a separate limit of the same size.
 pub(super) fn max_connections(config: &ServeConfig) -> anyhow::Result<u32> {
     let database = config.postgres.database_connections + config.postgres.database_writers;
-    let (pool, listeners) = if config.console.is_some() { (POOL_FILES, 2) } else { (0, 1) };
-    fit_open_files(config.max_connections, u64::from(database) + pool, listeners)
+    let (pool, listeners) = if config.console.is_some() { (CONSOLE_POOL_FILES, 2) } else { (0, 1) };
+    cap_to_open_file_limit(config.max_connections, u64::from(database) + pool, listeners)
 }
 
 /// Raises the open file limit as far as the system allows, and returns the connection limit for each listener. The
@@ -112,12 +112,12 @@ pub(super) fn max_connections(config: &ServeConfig) -> anyhow::Result<u32> {
 ///
 /// # Errors
 /// If the open file limit leaves no room for a connection.
-pub(super) fn fit_open_files(configured: u32, reserved: u64, listeners: u64) -> anyhow::Result<u32> {
+pub(super) fn cap_to_open_file_limit(configured: u32, reserved: u64, listeners: u64) -> anyhow::Result<u32> {
     let limit = getrlimit(Resource::Nofile);
     // Ignore errors and keep the old limit, because some systems reject the maximum that they report.
     let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
     let Some(files) = getrlimit(Resource::Nofile).current else { return Ok(configured) };
-    let room = grpc::max_connections_for(files.saturating_sub(OTHER_FILES + reserved) / listeners);
+    let room = grpc::max_connections_for(files.saturating_sub(RESERVED_FILES + reserved) / listeners);
     ensure!(room > 0, "the limit of {files} open files is too low for any connection: raise it (ulimit -n)");
     let room = u32::try_from(room).unwrap_or(u32::MAX);
     if room < configured {

@@ -12,11 +12,11 @@ use clap::{Arg, Args, FromArgMatches};
 use serde_json::Value;
 use tokio::sync::oneshot;
 
-use super::{checks, listen, process, with_console};
+use super::{bind_listeners, checks, process, serve_console_until};
 use crate::cli::exit::{CLEAN, UNAVAILABLE};
 use crate::cli::output;
 use crate::cli::signals::{hangup_signal, stop_signal};
-use crate::config::{IdentityConfig, ServeConfig, origin, own_address};
+use crate::config::{IdentityConfig, ServeConfig, parse_listen_address, parse_origin};
 use crate::dealer::Dealer;
 use crate::evidence::{Signer, Verifier};
 use crate::fairness::SealingKey;
@@ -25,10 +25,10 @@ use crate::world::World;
 use crate::{grpc, telemetry};
 
 #[derive(Debug, Args)]
-#[command(mut_args = without_variable)]
+#[command(mut_args = without_env_var)]
 pub(in crate::cli) struct SandboxArgs {
     /// The address to listen on. Port 0 selects a free port.
-    #[arg(long, default_value = "127.0.0.1:0", value_name = "ADDR", value_parser = own_address)]
+    #[arg(long, default_value = "127.0.0.1:0", value_name = "ADDR", value_parser = parse_listen_address)]
     listen: SocketAddr,
 
     /// Stop when standard input closes. With a pipe from your tests, the sandbox then exits even if they are killed.
@@ -37,11 +37,11 @@ pub(in crate::cli) struct SandboxArgs {
 
     /// Serve the web console at this address, such as 127.0.0.1:8080. The printed JSON line then includes its URL as
     /// "console". Without --token-keys, the address must be a loopback address.
-    #[arg(long, value_name = "ADDR", value_parser = own_address)]
+    #[arg(long, value_name = "ADDR", value_parser = parse_listen_address)]
     console: Option<SocketAddr>,
 
     /// Accept gRPC-Web and JSON calls from pages with these origins, such as `http://localhost:5173`.
-    #[arg(long = "grpc-web-origin", value_name = "ORIGIN", value_delimiter = ',', value_parser = origin)]
+    #[arg(long = "grpc-web-origin", value_name = "ORIGIN", value_delimiter = ',', value_parser = parse_origin)]
     grpc_web_origins: Vec<String>,
 
     /// Allow a --listen address that other machines can reach, without --token-keys. Anyone who can connect can then do
@@ -62,14 +62,14 @@ pub(in crate::cli) struct SandboxArgs {
     config: Option<PathBuf>,
 }
 
-fn without_variable(arg: Arg) -> Arg {
+fn without_env_var(arg: Arg) -> Arg {
     arg.env(None)
 }
 
 impl SandboxArgs {
     /// Builds a `serve` configuration from these options, using the built-in defaults for all others.
     fn serve_config(&self) -> Result<ServeConfig, clap::Error> {
-        let serve = ServeConfig::augment_args(clap::Command::new("serve")).mut_args(without_variable);
+        let serve = ServeConfig::augment_args(clap::Command::new("serve")).mut_args(without_env_var);
         Ok(ServeConfig {
             listen: self.listen,
             console: self.console,
@@ -93,7 +93,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     // Install the signal handlers first. The database's temporary folder exists until the database is open, and a
     // signal must not kill the process before that folder is deleted.
     let (stop, hangup) = (stop_signal()?, hangup_signal()?);
-    let (incoming, address, console) = listen(&config, callers).await?;
+    let (incoming, address, console) = bind_listeners(&config, callers).await?;
     let (dealer, key) = temporary_dealer().await?;
     let url = console.as_ref().map(|console| format!(r#", "console": {}"#, Value::from(console.url.as_str())));
     say!(r#"{{"address": "{address}", "verifier_key": {}{}}}"#, Value::from(key.to_string()), url.unwrap_or_default());
@@ -101,10 +101,10 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     tokio::select! {
         () = stop => return Ok(CLEAN),
         () = hangup => return Ok(CLEAN),
-        () = stdin_closed(), if args.until_stdin_closes => return Ok(CLEAN),
+        () = wait_for_stdin_close(), if args.until_stdin_closes => return Ok(CLEAN),
         served = Box::pin(grpc::serve_calls(incoming, Arc::clone(&dealer), None, Box::pin(pending()))) => served?,
         () = dealer.run(pending()) => {}
-        () = with_console(console, vec![key], pending()) => {}
+        () = serve_console_until(console, vec![key], pending()) => {}
     }
     tracing::error!("a part of the sandbox has stopped unexpectedly");
     Ok(UNAVAILABLE)
@@ -123,7 +123,7 @@ async fn temporary_dealer() -> anyhow::Result<(Arc<Dealer>, Verifier)> {
 }
 
 /// Discards standard input, and returns when it is closed or fails.
-async fn stdin_closed() {
+async fn wait_for_stdin_close() {
     let (sender, closed) = oneshot::channel();
     // Use a plain thread: the read cannot be cancelled, so a tokio thread would block shutdown after a signal.
     thread::spawn(move || {

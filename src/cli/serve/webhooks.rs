@@ -15,7 +15,7 @@ use crate::webhooks::{Receiver, Render, Webhooks};
 use crate::world::World;
 
 /// Validates the webhook options, and reads each receiver's secrets.
-pub(super) fn receivers(config: &WebhooksConfig, proxy: Option<&Proxy>) -> anyhow::Result<Vec<Receiver>> {
+pub(super) fn build_receivers(config: &WebhooksConfig, proxy: Option<&Proxy>) -> anyhow::Result<Vec<Receiver>> {
     let timeout = Duration::from_millis(config.webhook_timeout_ms.into());
     let mut receivers = Vec::new();
     for (name, url, secret_file) in config.webhooks().map_err(anyhow::Error::msg)? {

@@ -5,13 +5,14 @@ use std::path::Path;
 use super::NoDatabase;
 
 /// Parameters that are accepted because they do not change the dealer's behaviour.
-const HARMLESS: [&str; 5] = ["mode=rwc", "cache=private", "cache=shared", "immutable=false", "immutable=0"];
+const NO_OP_PARAMETERS: [&str; 5] = ["mode=rwc", "cache=private", "cache=shared", "immutable=false", "immutable=0"];
 
 /// Returns the file path from the text after `sqlite:`, and rejects unsupported query parameters.
-pub(super) fn file(text: &str) -> Result<&str, NoDatabase> {
+pub(super) fn parse_sqlite_path(text: &str) -> Result<&str, NoDatabase> {
     // The first release treated the query as part of the file name. If such a file exists, use it: it holds real chips.
     let Some((path, query)) = split_query(text).filter(|_| !Path::new(text).exists()) else { return Ok(text) };
-    for parameter in query.split('&').filter(|parameter| !parameter.is_empty() && !HARMLESS.contains(parameter)) {
+    for parameter in query.split('&').filter(|parameter| !parameter.is_empty() && !NO_OP_PARAMETERS.contains(parameter))
+    {
         let why = match parameter.split_once('=').unwrap_or((parameter, "")) {
             ("mode", "rw") if Path::new(path).exists() => continue,
             ("mode", "rw") => "mode=rw needs a file that exists".to_owned(),

@@ -3,11 +3,11 @@
 
 use futures_util::future::BoxFuture;
 
-use super::typed;
-use crate::client::{Problem, ProblemKind, WrongField};
-use crate::console::html::refusals;
-use crate::console::http::{self, Answer, Params, Response};
-use crate::console::visit::Visit;
+use super::parse;
+use crate::client::{InvalidField, Problem, ProblemKind};
+use crate::console::context::PageContext;
+use crate::console::html::errors;
+use crate::console::http::{self, PageResult, Params, Response};
 
 pub struct Form {
     /// The last segment of the form's URL path.
@@ -20,9 +20,9 @@ pub struct Form {
     pub subject: Subject,
     pub fields: &'static [Field],
     /// Whether the form shows a confirmation page. Every form that moves chips does.
-    pub asks_first: bool,
+    pub needs_confirmation: bool,
     /// Calls the dealer. All values have been checked for well-formedness before this runs.
-    pub run: for<'a> fn(&'a Visit) -> BoxFuture<'a, Answer>,
+    pub run: for<'a> fn(&'a PageContext) -> BoxFuture<'a, PageResult>,
 }
 
 /// The kind of object that a form acts on.
@@ -49,17 +49,17 @@ pub enum Subject {
 pub struct Field {
     pub name: &'static str,
     pub label: &'static str,
-    pub kind: Kind,
+    pub kind: FieldKind,
     pub hint: &'static str,
     pub is_required: bool,
     /// Whether the field is in the collapsible "More" section.
-    pub is_more: bool,
+    pub is_advanced: bool,
     /// The dealer's error reasons that are shown next to this field.
     pub reasons: &'static [&'static str],
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub enum FieldKind {
     Text,
     /// A player ID, typed or picked from a list.
     Player,
@@ -75,38 +75,40 @@ pub enum Kind {
 }
 
 impl Field {
-    pub const fn optional(name: &'static str, label: &'static str, kind: Kind, hint: &'static str) -> Field {
-        Field { name, label, kind, hint, is_required: false, is_more: false, reasons: &[] }
+    pub const fn optional(name: &'static str, label: &'static str, kind: FieldKind, hint: &'static str) -> Field {
+        Field { name, label, kind, hint, is_required: false, is_advanced: false, reasons: &[] }
     }
 
-    pub const fn required(name: &'static str, label: &'static str, kind: Kind, hint: &'static str) -> Field {
+    pub const fn required(name: &'static str, label: &'static str, kind: FieldKind, hint: &'static str) -> Field {
         Field { is_required: true, ..Field::optional(name, label, kind, hint) }
     }
 
     /// Creates an optional field in the "More" section.
-    pub const fn more(name: &'static str, label: &'static str, kind: Kind, hint: &'static str) -> Field {
-        Field { is_more: true, ..Field::optional(name, label, kind, hint) }
+    pub const fn advanced(name: &'static str, label: &'static str, kind: FieldKind, hint: &'static str) -> Field {
+        Field { is_advanced: true, ..Field::optional(name, label, kind, hint) }
     }
 
-    pub const fn refused_with(self, reasons: &'static [&'static str]) -> Field {
+    pub const fn with_reasons(self, reasons: &'static [&'static str]) -> Field {
         Field { reasons, ..self }
     }
 
     /// Returns the error message for this field, if `problem` concerns it.
-    pub fn error(&self, problem: &Problem) -> Option<String> {
-        let own = problem.fields.iter().find(|wrong| wrong.path.starts_with(self.name));
-        let own = own.map(|wrong| refusals::of_field(problem, wrong));
-        own.or_else(|| self.reasons.contains(&problem.reason.as_str()).then(|| refusals::explain(problem)))
+    pub fn error_message(&self, problem: &Problem) -> Option<String> {
+        let message = problem.fields.iter().find(|wrong| wrong.path.starts_with(self.name));
+        let message = message.map(|wrong| errors::explain_field(problem, wrong));
+        message.or_else(|| self.reasons.contains(&problem.reason.as_str()).then(|| errors::explain(problem)))
     }
 
     fn check(&self, values: &Params) -> Option<&'static str> {
         match self.kind {
             _ if !values.has(self.name) => self.is_required.then_some("this field is required"),
-            Kind::Number if number(values, self.name).is_none() => {
+            FieldKind::Number if parse_number(values, self.name).is_none() => {
                 Some("expected a whole number without a point, such as 5, 1500 or 1,500")
             }
-            Kind::Number if self.is_required && number(values, self.name) == Some(0) => Some("expected more than 0"),
-            Kind::Seconds if seconds(values, self.name).is_none() => {
+            FieldKind::Number if self.is_required && parse_number(values, self.name) == Some(0) => {
+                Some("expected more than 0")
+            }
+            FieldKind::Seconds if parse_duration(values, self.name).is_none() => {
                 Some("expected a time without a comma, such as 30 s, 1.5 s, 1500 s, 5 min or 2 h")
             }
             _ => None,
@@ -116,39 +118,42 @@ impl Field {
 
 impl Form {
     /// Rejects missing and malformed values. The dealer validates everything else.
-    pub fn check(&self, values: &Params) -> Answer<()> {
+    pub fn check(&self, values: &Params) -> PageResult<()> {
         let wrong: Vec<_> = self.fields.iter().filter_map(|field| Some((field.name, field.check(values)?))).collect();
-        if wrong.is_empty() { Ok(()) } else { Err(refusal(&wrong)) }
+        if wrong.is_empty() { Ok(()) } else { Err(validation_error(&wrong)) }
     }
 }
 
-pub fn refusal(fields: &[(&str, &str)]) -> Problem {
-    let wrong =
-        |&(path, why): &(&str, &str)| WrongField { path: path.into(), description: why.into(), reason: String::new() };
+pub fn validation_error(fields: &[(&str, &str)]) -> Problem {
+    let wrong = |&(path, why): &(&str, &str)| InvalidField {
+        path: path.into(),
+        description: why.into(),
+        reason: String::new(),
+    };
     let fields = fields.iter().map(wrong).collect();
     Problem { fields, ..Problem::new(ProblemKind::Refused, "a field is wrong") }
 }
 
-pub fn number(values: &Params, name: &str) -> Option<i64> {
-    if name.ends_with("small_bet") { typed::small_bet(values.get(name)) } else { typed::whole(values.get(name)) }
+pub fn parse_number(values: &Params, name: &str) -> Option<i64> {
+    if name.ends_with("small_bet") { parse::small_bet(values.get(name)) } else { parse::whole_number(values.get(name)) }
 }
 
 /// Parses a field as an `i32`, or returns 0 if it is missing. An oversized value saturates, so that the dealer still
 /// rejects it.
-pub fn small_number(values: &Params, name: &str) -> i32 {
-    number(values, name).map_or(0, |number| number.try_into().unwrap_or(i32::MAX))
+pub fn parse_i32(values: &Params, name: &str) -> i32 {
+    parse_number(values, name).map_or(0, |number| number.try_into().unwrap_or(i32::MAX))
 }
 
-pub fn seconds(values: &Params, name: &str) -> Option<prost_types::Duration> {
-    typed::duration(values.get(name))
+pub fn parse_duration(values: &Params, name: &str) -> Option<prost_types::Duration> {
+    parse::duration(values.get(name))
 }
 
 /// Redirects to the page that shows the form's result, so that a reload does not submit the form again.
-pub fn done(visit: &Visit, path: &str, query: &[(&str, &str)]) -> Response {
-    let form = visit.path.rsplit('/').next().unwrap_or_default();
+pub fn redirect_to_result(page: &PageContext, path: &str, query: &[(&str, &str)]) -> Response {
+    let form = page.path.rsplit('/').next().unwrap_or_default();
     http::redirect(&http::url(path, &[query, &[("done", form)]].concat()))
 }
 
-pub fn done_at_table(visit: &Visit) -> Response {
-    done(visit, &format!("/tables/{}", visit.params.get("table_id")), &[])
+pub fn redirect_to_table(page: &PageContext) -> Response {
+    redirect_to_result(page, &format!("/tables/{}", page.params.get("table_id")), &[])
 }

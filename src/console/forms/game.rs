@@ -3,13 +3,13 @@
 use maud::{Markup, html};
 use prost_types::Duration;
 
-use super::form::{Field, Form, Kind, Subject, done, number, refusal};
-use super::settings::open_table;
-use super::subject::About;
+use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result, validation_error};
+use super::settings::create_table;
+use super::subject::SubjectDetails;
 use crate::client::{Problem, ProblemKind};
-use crate::console::html::{links, parts, refusals, words};
-use crate::console::http::{Answer, Params};
-use crate::console::visit::Visit;
+use crate::console::context::PageContext;
+use crate::console::html::{errors, format, links, widgets};
+use crate::console::http::{PageResult, Params};
 use crate::engine::{PlayerId, TableSettings};
 use crate::ledger::HOUSE;
 use crate::pb;
@@ -33,14 +33,24 @@ pub const START: Form = Form {
     method: "CreateTable",
     subject: Subject::Room,
     fields: &[
-        Field::required("players", "Players", Kind::Players, "Exactly as in the invitations, with spaces between."),
-        Field::required(STAKES, "Stakes", Kind::Text, "The small and the big bet."),
-        Field::required("chips", "Chips", Kind::Number, "What each player sits down with."),
-        Field::optional("rebuys", "Rebuys", Kind::Number, "How often each can take as many again without asking you."),
-        Field::optional(NAME, "Name", Kind::Text, "Of the table."),
+        Field::required(
+            "players",
+            "Players",
+            FieldKind::Players,
+            "Exactly as in the invitations, with spaces between.",
+        ),
+        Field::required(STAKES, "Stakes", FieldKind::Text, "The small and the big bet."),
+        Field::required("chips", "Chips", FieldKind::Number, "What each player sits down with."),
+        Field::optional(
+            "rebuys",
+            "Rebuys",
+            FieldKind::Number,
+            "How often each can take as many again without asking you.",
+        ),
+        Field::optional(NAME, "Name", FieldKind::Text, "Of the table."),
     ],
-    asks_first: true,
-    run: |visit| Box::pin(start(visit)),
+    needs_confirmation: true,
+    run: |visit| Box::pin(start_game(visit)),
 };
 
 struct Game {
@@ -51,62 +61,63 @@ struct Game {
     deposit: i64,
 }
 
-pub fn fill(visit: &Visit, values: &mut Params) {
-    let name = visit.today().strftime("Game of %B %-d").to_string();
-    for (field, usual) in [(STAKES, "20/40"), ("chips", "1,000"), ("rebuys", "2"), (NAME, &name)] {
+pub fn fill_defaults(page: &PageContext, values: &mut Params) {
+    let name = page.today().strftime("Game of %B %-d").to_string();
+    for (field, default_value) in [(STAKES, "20/40"), ("chips", "1,000"), ("rebuys", "2"), (NAME, &name)] {
         if !values.has(field) {
-            values.set(field, usual);
+            values.set(field, default_value);
         }
     }
 }
 
 /// Validates the game before the confirmation page is shown, and adds the deposit to that page.
-pub fn describe(values: &Params, about: &mut About) {
-    about.heading = Some("New game");
-    match read(values) {
+pub fn add_preview(values: &Params, details: &mut SubjectDetails) {
+    details.heading = Some("New game");
+    match parse_game(values) {
         Ok(game) if values.has("request_id") && !values.has("stage") => {
-            about.facts.push(("Deposit for each player", parts::amount(game.deposit)));
+            details.facts.push(("Deposit for each player", widgets::amount(game.deposit)));
         }
-        game => about.problem = game.err(),
+        game => details.problem = game.err(),
     }
 }
 
 /// Returns a warning if any of the players is already a guest at an open table. The host's link always leads to this
 /// form, even in the middle of a game.
-pub async fn already_open(visit: &Visit) -> Option<Markup> {
-    let players = players(visit.params.get("players")).ok()?;
-    let newest = call!(visit, tables.list_tables(pb::ListTablesRequest::default())).ok()?.tables;
+pub async fn open_table_warning(page: &PageContext) -> Option<Markup> {
+    let players = parse_players(page.params.get("players")).ok()?;
+    let newest = call!(page, tables.list_tables(pb::ListTablesRequest::default())).ok()?.tables;
     let table = newest.iter().find(|table| {
         let guests = table.settings.as_ref().and_then(|settings| settings.guests.as_ref());
         let is_theirs = guests.is_some_and(|guests| guests.player_ids.iter().any(|guest| players.contains(guest)));
-        is_theirs && !table.closing && table.table_id != visit.params.get("request_id")
+        is_theirs && !table.closing && table.table_id != page.params.get("request_id")
     })?;
-    let link = links::table(visit, &table.table_id, &words::table_name(&table.table_id, table.settings.as_ref()));
+    let link = links::table(page, &table.table_id, &format::table_name(&table.table_id, table.settings.as_ref()));
     Some(html! {
         (link) " is still open for some of these players. A new game gives them a second table, and more chips."
     })
 }
 
-fn read(values: &Params) -> Answer<Game> {
+fn parse_game(values: &Params) -> PageResult<Game> {
     START.check(values)?;
-    let [small_bet, chips, rebuys] = [STAKES, "chips", "rebuys"].map(|name| number(values, name).unwrap_or_default());
-    let players = players(values.get("players")).map_err(|why| refusal(&[("players", &why)]))?;
+    let [small_bet, chips, rebuys] =
+        [STAKES, "chips", "rebuys"].map(|name| parse_number(values, name).unwrap_or_default());
+    let players = parse_players(values.get("players")).map_err(|why| validation_error(&[("players", &why)]))?;
     let big_bet = small_bet.saturating_mul(2);
     let (field, why) = if small_bet < MIN_SMALL_BET {
         (STAKES, format!("expected a small bet of at least {MIN_SMALL_BET} and its double, such as 20/40"))
     } else if chips < big_bet {
-        ("chips", format!("expected at least one big bet: {}", words::number(big_bet)))
+        ("chips", format!("expected at least one big bet: {}", format::number(big_bet)))
     } else if chips > MAX_CHIPS {
-        ("chips", format!("expected at most {}", words::number(MAX_CHIPS)))
+        ("chips", format!("expected at most {}", format::number(MAX_CHIPS)))
     } else if rebuys > MAX_REBUYS {
         ("rebuys", format!("expected at most {MAX_REBUYS}"))
     } else {
         return Ok(Game { players, small_bet, chips, deposit: chips * (1 + rebuys) });
     };
-    Err(refusal(&[(field, &why)]))
+    Err(validation_error(&[(field, &why)]))
 }
 
-fn players(typed: &str) -> Result<Vec<String>, String> {
+fn parse_players(typed: &str) -> Result<Vec<String>, String> {
     let names: Vec<String> = typed.replace(',', " ").split_whitespace().map(str::to_owned).collect();
     if !(1..=MAX_PLAYERS).contains(&names.len()) {
         return Err(format!("expected 1 to {MAX_PLAYERS} names, as in: ann bob"));
@@ -125,10 +136,10 @@ fn players(typed: &str) -> Result<Vec<String>, String> {
 
 /// Creates the table and then deposits the chips, so that no chips have moved if the dealer rejects the table. Request
 /// IDs are scoped to one table or wallet, so all calls can share the form's ID.
-async fn start(visit: &Visit) -> Answer {
-    let game = read(&visit.params)?;
+async fn start_game(page: &PageContext) -> PageResult {
+    let game = parse_game(&page.params)?;
     let settings = pb::TableSettings {
-        display_name: visit.param(NAME),
+        display_name: page.param(NAME),
         stakes: Some(pb::Stakes { small_bet: game.small_bet, ..Default::default() }),
         rules: Some(pb::HouseRules { preset: pb::RulesPreset::FullTilt.into(), ..Default::default() }),
         rake: Some(pb::Rake { none: true, ..Default::default() }),
@@ -139,7 +150,7 @@ async fn start(visit: &Visit) -> Answer {
         guests: Some(pb::Guests { player_ids: game.players.clone() }),
         ..Default::default()
     };
-    let id = open_table(visit, settings).await?;
+    let id = create_table(page, settings).await?;
     for (index, player) in game.players.iter().enumerate() {
         let request = pb::DepositRequest {
             player_id: player.clone(),
@@ -148,18 +159,18 @@ async fn start(visit: &Visit) -> Answer {
             reference: "New game".to_owned(),
             ..Default::default()
         };
-        call!(visit, wallets.deposit(request)).map_err(|why| unfinished(why, &game.players[index..]))?;
+        call!(page, wallets.deposit(request)).map_err(|why| partial_failure_error(why, &game.players[index..]))?;
     }
-    Ok(done(visit, &format!("/tables/{id}"), &[]))
+    Ok(redirect_to_result(page, &format!("/tables/{id}"), &[]))
 }
 
 /// Rewrites a rejected deposit's error to say that the table exists and who still lacks chips. Without this, a
 /// rejection would suggest that nothing was done.
-fn unfinished(why: Problem, players: &[String]) -> Problem {
+fn partial_failure_error(why: Problem, players: &[String]) -> Problem {
     if !matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) || why.reason == "REQUEST_ID_REUSED" {
         return why;
     }
-    let (players, cause) = (players.join(", "), refusals::explain(&why));
+    let (players, cause) = (players.join(", "), errors::explain(&why));
     let message = format!(
         "the table is open, but these players got no chips yet: {players}. {cause} To finish, correct that and send \
          this form again, unchanged"

@@ -1,21 +1,21 @@
 //! Forms that send commands to the dealer. A form gets its request ID when it is first shown, and keeps it through the
 //! confirmation page and any errors. A double click, a reload or a retry therefore never repeats a command.
 
-mod draw;
 mod form;
 mod game;
 mod hands;
+mod parse;
+mod render;
 mod seats;
 mod settings;
 mod staff;
 mod subject;
-mod typed;
 mod wallets;
 
 use form::{Form, Subject};
 
-use super::http::{self, Answer};
-use super::visit::Visit;
+use super::context::PageContext;
+use super::http::{self, PageResult};
 use crate::client::ProblemKind;
 
 const FORMS: [&Form; 18] = [
@@ -39,58 +39,58 @@ const FORMS: [&Form; 18] = [
     &staff::RESUME,
 ];
 
-fn find(visit: &Visit, name: &str) -> Answer<&'static Form> {
+fn find_form(page: &PageContext, name: &str) -> PageResult<&'static Form> {
     let form = FORMS.into_iter().find(|form| form.name == name).ok_or_else(http::not_found)?;
-    let form = staff::variant(visit, seats::variant(visit, &visit.params, form));
+    let form = staff::select_variant(page, seats::select_variant(page, &page.params, form));
     if name == game::START.name {
-        visit.require("Deposit")?;
+        page.require("Deposit")?;
     }
-    visit.require(form.method).map(|()| form)
+    page.require(form.method).map(|()| form)
 }
 
-async fn about(visit: &Visit, form: &Form) -> Answer<subject::About> {
-    let mut about = subject::read(visit, form).await?;
+async fn load_details(page: &PageContext, form: &Form) -> PageResult<subject::SubjectDetails> {
+    let mut details = subject::load(page, form).await?;
     if form.name == game::START.name {
-        game::describe(&visit.params, &mut about);
-        about.warning = game::already_open(visit).await;
+        game::add_preview(&page.params, &mut details);
+        details.warning = game::open_table_warning(page).await;
     }
     if form.subject == Subject::Player {
-        staff::describe_case(visit, form, &mut about).await?;
+        staff::describe_case(page, form, &mut details).await?;
     }
-    Ok(about)
+    Ok(details)
 }
 
-pub(super) async fn show(visit: &Visit, name: &str) -> Answer {
-    let (form, mut values) = (find(visit, name)?, visit.params.clone());
-    if let Some(redirect) = staff::redirect_to_only_case(visit, form).await? {
+pub(super) async fn show(page: &PageContext, name: &str) -> PageResult {
+    let (form, mut values) = (find_form(page, name)?, page.params.clone());
+    if let Some(redirect) = staff::redirect_to_only_case(page, form).await? {
         return Ok(redirect);
     }
-    let about = about(visit, form).await?;
-    values.set("request_id", visit.id.clone());
+    let details = load_details(page, form).await?;
+    values.set("request_id", page.id.clone());
     match form.method {
-        _ if name == game::START.name => game::fill(visit, &mut values),
-        "CreateTable" | "UpdateTable" => settings::fill(&mut values, about.settings.as_ref()),
-        "OpenDeck" => values.set("opened_by", visit.caller.caller_name.clone()),
-        "TakeSeat" => seats::fill(visit, &mut values, about.settings.as_ref()),
+        _ if name == game::START.name => game::fill_defaults(page, &mut values),
+        "CreateTable" | "UpdateTable" => settings::fill_settings(&mut values, details.settings.as_ref()),
+        "OpenDeck" => values.set("opened_by", page.caller.caller_name.clone()),
+        "TakeSeat" => seats::fill_sitting_out(page, &mut values, details.settings.as_ref()),
         _ => {}
     }
-    let form = seats::variant(visit, &values, form);
-    Ok(draw::fields(visit, form, &about, &values, None))
+    let form = seats::select_variant(page, &values, form);
+    Ok(render::input_page(page, form, &details, &values, None))
 }
 
-pub(super) async fn submit(visit: &Visit, name: &str) -> Answer {
-    let (form, values) = (find(visit, name)?, &visit.params);
+pub(super) async fn submit(page: &PageContext, name: &str) -> PageResult {
+    let (form, values) = (find_form(page, name)?, &page.params);
     let stage = values.get("stage");
     let mut problem = form.check(values).err();
     if problem.is_none() && stage == "confirmed" {
-        match (form.run)(visit).await {
+        match (form.run)(page).await {
             Err(why) if matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) => problem = Some(why),
-            answer => return answer,
+            result => return result,
         }
     }
-    let about = about(visit, form).await?;
-    Ok(match problem.as_ref().or(about.problem.as_ref()) {
-        None if stage != "edit" => draw::question(visit, form, &about, values),
-        problem => draw::fields(visit, form, &about, values, problem),
+    let details = load_details(page, form).await?;
+    Ok(match problem.as_ref().or(details.problem.as_ref()) {
+        None if stage != "edit" => render::confirmation_page(page, form, &details, values),
+        problem => render::input_page(page, form, &details, values, problem),
     })
 }

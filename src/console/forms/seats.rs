@@ -1,23 +1,30 @@
 //! Forms that move chips between wallets and seats.
 
-use super::form::{Field, Form, Kind, Subject, done, done_at_table, number, refusal, small_number};
+use super::form::{
+    Field, FieldKind, Form, Subject, parse_i32, parse_number, redirect_to_result, redirect_to_table, validation_error,
+};
 use super::subject;
 use crate::console::Access;
-use crate::console::http::{Answer, Params};
-use crate::console::visit::Visit;
+use crate::console::context::PageContext;
+use crate::console::http::{PageResult, Params};
 use crate::identity::Role;
 use crate::pb;
 
-const WRONG_AMOUNT: &[&str] = &["BUY_IN_OUT_OF_RANGE", "BALANCE_TOO_LOW", "CHIP_LIMIT_REACHED"];
+const AMOUNT_ERRORS: &[&str] = &["BUY_IN_OUT_OF_RANGE", "BALANCE_TOO_LOW", "CHIP_LIMIT_REACHED"];
 
-const PLAYER: Field = Field::required("player_id", "Player", Kind::Player, "Pick one, or type their id.")
-    .refused_with(&["ALREADY_SEATED"]);
-const BUY_IN: Field = Field::required("buy_in", "Buy-in", Kind::Number, "In chips.").refused_with(WRONG_AMOUNT);
-const PLACE: Field =
-    Field::optional("seat", "Seat", Kind::Number, "Empty: the first free one.").refused_with(&["SEAT_TAKEN"]);
-const NAME: Field = Field::optional("display_name", "Name", Kind::Text, "Optional. It stays in the records for ever.");
-const DEAL_IN: Field =
-    Field::optional("deal_in", "Deal them in at once", Kind::Checkbox, "They pay antes even if they are not there.");
+const PLAYER: Field = Field::required("player_id", "Player", FieldKind::Player, "Pick one, or type their id.")
+    .with_reasons(&["ALREADY_SEATED"]);
+const BUY_IN: Field = Field::required("buy_in", "Buy-in", FieldKind::Number, "In chips.").with_reasons(AMOUNT_ERRORS);
+const SEAT_NUMBER: Field =
+    Field::optional("seat", "Seat", FieldKind::Number, "Empty: the first free one.").with_reasons(&["SEAT_TAKEN"]);
+const NAME: Field =
+    Field::optional("display_name", "Name", FieldKind::Text, "Optional. It stays in the records for ever.");
+const DEAL_IN: Field = Field::optional(
+    "deal_in",
+    "Deal them in at once",
+    FieldKind::Checkbox,
+    "They pay antes even if they are not there.",
+);
 
 pub const SEAT: Form = Form {
     name: "seat",
@@ -25,21 +32,21 @@ pub const SEAT: Form = Form {
     effect: "Moves the buy-in from the player's wallet to a seat. They are dealt in from the next hand.",
     method: "TakeSeat",
     subject: Subject::BuyIn,
-    fields: &[PLAYER, BUY_IN, PLACE, NAME],
-    asks_first: true,
-    run: |visit| Box::pin(seat(visit)),
+    fields: &[PLAYER, BUY_IN, SEAT_NUMBER, NAME],
+    needs_confirmation: true,
+    run: |visit| Box::pin(take_seat(visit)),
 };
 
 const SEAT_SITTING_OUT: Form = Form {
     effect: "Moves the buy-in from the player's wallet to a seat. Unless you deal them in at once, they sit out and \
              pay no antes until they press “Sit in”.",
-    fields: &[PLAYER, BUY_IN, PLACE, NAME, DEAL_IN],
+    fields: &[PLAYER, BUY_IN, SEAT_NUMBER, NAME, DEAL_IN],
     ..SEAT
 };
 
 const OWN_SEAT: Form = Form {
     effect: "Moves the buy-in from your wallet to a seat. You are dealt in from the next hand.",
-    fields: &[BUY_IN, PLACE, NAME],
+    fields: &[BUY_IN, SEAT_NUMBER, NAME],
     ..SEAT
 };
 
@@ -49,12 +56,12 @@ pub const ADD_CHIPS: Form = Form {
     effect: "Moves more chips from the player's wallet to their seat.",
     method: "AddChips",
     subject: Subject::Seat,
-    fields: &[Field::required("amount", "Amount", Kind::Number, "In chips.").refused_with(WRONG_AMOUNT)],
-    asks_first: true,
+    fields: &[Field::required("amount", "Amount", FieldKind::Number, "In chips.").with_reasons(AMOUNT_ERRORS)],
+    needs_confirmation: true,
     run: |visit| Box::pin(add_chips(visit)),
 };
 
-const OWN_CHIPS: Form =
+const ADD_OWN_CHIPS: Form =
     Form { effect: "Moves more chips from your wallet to your seat.", subject: Subject::BuyIn, ..ADD_CHIPS };
 
 pub const REMOVE: Form = Form {
@@ -64,14 +71,14 @@ pub const REMOVE: Form = Form {
     method: "LeaveSeat",
     subject: Subject::Seat,
     fields: &[],
-    asks_first: true,
-    run: |visit| Box::pin(remove(visit, false)),
+    needs_confirmation: true,
+    run: |visit| Box::pin(leave_seat(visit, false)),
 };
 
 /// Replaces [`REMOVE`] for visitors who may not act for the player.
 const REMOVE_AFTER_PLAY: Form = Form {
     effect: "The player's chips go to their wallet. A player who is in a hand first plays it to its end.",
-    run: |visit| Box::pin(remove(visit, true)),
+    run: |visit| Box::pin(leave_seat(visit, true)),
     ..REMOVE
 };
 
@@ -89,66 +96,68 @@ pub const CLOSE: Form = Form {
     method: "CloseTable",
     subject: Subject::Table,
     fields: &[],
-    asks_first: true,
-    run: |visit| Box::pin(close(visit)),
+    needs_confirmation: true,
+    run: |visit| Box::pin(close_table(visit)),
 };
 
 /// Returns the variant of `form` that suits the visitor's role and the form's values.
-pub fn variant(visit: &Visit, values: &Params, form: &'static Form) -> &'static Form {
+pub fn select_variant(page: &PageContext, values: &Params, form: &'static Form) -> &'static Form {
     match form.name {
-        "seat" if visit.is(Role::Player) => &OWN_SEAT,
+        "seat" if page.has_role(Role::Player) => &OWN_SEAT,
         "seat" if values.has("sitting_out") => &SEAT_SITTING_OUT,
         "seat" => &SEAT,
-        "add-chips" if visit.is(Role::Player) => &OWN_CHIPS,
-        "remove" if visit.is(Role::Player) => &LEAVE,
-        "remove" if !visit.may("Act") => &REMOVE_AFTER_PLAY,
+        "add-chips" if page.has_role(Role::Player) => &ADD_OWN_CHIPS,
+        "remove" if page.has_role(Role::Player) => &LEAVE,
+        "remove" if !page.may_call("Act") => &REMOVE_AFTER_PLAY,
         _ => form,
     }
 }
 
 /// Sets whether the newly seated player starts by sitting out. This requires tokens, because without them the player
 /// could not sign in to sit in.
-pub fn fill(visit: &Visit, values: &mut Params, table: Option<&pb::TableSettings>) {
+pub fn fill_sitting_out(page: &PageContext, values: &mut Params, table: Option<&pb::TableSettings>) {
     let is_cash = table.is_some_and(|table| table.tournament.is_none());
-    let sits_out = is_cash && visit.console.access == Access::Tokens && !visit.is(Role::Player);
+    let sits_out = is_cash && page.console.access == Access::Tokens && !page.has_role(Role::Player);
     values.set("sitting_out", if sits_out { "on" } else { "" });
 }
 
-fn ids(visit: &Visit) -> [String; 3] {
-    [visit.param("table_id"), subject::player(visit), visit.param("request_id")]
+fn command_ids(page: &PageContext) -> [String; 3] {
+    [page.param("table_id"), subject::form_player_id(page), page.param("request_id")]
 }
 
-async fn seat(visit: &Visit) -> Answer {
-    let ([table_id, player_id, request_id], display_name) = (ids(visit), visit.param("display_name"));
-    let (buy_in, seat) = (number(&visit.params, "buy_in").unwrap_or_default(), small_number(&visit.params, "seat"));
-    let sitting_out = visit.params.has("sitting_out") && !visit.params.has("deal_in");
+async fn take_seat(page: &PageContext) -> PageResult {
+    let ([table_id, player_id, request_id], display_name) = (command_ids(page), page.param("display_name"));
+    let (buy_in, seat) = (parse_number(&page.params, "buy_in").unwrap_or_default(), parse_i32(&page.params, "seat"));
+    let sitting_out = page.params.has("sitting_out") && !page.params.has("deal_in");
     let request = pb::TakeSeatRequest { table_id, player_id, buy_in, seat, request_id, display_name, sitting_out };
-    match call!(visit, tables.take_seat(request)) {
-        Err(problem) if sitting_out && problem.reason == "UPGRADE_NOT_FINISHED" => {
-            Err(refusal(&[(DEAL_IN.name, "this must be ticked until an operator runs `razz-dealer migrate --finish`")]))
-        }
-        answer => answer.map(|_| done_at_table(visit)),
+    match call!(page, tables.take_seat(request)) {
+        Err(problem) if sitting_out && problem.reason == "UPGRADE_NOT_FINISHED" => Err(validation_error(&[(
+            DEAL_IN.name,
+            "this must be ticked until an operator runs `razz-dealer migrate --finish`",
+        )])),
+        result => result.map(|_| redirect_to_table(page)),
     }
 }
 
-async fn add_chips(visit: &Visit) -> Answer {
-    let ([table_id, player_id, request_id], amount) = (ids(visit), number(&visit.params, "amount").unwrap_or_default());
+async fn add_chips(page: &PageContext) -> PageResult {
+    let ([table_id, player_id, request_id], amount) =
+        (command_ids(page), parse_number(&page.params, "amount").unwrap_or_default());
     let request = pb::AddChipsRequest { table_id, player_id, amount, request_id };
-    call!(visit, tables.add_chips(request)).map(|_| done_at_table(visit))
+    call!(page, tables.add_chips(request)).map(|_| redirect_to_table(page))
 }
 
-async fn remove(visit: &Visit, play_on: bool) -> Answer {
-    let [table_id, player_id, request_id] = ids(visit);
+async fn leave_seat(page: &PageContext, play_on: bool) -> PageResult {
+    let [table_id, player_id, request_id] = command_ids(page);
     let request = pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: !play_on, play_on };
-    let guests = call!(visit, tables.leave_seat(request))?.table.and_then(|table| table.settings?.guests);
+    let guests = call!(page, tables.leave_seat(request))?.table.and_then(|table| table.settings?.guests);
     // After leaving, a player who is not a guest can no longer see the private table, so redirect to the room.
-    let is_stranger =
-        visit.is(Role::Player) && guests.is_some_and(|it| !it.player_ids.contains(&visit.caller.player_id));
-    Ok(if is_stranger { done(visit, "/", &[]) } else { done_at_table(visit) })
+    let loses_access =
+        page.has_role(Role::Player) && guests.is_some_and(|it| !it.player_ids.contains(&page.caller.player_id));
+    Ok(if loses_access { redirect_to_result(page, "/", &[]) } else { redirect_to_table(page) })
 }
 
-async fn close(visit: &Visit) -> Answer {
-    let [table_id, _, request_id] = ids(visit);
+async fn close_table(page: &PageContext) -> PageResult {
+    let [table_id, _, request_id] = command_ids(page);
     let request = pb::CloseTableRequest { table_id, request_id, after_hand: true };
-    call!(visit, tables.close_table(request)).map(|_| done_at_table(visit))
+    call!(page, tables.close_table(request)).map(|_| redirect_to_table(page))
 }

@@ -1,11 +1,14 @@
 //! Forms that create a table and change its settings.
 
-use super::form::Kind::{Checkbox, Choice, Currency, Number, Players, Seconds, Text};
-use super::form::{Field, Form, Subject, done, done_at_table, number, refusal, seconds, small_number};
-use super::typed;
+use super::form::FieldKind::{Checkbox, Choice, Currency, Number, Players, Seconds, Text};
+use super::form::{
+    Field, Form, Subject, parse_duration, parse_i32, parse_number, redirect_to_result, redirect_to_table,
+    validation_error,
+};
+use super::parse;
 use crate::client::{Problem, ProblemKind};
-use crate::console::http::{self, Answer, Params};
-use crate::console::visit::Visit;
+use crate::console::context::PageContext;
+use crate::console::http::{self, PageResult, Params};
 use crate::pb;
 
 const PRESETS: &[(&str, &str)] = &[
@@ -28,31 +31,31 @@ const FIELDS: &[Field] = &[
     Field::optional("settings.seat_count", "Seats", Number, "From 2 to 8. Empty: as many as possible."),
     Field::optional("settings.time_to_act", "Time to act", Seconds, "Such as 30 s or 2 min. Empty: no clock."),
     Field::optional("settings.self_service", "Self-service", Checkbox, "Players sit down and add chips themselves."),
-    Field::more(PRIVATE, "Private", Checkbox, "Only staff, guests and seated players see the table."),
-    Field::more(GUESTS, "Guests", Players, "Of a private table. Up to 100, with spaces between them."),
+    Field::advanced(PRIVATE, "Private", Checkbox, "Only staff, guests and seated players see the table."),
+    Field::advanced(GUESTS, "Guests", Players, "Of a private table. Up to 100, with spaces between them."),
     Field {
         is_required: true,
-        ..Field::more("settings.rules", "Rules", Choice(PRESETS), "If in doubt, take Full Tilt.")
+        ..Field::advanced("settings.rules", "Rules", Choice(PRESETS), "If in doubt, take Full Tilt.")
     },
-    Field::more("settings.stakes.ante", "Ante", Number, "Empty: as usual under these rules."),
-    Field::more("settings.stakes.bring_in", "Bring-in", Number, "Empty: as usual under these rules."),
-    Field::more("settings.rake.amount", "Rake", Number, "Chips for each step. Empty: no rake."),
-    Field::more("settings.rake.step", "Rake step", Number, "A rake of 1 with a step of 20 is 5%."),
-    Field::more("settings.rake.caps", "Rake cap", Text, "Such as 30, or by players: 2=10 3=20."),
-    Field::more("settings.min_buy_in", "Smallest buy-in", Number, "Empty: one chip."),
-    Field::more("settings.max_buy_in", "Largest buy-in", Number, "Empty: no limit."),
-    Field::more("settings.sit_out_limit", "Limit for sitting out", Seconds, "Such as 10 min. Empty: none."),
-    Field::more("settings.time_bank", "Time bank", Seconds, "Such as 2 min. Empty: none."),
-    Field::more("settings.cut_time", "Time to cut", Seconds, CUT_HINT),
-    Field::more("settings.deal_after", "Pause between hands", Seconds, "Such as 5 s. Empty: staff click Deal."),
-    Field::more("settings.spectator_delay", "Delay for spectators", Seconds, "Such as 2 min. Empty: none."),
-    Field::more("settings.rake.none_on_third_street", "No rake on third street", Checkbox, "If a hand ends there."),
+    Field::advanced("settings.stakes.ante", "Ante", Number, "Empty: as usual under these rules."),
+    Field::advanced("settings.stakes.bring_in", "Bring-in", Number, "Empty: as usual under these rules."),
+    Field::advanced("settings.rake.amount", "Rake", Number, "Chips for each step. Empty: no rake."),
+    Field::advanced("settings.rake.step", "Rake step", Number, "A rake of 1 with a step of 20 is 5%."),
+    Field::advanced("settings.rake.caps", "Rake cap", Text, "Such as 30, or by players: 2=10 3=20."),
+    Field::advanced("settings.min_buy_in", "Smallest buy-in", Number, "Empty: one chip."),
+    Field::advanced("settings.max_buy_in", "Largest buy-in", Number, "Empty: no limit."),
+    Field::advanced("settings.sit_out_limit", "Limit for sitting out", Seconds, "Such as 10 min. Empty: none."),
+    Field::advanced("settings.time_bank", "Time bank", Seconds, "Such as 2 min. Empty: none."),
+    Field::advanced("settings.cut_time", "Time to cut", Seconds, CUT_HINT),
+    Field::advanced("settings.deal_after", "Pause between hands", Seconds, "Such as 5 s. Empty: staff click Deal."),
+    Field::advanced("settings.spectator_delay", "Delay for spectators", Seconds, "Such as 2 min. Empty: none."),
+    Field::advanced("settings.rake.none_on_third_street", "No rake on third street", Checkbox, "If a hand ends there."),
     // Keep this field last: the currency cannot be changed, so `CHANGE` omits the last field.
-    Field::more("settings.currency", "Currency", Currency, "Empty: the default. It never changes."),
+    Field::advanced("settings.currency", "Currency", Currency, "Empty: the default. It never changes."),
 ];
 
 /// The initial values of the form for a new table.
-const USUAL: [(&str, &str); 3] = [("stakes.small_bet", "20"), ("time_to_act", "30 s"), ("deal_after", "5 s")];
+const DEFAULTS: [(&str, &str); 3] = [("stakes.small_bet", "20"), ("time_to_act", "30 s"), ("deal_after", "5 s")];
 
 pub const CREATE: Form = Form {
     name: "create-table",
@@ -61,8 +64,8 @@ pub const CREATE: Form = Form {
     method: "CreateTable",
     subject: Subject::Room,
     fields: FIELDS,
-    asks_first: false,
-    run: |visit| Box::pin(create(visit)),
+    needs_confirmation: false,
+    run: |visit| Box::pin(submit_create(visit)),
 };
 
 pub const CHANGE: Form = Form {
@@ -72,25 +75,25 @@ pub const CHANGE: Form = Form {
     method: "UpdateTable",
     subject: Subject::Table,
     fields: FIELDS.split_at(FIELDS.len() - 1).0,
-    asks_first: false,
-    run: |visit| Box::pin(change(visit)),
+    needs_confirmation: false,
+    run: |visit| Box::pin(submit_change(visit)),
 };
 
-async fn create(visit: &Visit) -> Answer {
-    let id = open_table(visit, read(&visit.params)?).await?;
-    Ok(done(visit, &format!("/tables/{id}"), &[]))
+async fn submit_create(page: &PageContext) -> PageResult {
+    let id = create_table(page, parse_settings(&page.params)?).await?;
+    Ok(redirect_to_result(page, &format!("/tables/{id}"), &[]))
 }
 
 /// Creates the table and returns its ID. The ID is the form's request ID, so a retry cannot create a second table.
-pub async fn open_table(visit: &Visit, settings: pb::TableSettings) -> Answer<String> {
-    let id = visit.param("request_id");
-    let is_new = |settings: &pb::TableSettings| settings.self_service || settings.guests.is_some();
-    let needs_new = is_new(&settings);
+pub async fn create_table(page: &PageContext, settings: pb::TableSettings) -> PageResult<String> {
+    let id = page.param("request_id");
+    let uses_new_settings = |settings: &pb::TableSettings| settings.self_service || settings.guests.is_some();
+    let needs_newer_dealer = uses_new_settings(&settings);
     let request = pb::CreateTableRequest { table_id: id.clone(), settings: Some(settings), request_id: id.clone() };
-    let made = call!(visit, tables.create_table(request))?.table.unwrap_or_default();
+    let created = call!(page, tables.create_table(request))?.table.unwrap_or_default();
     // An older dealer ignores these settings, so check that they were applied. Check only at the table's first record,
     // because staff may have changed them afterwards.
-    if needs_new && made.seq <= 1 && !made.settings.as_ref().is_some_and(is_new) {
+    if needs_newer_dealer && created.seq <= 1 && !created.settings.as_ref().is_some_and(uses_new_settings) {
         let why = "the table is open, but it is public and has no self-service: those need a newer dealer";
         return Err(Problem::new(ProblemKind::Refused, why));
     }
@@ -99,79 +102,83 @@ pub async fn open_table(visit: &Visit, settings: pb::TableSettings) -> Answer<St
 
 /// Updates only the settings that differ from the form's initial values. This preserves a colleague's concurrent
 /// change, and any house rules that the form does not show.
-async fn change(visit: &Visit) -> Answer {
-    let before = Params::parse(visit.params.get("before").as_bytes());
-    let changed = FIELDS.iter().filter(|field| visit.params.get(field.name) != before.get(field.name));
+async fn submit_change(page: &PageContext) -> PageResult {
+    let before = Params::parse(page.params.get("before").as_bytes());
+    let changed = FIELDS.iter().filter(|field| page.params.get(field.name) != before.get(field.name));
     let changed = changed.map(|field| if field.name == PRIVATE { GUESTS } else { field.name });
     let mut paths: Vec<String> = changed.filter_map(|name| name.split('.').nth(1)).map(str::to_owned).collect();
     paths.sort();
     paths.dedup();
     if !paths.is_empty() {
         let request = pb::UpdateTableRequest {
-            table_id: visit.param("table_id"),
-            settings: Some(read(&visit.params)?),
+            table_id: page.param("table_id"),
+            settings: Some(parse_settings(&page.params)?),
             update_mask: Some(prost_types::FieldMask { paths }),
-            request_id: visit.param("request_id"),
+            request_id: page.param("request_id"),
         };
-        call!(visit, tables.update_table(request))?;
+        call!(page, tables.update_table(request))?;
     }
-    Ok(done_at_table(visit))
+    Ok(redirect_to_table(page))
 }
 
-fn read(values: &Params) -> Answer<pb::TableSettings> {
-    let chips = |name| number(values, name).unwrap_or_default();
+fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
+    let chips = |name| parse_number(values, name).unwrap_or_default();
     let wrong_caps =
-        || refusal(&[("settings.rake.caps", "expected one amount, or players and amounts as in 2=10 3=20")]);
+        || validation_error(&[("settings.rake.caps", "expected one amount, or players and amounts as in 2=10 3=20")]);
     let rake = pb::Rake {
         none: false,
         amount: chips("settings.rake.amount"),
         step: chips("settings.rake.step"),
-        caps: caps(values.get("settings.rake.caps")).ok_or_else(wrong_caps)?,
+        caps: parse_rake_caps(values.get("settings.rake.caps")).ok_or_else(wrong_caps)?,
         none_on_third_street: values.has("settings.rake.none_on_third_street"),
     };
     if rake.amount > 0 && rake.step == 0 {
-        return Err(refusal(&[("settings.rake.step", "a rake needs a step, such as 20")]));
+        return Err(validation_error(&[("settings.rake.step", "a rake needs a step, such as 20")]));
     }
     let preset = pb::RulesPreset::from_str_name(values.get("settings.rules")).unwrap_or_default().into();
     Ok(pb::TableSettings {
         display_name: values.get("settings.display_name").to_owned(),
         stakes: Some(pb::Stakes {
             small_bet: chips("settings.stakes.small_bet"),
-            ante: number(values, "settings.stakes.ante"),
+            ante: parse_number(values, "settings.stakes.ante"),
             bring_in: chips("settings.stakes.bring_in"),
         }),
         rules: Some(pb::HouseRules { preset, ..Default::default() }),
         rake: Some(if rake.amount == 0 { pb::Rake { none: true, ..Default::default() } } else { rake }),
-        seat_count: small_number(values, "settings.seat_count"),
+        seat_count: parse_i32(values, "settings.seat_count"),
         min_buy_in: chips("settings.min_buy_in"),
         max_buy_in: chips("settings.max_buy_in"),
-        time_to_act: seconds(values, "settings.time_to_act"),
-        time_bank: seconds(values, "settings.time_bank"),
-        cut_time: seconds(values, "settings.cut_time"),
-        deal_after: seconds(values, "settings.deal_after"),
-        spectator_delay: seconds(values, "settings.spectator_delay"),
-        sit_out_limit: seconds(values, "settings.sit_out_limit"),
+        time_to_act: parse_duration(values, "settings.time_to_act"),
+        time_bank: parse_duration(values, "settings.time_bank"),
+        cut_time: parse_duration(values, "settings.cut_time"),
+        deal_after: parse_duration(values, "settings.deal_after"),
+        spectator_delay: parse_duration(values, "settings.spectator_delay"),
+        sit_out_limit: parse_duration(values, "settings.sit_out_limit"),
         currency: values.get("settings.currency").to_owned(),
         self_service: values.has("settings.self_service"),
-        guests: guests(values)?,
+        guests: parse_guests(values)?,
         ..Default::default()
     })
 }
 
 /// Parses the guest list. Trailing commas are dropped, but an ID may contain a comma, so the IDs of existing guests are
 /// accepted unchanged.
-fn guests(values: &Params) -> Answer<Option<pb::Guests>> {
+fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
     let (typed, before) = (values.get(GUESTS), Params::parse(values.get("before").as_bytes()));
     if !values.has(PRIVATE) {
         let why = "only a private table has guests: tick “Private”, or leave this empty";
-        return if ["", before.get(GUESTS)].contains(&typed) { Ok(None) } else { Err(refusal(&[(GUESTS, why)])) };
+        return if ["", before.get(GUESTS)].contains(&typed) {
+            Ok(None)
+        } else {
+            Err(validation_error(&[(GUESTS, why)]))
+        };
     }
     let mut player_ids = Vec::new();
     for word in typed.split_whitespace() {
         let is_old = before.get(GUESTS).split(' ').any(|id| id == word);
         let id = if is_old { word } else { word.trim_end_matches(',') }.to_owned();
         if !is_old && id.contains(',') {
-            return Err(refusal(&[(GUESTS, "expected a space between two players, as in: ann bob")]));
+            return Err(validation_error(&[(GUESTS, "expected a space between two players, as in: ann bob")]));
         }
         if !id.is_empty() && !player_ids.contains(&id) {
             player_ids.push(id);
@@ -180,29 +187,31 @@ fn guests(values: &Params) -> Answer<Option<pb::Guests>> {
     Ok(Some(pb::Guests { player_ids }))
 }
 
-fn caps(text: &str) -> Option<Vec<pb::RakeCap>> {
-    if let Some(max_rake) = typed::whole(text) {
+fn parse_rake_caps(text: &str) -> Option<Vec<pb::RakeCap>> {
+    if let Some(max_rake) = parse::whole_number(text) {
         return Some((2..=8).map(|player_count| pb::RakeCap { player_count, max_rake }).collect());
     }
     let cap = |cap: &str| {
         let (players, chips) = cap.trim_end_matches(',').split_once('=')?;
-        Some(pb::RakeCap { player_count: players.parse().ok()?, max_rake: typed::whole(chips)? })
+        Some(pb::RakeCap { player_count: players.parse().ok()?, max_rake: parse::whole_number(chips)? })
     };
     text.split_whitespace().map(cap).collect()
 }
 
 /// Fills the form with a table's settings, or with the defaults for a new table.
-pub fn fill(values: &mut Params, settings: Option<&pb::TableSettings>) {
+pub fn fill_settings(values: &mut Params, settings: Option<&pb::TableSettings>) {
     let mut before = Params::default();
-    for (name, value) in settings.map_or_else(|| USUAL.map(|(name, value)| (name, value.to_owned())).into(), written) {
+    for (name, value) in
+        settings.map_or_else(|| DEFAULTS.map(|(name, value)| (name, value.to_owned())).into(), to_form_values)
+    {
         let name = format!("settings.{name}");
         values.set(&name, value.clone());
         before.set(&name, value);
     }
-    values.set("before", http::encode(&before.pairs()));
+    values.set("before", http::encode_query(&before.pairs()));
 }
 
-fn written(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
+fn to_form_values(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
     let (stakes, rake) = (settings.stakes.unwrap_or_default(), settings.rake.clone().unwrap_or_default());
     let chips = |chips: i64| if chips == 0 { String::new() } else { chips.to_string() };
     let time = |time: Option<prost_types::Duration>| {
@@ -213,8 +222,11 @@ fn written(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
         .unwrap_or_default()
     };
     let tick = |is_on: bool| if is_on { "on" } else { "" }.to_owned();
-    let one_cap =
-        rake.caps.first().map(|cap| cap.max_rake.to_string()).filter(|it| caps(it).as_ref() == Some(&rake.caps));
+    let one_cap = rake
+        .caps
+        .first()
+        .map(|cap| cap.max_rake.to_string())
+        .filter(|it| parse_rake_caps(it).as_ref() == Some(&rake.caps));
     let each_cap: Vec<_> = rake.caps.iter().map(|cap| format!("{}={}", cap.player_count, cap.max_rake)).collect();
     vec![
         ("display_name", settings.display_name.clone()),

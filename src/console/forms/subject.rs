@@ -2,18 +2,18 @@
 
 use maud::{Markup, html};
 
-use super::form::{Form, Kind, Subject, refusal};
+use super::form::{FieldKind, Form, Subject, validation_error};
 use crate::client::{Problem, ProblemKind};
-use crate::console::html::{links, parts, refusals, words};
-use crate::console::http::{Answer, url};
-use crate::console::known::Known;
-use crate::console::visit::Visit;
+use crate::console::context::PageContext;
+use crate::console::html::{errors, format, links, widgets};
+use crate::console::http::{PageResult, url};
+use crate::console::suggestions::Suggestions;
 use crate::identity::Role;
 use crate::ledger::HOUSE;
 use crate::pb;
 
 #[derive(Default)]
-pub struct About {
+pub struct SubjectDetails {
     /// The heading above the fields. Defaults to the form's title.
     pub heading: Option<&'static str>,
     pub facts: Vec<(&'static str, Markup)>,
@@ -23,113 +23,128 @@ pub struct About {
     /// The hidden parameters that identify the subject. They are not input fields.
     pub keys: &'static [&'static str],
     /// The target of the "Cancel" link. Defaults to the room.
-    pub back: Option<String>,
+    pub cancel_url: Option<String>,
     pub settings: Option<pb::TableSettings>,
     /// An error in the fields that identify the subject.
     pub problem: Option<Problem>,
     /// A warning about input that is allowed but looks like a mistake.
     pub warning: Option<Markup>,
-    pub known: Known,
+    pub suggestions: Suggestions,
 }
 
-pub async fn read(visit: &Visit, form: &Form) -> Answer<About> {
-    let mut about = look_up(visit, form.subject).await?;
-    if form.fields.iter().any(|field| matches!(field.kind, Kind::Player | Kind::Players | Kind::Currency)) {
-        about.known = Known::read(visit).await;
-        about.known.players.retain(|id| id != HOUSE || form.method == "Withdraw");
+pub async fn load(page: &PageContext, form: &Form) -> PageResult<SubjectDetails> {
+    let mut details = look_up_subject(page, form.subject).await?;
+    if form
+        .fields
+        .iter()
+        .any(|field| matches!(field.kind, FieldKind::Player | FieldKind::Players | FieldKind::Currency))
+    {
+        details.suggestions = Suggestions::load(page).await;
+        details.suggestions.players.retain(|id| id != HOUSE || form.method == "Withdraw");
     }
-    Ok(about)
+    Ok(details)
 }
 
 /// Returns the player specified in the form, or else the signed-in player.
-pub fn player(visit: &Visit) -> String {
-    if visit.params.has("player_id") { visit.param("player_id") } else { visit.caller.player_id.clone() }
+pub fn form_player_id(page: &PageContext) -> String {
+    if page.params.has("player_id") { page.param("player_id") } else { page.caller.player_id.clone() }
 }
 
-async fn look_up(visit: &Visit, subject: Subject) -> Answer<About> {
+async fn look_up_subject(page: &PageContext, subject: Subject) -> PageResult<SubjectDetails> {
     match subject {
-        Subject::Room => Ok(About::default()),
-        Subject::Name => Ok(About { warning: unknown_name(visit).await, ..About::default() }),
+        Subject::Room => Ok(SubjectDetails::default()),
+        Subject::Name => Ok(SubjectDetails { warning: unknown_name_warning(page).await, ..SubjectDetails::default() }),
         Subject::Player => {
-            let id = visit.params.get("player_id");
-            let (facts, back) = (vec![("Player", words::text(id))], Some(url("/player", &[("id", id)])));
-            Ok(About { facts, keys: &["player_id", "case_id", "shared_case"], back, ..About::default() })
+            let id = page.params.get("player_id");
+            let (facts, cancel_url) = (vec![("Player", format::text(id))], Some(url("/player", &[("id", id)])));
+            Ok(SubjectDetails {
+                facts,
+                keys: &["player_id", "case_id", "shared_case"],
+                cancel_url,
+                ..SubjectDetails::default()
+            })
         }
-        Subject::Wallet => Ok(with_wallet(visit, About::default()).await),
-        Subject::BuyIn => buy_in(visit).await,
-        Subject::Table => table(visit, visit.params.get("table_id")).await,
+        Subject::Wallet => Ok(with_wallet(page, SubjectDetails::default()).await),
+        Subject::BuyIn => look_up_buy_in(page).await,
+        Subject::Table => look_up_table(page, page.params.get("table_id")).await,
         Subject::Seat => {
-            let mut about = table(visit, visit.params.get("table_id")).await?;
-            about.facts.push(("Player", words::text(&player(visit))));
-            Ok(About { keys: &["table_id", "player_id"], ..about })
+            let mut details = look_up_table(page, page.params.get("table_id")).await?;
+            details.facts.push(("Player", format::text(&form_player_id(page))));
+            Ok(SubjectDetails { keys: &["table_id", "player_id"], ..details })
         }
         Subject::Hand => {
-            let request = pb::GetHandRequest { hand_id: visit.param("hand_id"), as_player: String::new() };
-            let hand = call!(visit, dealer.get_hand(request))?.hand.unwrap_or_default();
-            let mut about = table(visit, &hand.table_id).await?;
-            about.facts.push(("Hand", links::hand(&hand.hand_id, hand.hand_number)));
-            Ok(About { keys: &["hand_id"], back: Some(format!("/hands/{}", hand.hand_id)), ..about })
+            let request = pb::GetHandRequest { hand_id: page.param("hand_id"), as_player: String::new() };
+            let hand = call!(page, dealer.get_hand(request))?.hand.unwrap_or_default();
+            let mut details = look_up_table(page, &hand.table_id).await?;
+            details.facts.push(("Hand", links::hand(&hand.hand_id, hand.hand_number)));
+            Ok(SubjectDetails { keys: &["hand_id"], cancel_url: Some(format!("/hands/{}", hand.hand_id)), ..details })
         }
     }
 }
 
 /// Returns a warning if no player has the given name. The dealer has no list of names, but every player has a wallet,
 /// so this looks for one.
-async fn unknown_name(visit: &Visit) -> Option<Markup> {
-    let name = Some(visit.param("name")).filter(|name| !name.is_empty())?;
+async fn unknown_name_warning(context: &PageContext) -> Option<Markup> {
+    let name = Some(context.param("name")).filter(|name| !name.is_empty())?;
     let request = pb::ListWalletsRequest { player_id: name.clone(), all_currencies: true, ..Default::default() };
-    let is_player = call!(visit, wallets.list_wallets(request)).is_ok_and(|page| !page.wallets.is_empty());
+    let is_player = call!(context, wallets.list_wallets(request)).is_ok_and(|page| !page.wallets.is_empty());
     let advice = "Unless you mean staff or a program, check the spelling: upper and lower case differ.";
-    (!is_player).then(|| html! { "No player named " b { (words::text(&name)) } " was found. " (advice) })
+    (!is_player).then(|| html! { "No player named " b { (format::text(&name)) } " was found. " (advice) })
 }
 
-async fn buy_in(visit: &Visit) -> Answer<About> {
-    let mut about = with_wallet(visit, table(visit, visit.params.get("table_id")).await?).await;
-    let settings = about.settings.clone().unwrap_or_default();
+async fn look_up_buy_in(page: &PageContext) -> PageResult<SubjectDetails> {
+    let mut details = with_wallet(page, look_up_table(page, page.params.get("table_id")).await?).await;
+    let settings = details.settings.clone().unwrap_or_default();
     let limits = [("Smallest buy-in", settings.min_buy_in), ("Largest buy-in", settings.max_buy_in)];
-    about.facts.extend(limits.into_iter().filter(|it| it.1 > 1).map(|(name, chips)| (name, parts::amount(chips))));
-    if visit.is(Role::Player) {
+    details.facts.extend(limits.into_iter().filter(|it| it.1 > 1).map(|(name, chips)| (name, widgets::amount(chips))));
+    if page.has_role(Role::Player) {
         if !settings.self_service {
-            return Err(Problem::new(ProblemKind::NotAllowed, refusals::NO_SELF_SERVICE));
+            return Err(Problem::new(ProblemKind::NotAllowed, errors::NO_SELF_SERVICE));
         }
-        about.facts.extend(about.balance.take().map(|balance| ("Your balance", balance)));
+        details.facts.extend(details.balance.take().map(|balance| ("Your balance", balance)));
     }
-    Ok(about)
+    Ok(details)
 }
 
-async fn table(visit: &Visit, id: &str) -> Answer<About> {
+async fn look_up_table(page: &PageContext, id: &str) -> PageResult<SubjectDetails> {
     let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: String::new() };
-    let pb::Table { settings, players, .. } = call!(visit, tables.get_table(request))?.table.unwrap_or_default();
-    let mut facts = vec![("Table", words::text(&words::table_name(id, settings.as_ref())))];
+    let pb::Table { settings, players, .. } = call!(page, tables.get_table(request))?.table.unwrap_or_default();
+    let mut facts = vec![("Table", format::text(&format::table_name(id, settings.as_ref())))];
     facts.extend(
-        settings.iter().filter(|it| !it.currency.is_empty()).map(|it| ("Currency", parts::plain(&it.currency))),
+        settings.iter().filter(|it| !it.currency.is_empty()).map(|it| ("Currency", widgets::plain(&it.currency))),
     );
-    let own = players.iter().find(|player| player.player_id == visit.caller.player_id);
-    facts.extend(own.map(|own| ("Your stack", parts::amount(own.chips))));
-    Ok(About { facts, keys: &["table_id"], back: Some(format!("/tables/{id}")), settings, ..About::default() })
+    let own = players.iter().find(|player| player.player_id == page.caller.player_id);
+    facts.extend(own.map(|own| ("Your stack", widgets::amount(own.chips))));
+    Ok(SubjectDetails {
+        facts,
+        keys: &["table_id"],
+        cancel_url: Some(format!("/tables/{id}")),
+        settings,
+        ..SubjectDetails::default()
+    })
 }
 
-/// Adds the balance of the form's player to `about`. Uses the table's currency if there is a table, and the form's
+/// Adds the balance of the form's player to `details`. Uses the table's currency if there is a table, and the form's
 /// otherwise.
-async fn with_wallet(visit: &Visit, mut about: About) -> About {
-    let player_id = player(visit);
+async fn with_wallet(page: &PageContext, mut details: SubjectDetails) -> SubjectDetails {
+    let player_id = form_player_id(page);
     if player_id.is_empty() {
-        return about;
+        return details;
     }
-    let currency = about.settings.as_ref().map_or_else(|| visit.param("currency"), |table| table.currency.clone());
+    let currency = details.settings.as_ref().map_or_else(|| page.param("currency"), |table| table.currency.clone());
     let request = pb::GetWalletRequest { player_id, currency };
-    match call!(visit, wallets.get_wallet(request)).map(|answer| answer.wallet.unwrap_or_default()) {
-        Ok(wallet) if wallet.seq > 0 => about.balance = Some(parts::amount(wallet.balance)),
-        Ok(_) if about.settings.is_some() => {
-            let why = if visit.is(Role::Player) {
+    match call!(page, wallets.get_wallet(request)).map(|response| response.wallet.unwrap_or_default()) {
+        Ok(wallet) if wallet.seq > 0 => details.balance = Some(widgets::amount(wallet.balance)),
+        Ok(_) if details.settings.is_some() => {
+            let why = if page.has_role(Role::Player) {
                 "you have no chips for this table yet: ask the host for some"
             } else {
                 "this player has no wallet for this table: check the spelling, or deposit first"
             };
-            about.problem = Some(refusal(&[("player_id", why)]));
+            details.problem = Some(validation_error(&[("player_id", why)]));
         }
-        Ok(_) => about.balance = Some(html! { span.tag.warn { "A new wallet: check the spelling" } }),
-        Err(problem) => about.problem = Some(problem),
+        Ok(_) => details.balance = Some(html! { span.tag.warn { "A new wallet: check the spelling" } }),
+        Err(problem) => details.problem = Some(problem),
     }
-    about
+    details
 }

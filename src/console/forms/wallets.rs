@@ -1,16 +1,16 @@
 //! Forms that move chips into and out of wallets.
 
-use super::form::{Field, Form, Kind, Subject, done, number};
-use crate::console::http::{Answer, Response, redirect};
-use crate::console::visit::Visit;
+use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result};
+use crate::console::context::PageContext;
+use crate::console::http::{PageResult, Response, redirect};
 use crate::pb;
 
-const PAYMENT: &[Field] = &[
-    Field::required("player_id", "Player", Kind::Player, "Pick one, or type an id. Upper and lower case differ."),
-    Field::required("amount", "Amount", Kind::Number, "In chips.")
-        .refused_with(&["BALANCE_TOO_LOW", "CHIP_LIMIT_REACHED"]),
-    Field::optional("currency", "Currency", Kind::Currency, "Empty: the default currency."),
-    Field::optional("reference", "Reference", Kind::Text, "Optional. The player sees it, and it stays for ever."),
+const PAYMENT_FIELDS: &[Field] = &[
+    Field::required("player_id", "Player", FieldKind::Player, "Pick one, or type an id. Upper and lower case differ."),
+    Field::required("amount", "Amount", FieldKind::Number, "In chips.")
+        .with_reasons(&["BALANCE_TOO_LOW", "CHIP_LIMIT_REACHED"]),
+    Field::optional("currency", "Currency", FieldKind::Currency, "Empty: the default currency."),
+    Field::optional("reference", "Reference", FieldKind::Text, "Optional. The player sees it, and it stays for ever."),
 ];
 
 pub const DEPOSIT: Form = Form {
@@ -19,8 +19,8 @@ pub const DEPOSIT: Form = Form {
     effect: "Brings chips from outside into a player's wallet. A new id adds a player.",
     method: "Deposit",
     subject: Subject::Wallet,
-    fields: PAYMENT,
-    asks_first: true,
+    fields: PAYMENT_FIELDS,
+    needs_confirmation: true,
     run: |visit| Box::pin(deposit(visit)),
 };
 
@@ -30,8 +30,8 @@ pub const WITHDRAW: Form = Form {
     effect: "Takes chips out of a wallet, to be paid out.",
     method: "Withdraw",
     subject: Subject::Wallet,
-    fields: PAYMENT,
-    asks_first: true,
+    fields: PAYMENT_FIELDS,
+    needs_confirmation: true,
     run: |visit| Box::pin(withdraw(visit)),
 };
 
@@ -42,36 +42,36 @@ pub const COLLECT_RAKE: Form = Form {
     method: "CollectRake",
     subject: Subject::Table,
     fields: &[],
-    asks_first: true,
+    needs_confirmation: true,
     run: |visit| Box::pin(collect_rake(visit)),
 };
 
-async fn deposit(visit: &Visit) -> Answer {
+async fn deposit(page: &PageContext) -> PageResult {
     let [player_id, currency, reference, request_id] =
-        ["player_id", "currency", "reference", "request_id"].map(|name| visit.param(name));
-    let amount = number(&visit.params, "amount").unwrap_or_default();
+        ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
+    let amount = parse_number(&page.params, "amount").unwrap_or_default();
     let request = pb::DepositRequest { player_id, amount, request_id, currency, reference };
-    Ok(done_at(visit, call!(visit, wallets.deposit(request))?.wallet))
+    Ok(redirect_to_wallet(page, call!(page, wallets.deposit(request))?.wallet))
 }
 
-async fn withdraw(visit: &Visit) -> Answer {
+async fn withdraw(page: &PageContext) -> PageResult {
     let [player_id, currency, reference, request_id] =
-        ["player_id", "currency", "reference", "request_id"].map(|name| visit.param(name));
-    let amount = number(&visit.params, "amount").unwrap_or_default();
+        ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
+    let amount = parse_number(&page.params, "amount").unwrap_or_default();
     let request = pb::WithdrawRequest { player_id, amount, request_id, currency, reference };
-    Ok(done_at(visit, call!(visit, wallets.withdraw(request))?.wallet))
+    Ok(redirect_to_wallet(page, call!(page, wallets.withdraw(request))?.wallet))
 }
 
-async fn collect_rake(visit: &Visit) -> Answer {
-    let request = pb::CollectRakeRequest { table_id: visit.param("table_id"), request_id: visit.param("request_id") };
-    let collected = call!(visit, wallets.collect_rake(request))?;
+async fn collect_rake(page: &PageContext) -> PageResult {
+    let request = pb::CollectRakeRequest { table_id: page.param("table_id"), request_id: page.param("request_id") };
+    let collected = call!(page, wallets.collect_rake(request))?;
     if collected.amount == 0 {
-        return Ok(redirect(&format!("/tables/{}?done=no-rake", visit.params.get("table_id"))));
+        return Ok(redirect(&format!("/tables/{}?done=no-rake", page.params.get("table_id"))));
     }
-    Ok(done_at(visit, collected.wallet))
+    Ok(redirect_to_wallet(page, collected.wallet))
 }
 
-fn done_at(visit: &Visit, wallet: Option<pb::Wallet>) -> Response {
+fn redirect_to_wallet(page: &PageContext, wallet: Option<pb::Wallet>) -> Response {
     let wallet = wallet.unwrap_or_default();
-    done(visit, "/player", &[("id", &wallet.player_id), ("currency", &wallet.currency)])
+    redirect_to_result(page, "/player", &[("id", &wallet.player_id), ("currency", &wallet.currency)])
 }

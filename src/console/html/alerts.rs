@@ -4,17 +4,17 @@
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
-use super::words;
-use crate::console::visit::Visit;
+use super::format;
+use crate::console::context::PageContext;
 use crate::pb;
 
 /// Renders the alert elements for the page footer.
-pub fn markup(visit: &Visit) -> Markup {
-    let plays = !visit.player().is_empty();
+pub fn render(page: &PageContext) -> Markup {
+    let plays = !page.player().is_empty();
     html! {
         link rel="stylesheet" href="/assets/alerts.css";
         @if plays { label { input id="sound" type="checkbox"; " Play a sound on my turn" } }
-        div id="alerts" aria-live="polite" data-sign-in=(sign_in(visit)) data-left=[millis_left(visit)]
+        div id="alerts" aria-live="polite" data-sign-in=(sign_in_key(page)) data-left=[millis_until_expiry(page)]
             data-plays[plays] {
             p id="turns" {}
             p.warn id="unwatched" {}
@@ -26,30 +26,30 @@ pub fn markup(visit: &Visit) -> Markup {
 
 /// Returns a key that identifies the visitor's sign-in. Tabs share a stream only if their keys match. The key is not
 /// secret.
-pub fn sign_in(visit: &Visit) -> String {
-    let caller = &visit.caller;
+pub fn sign_in_key(page: &PageContext) -> String {
+    let caller = &page.caller;
     let end = caller.expire_time.unwrap_or_default().seconds;
     hex::encode(format!("{} {:?} {end}", caller.caller_name, caller.caller_roles))
 }
 
-pub fn millis_left(visit: &Visit) -> Option<i64> {
-    visit.caller.expire_time.map(|time| visit.millis_until(time))
+pub fn millis_until_expiry(page: &PageContext) -> Option<i64> {
+    page.caller.expire_time.map(|time| page.millis_until(time))
 }
 
 /// Returns the deck root and the visitor's turn as JSON, or an empty object if the visitor is not playing a hand at
 /// this table.
-pub fn seat(visit: &Visit, table: &pb::Table) -> Value {
+pub fn seat_state(page: &PageContext, table: &pb::Table) -> Value {
     let is_open = |hand: &&pb::Hand| hand.end_time.is_none() && hand.status() != pb::HandStatus::PlayedOut;
     // Require a seat, because a visitor without one may still see a finished hand as open.
-    let is_seated = table.players.iter().any(|player| player.player_id == visit.player());
-    let Some(hand) = table.hand.as_ref().filter(is_open).filter(|hand| is_seated && visit.plays_in(hand)) else {
+    let is_seated = table.players.iter().any(|player| player.player_id == page.player());
+    let Some(hand) = table.hand.as_ref().filter(is_open).filter(|hand| is_seated && page.plays_in(hand)) else {
         return json!({});
     };
     let mut actions = hand.turn.iter().flat_map(|turn| &turn.legal_actions);
     let is_late = hand.has_cards() && !actions.any(|legal| legal.action() == pb::ActionType::BringIn);
-    let turn = hand.turn.as_ref().filter(|turn| turn.player_id == visit.player()).map(|_| {
-        let name = words::table_name(&table.table_id, table.settings.as_ref());
-        let link = html! { a href={ "/tables/" (table.table_id) } { "Your turn at " (words::text(&name)) } };
+    let turn = hand.turn.as_ref().filter(|turn| turn.player_id == page.player()).map(|_| {
+        let name = format::table_name(&table.table_id, table.settings.as_ref());
+        let link = html! { a href={ "/tables/" (table.table_id) } { "Your turn at " (format::text(&name)) } };
         json!({ "id": format!("{}-{}", hand.hand_id, hand.seq), "link": link.0 })
     });
     json!({ "turn": turn, "deck": { "handId": hand.hand_id, "root": hex::encode(&hand.deck_root), "isLate": is_late } })

@@ -5,28 +5,30 @@ use maud::{Markup, html};
 use crate::pb;
 
 /// The indices of a player's cards that are dealt face down.
-const DOWN: [usize; 3] = [0, 1, 6];
+const DOWN_CARD_INDICES: [usize; 3] = [0, 1, 6];
 
 /// Renders a player's cards. If the hand was shown, highlights the five cards that count, which may include the common
 /// card.
-pub fn of_player(player: &pb::HandPlayer, common_card: &str) -> Markup {
-    let is_shown = player.status() == pb::HandPlayerStatus::Shown && low(player).is_some();
+pub fn render_hand(player: &pb::HandPlayer, common_card: &str) -> Markup {
+    let is_shown = player.status() == pb::HandPlayerStatus::Shown && describe_low(player).is_some();
     let counts = |code: &str| is_shown && player.low_cards.iter().any(|card| card == code);
     html! {
         div.cards.shown[is_shown && !player.low_cards.is_empty()] {
-            @for (place, code) in player.cards.iter().enumerate() { (draw(code, DOWN.contains(&place), counts(code))) }
-            @if counts(common_card) { span.shared title="The common card" { (draw(common_card, false, true)) } }
+            @for (place, code) in player.cards.iter().enumerate() {
+                (render_card(code, DOWN_CARD_INDICES.contains(&place), counts(code)))
+            }
+            @if counts(common_card) { span.shared title="The common card" { (render_card(common_card, false, true)) } }
         }
     }
 }
 
 /// Renders a card from its code, such as `Td`. Any other text renders as the back of a card.
 pub fn card(code: &str) -> Markup {
-    draw(code, false, false)
+    render_card(code, false, false)
 }
 
-fn draw(code: &str, is_down: bool, counts: bool) -> Markup {
-    let Some((face, suit, sign)) = parts(code) else {
+fn render_card(code: &str, is_down: bool, counts: bool) -> Markup {
+    let Some((face, suit, sign)) = parse_card(code) else {
         return html! { span.card.back.down role="img" aria-label="hidden card" {} };
     };
     let word = match face {
@@ -46,7 +48,7 @@ fn draw(code: &str, is_down: bool, counts: bool) -> Markup {
 
 /// Splits a card code into its face, suit name and suit symbol. The variation selector after the symbol keeps phones
 /// from drawing it as an emoji.
-fn parts(code: &str) -> Option<(&str, &'static str, &'static str)> {
+fn parse_card(code: &str) -> Option<(&str, &'static str, &'static str)> {
     let (rank, suit) = code.split_at_checked(1)?;
     let face = if rank == "T" { "10" } else { rank };
     match suit {
@@ -59,21 +61,21 @@ fn parts(code: &str) -> Option<(&str, &'static str, &'static str)> {
 }
 
 /// Formats a card as text, such as `10♦`.
-pub fn in_text(code: &str) -> String {
-    parts(code).map_or_else(|| code.to_owned(), |(face, _, sign)| [face, sign].concat())
+pub fn format_card(code: &str) -> String {
+    parse_card(code).map_or_else(|| code.to_owned(), |(face, _, sign)| [face, sign].concat())
 }
 
 /// Formats the player's low, such as `10-7-4-2-A (ten-seven low)`. Returns `None` if any card is hidden: with a common
 /// card, the API also reports the low of the five up cards, which is not the player's hand.
-pub fn low(player: &pb::HandPlayer) -> Option<String> {
+pub fn describe_low(player: &pb::HandPlayer) -> Option<String> {
     let is_known = !player.best_hand.is_empty() && player.cards.iter().all(|card| card != "??");
     is_known.then(|| player.best_hand.replace("T-", "10-"))
 }
 
 /// Formats only the ranks of the player's low, such as `10-7-4-2-A`. Falls back to the description, because older
 /// dealers do not send `low_cards`.
-pub fn short_low(player: &pb::HandPlayer) -> Option<String> {
-    let words = low(player)?;
-    let faces: Vec<&str> = player.low_cards.iter().filter_map(|code| Some(parts(code)?.0)).collect();
+pub fn low_ranks(player: &pb::HandPlayer) -> Option<String> {
+    let words = describe_low(player)?;
+    let faces: Vec<&str> = player.low_cards.iter().filter_map(|code| Some(parse_card(code)?.0)).collect();
     if faces.is_empty() { words.split(" (").next().map(str::to_owned) } else { Some(faces.join("-")) }
 }

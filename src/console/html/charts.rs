@@ -2,16 +2,16 @@
 
 use maud::{Markup, html};
 
-use super::words::number;
+use super::format::number;
 
 /// Maps a value to a y coordinate, from 100 for `low` (the bottom) to 0 for `high` (the top).
-fn height(value: i64, low: i64, high: i64) -> i128 {
+fn y_coordinate(value: i64, low: i64, high: i64) -> i128 {
     let [value, low, high] = [value, low, high].map(i128::from);
     100 - (value - low) * 100 / (high - low).max(1)
 }
 
 /// Renders a bar chart from pairs of label and value.
-pub fn bars(bars: &[(String, i64)]) -> Markup {
+pub fn bar_chart(bars: &[(String, i64)]) -> Markup {
     let high = bars.iter().map(|bar| bar.1).max().unwrap_or_default();
     html! {
         ol.bars tabindex="0" {
@@ -19,7 +19,7 @@ pub fn bars(bars: &[(String, i64)]) -> Markup {
                 li {
                     b { (number(*value)) }
                     svg viewBox="0 0 1 100" preserveAspectRatio="none" aria-hidden="true" {
-                        rect y=(height(*value, 0, high).min(99)) width="1" height="100" {}
+                        rect y=(y_coordinate(*value, 0, high).min(99)) width="1" height="100" {}
                     }
                     span { (label) }
                 }
@@ -29,15 +29,16 @@ pub fn bars(bars: &[(String, i64)]) -> Markup {
 }
 
 /// Renders a line chart of the running total of `gains`, starting at 0.
-pub fn running_total(gains: impl Iterator<Item = i64>, caption: &str) -> Markup {
+pub fn running_total_chart(gains: impl Iterator<Item = i64>, caption: &str) -> Markup {
     let (mut totals, mut total) = (vec![0], 0_i64);
     for gain in gains {
         total = total.saturating_add(gain);
         totals.push(total);
     }
     let (low, high) = totals.iter().fold((0, 0), |(low, high), total| (low.min(*total), high.max(*total)));
-    let points: Vec<_> = totals.iter().enumerate().map(|(x, y)| format!("{x},{}", height(*y, low, high))).collect();
-    let (points, width, zero) = (points.join(" "), totals.len() - 1, height(0, low, high));
+    let points: Vec<_> =
+        totals.iter().enumerate().map(|(x, y)| format!("{x},{}", y_coordinate(*y, low, high))).collect();
+    let (points, width, zero) = (points.join(" "), totals.len() - 1, y_coordinate(0, low, high));
     html! {
         figure.line {
             div aria-hidden="true" { span { (number(high)) } span { (number(low)) } }

@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
+use super::format::{self, number};
 use super::last_actions::LastActions;
-use super::words::{self, number};
 use super::{cards, rules};
 use crate::engine::Street;
 use crate::pb::{self, Coded, HandPlayerStatus as Status, HandStatus};
@@ -13,7 +13,12 @@ const POSITIONS: [&str; 9] = ["", "0", "04", "035", "0246", "02356", "013457", "
 
 /// Renders a live table, with the seat of the player `own` at the bottom. A free seat is drawn only if `button` returns
 /// a button for it.
-pub fn table(table: &pb::Table, actions: &LastActions, own: &str, button: &dyn Fn(i32) -> Option<Markup>) -> Markup {
+pub fn render_table(
+    table: &pb::Table,
+    actions: &LastActions,
+    own: &str,
+    button: &dyn Fn(i32) -> Option<Markup>,
+) -> Markup {
     let hand = table.hand.as_ref();
     let dealt_in = hand.map_or(&[][..], |hand| &hand.players);
     let count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
@@ -30,23 +35,23 @@ pub fn table(table: &pb::Table, actions: &LastActions, own: &str, button: &dyn F
         });
         let seated = seated.filter(|seated| dealt.is_none_or(|dealt| dealt.player_id == seated.player_id));
         let button = button(number).filter(|_| number <= count);
-        let seat = Seat { number, seated, dealt, shows_id, is_live: true, button };
+        let seat = SeatView { number, seated, dealt, shows_id, is_live: true, button };
         (seat.player().is_some() || seat.button.is_some()).then_some(seat)
     };
     let no_hand = if table.next_hand_number > 1 { "The last hand is not available" } else { "No hand yet" };
-    let middle = hand.map_or_else(|| html! { p { (no_hand) } }, |hand| middle(hand, own));
-    draw(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, actions, own, &middle)
+    let middle = hand.map_or_else(|| html! { p { (no_hand) } }, |hand| render_centre(hand, own));
+    render_felt(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, actions, own, &middle)
 }
 
 /// Renders a hand with only the players who were dealt in.
-pub fn hand(hand: &pb::Hand, actions: &LastActions, own: &str, shows_id: bool) -> Markup {
-    let seats = hand.players.iter().take(8).map(|dealt| Seat {
+pub fn render_hand(hand: &pb::Hand, actions: &LastActions, own: &str, shows_id: bool) -> Markup {
+    let seats = hand.players.iter().take(8).map(|dealt| SeatView {
         number: dealt.seat,
         dealt: Some(dealt),
         shows_id,
-        ..Seat::default()
+        ..SeatView::default()
     });
-    draw(&seats.collect::<Vec<_>>(), Some(hand), actions, own, &middle(hand, own))
+    render_felt(&seats.collect::<Vec<_>>(), Some(hand), actions, own, &render_centre(hand, own))
 }
 
 fn is_in_showdown(player: &pb::HandPlayer) -> bool {
@@ -60,7 +65,7 @@ pub fn has_showdown(hand: &pb::Hand) -> bool {
 }
 
 #[derive(Default)]
-struct Seat<'a> {
+struct SeatView<'a> {
     number: i32,
     seated: Option<&'a pb::TablePlayer>,
     dealt: Option<&'a pb::HandPlayer>,
@@ -72,7 +77,7 @@ struct Seat<'a> {
     button: Option<Markup>,
 }
 
-impl Seat<'_> {
+impl SeatView<'_> {
     /// Returns the ID, display name and chips of the player in this seat.
     fn player(&self) -> Option<(&str, &str, i64)> {
         let seated = self.seated.map(|it| (it.player_id.as_str(), it.display_name.as_str(), it.chips));
@@ -96,20 +101,26 @@ impl Seat<'_> {
     }
 }
 
-fn draw(seats: &[Seat<'_>], hand: Option<&pb::Hand>, actions: &LastActions, own: &str, middle: &Markup) -> Markup {
+fn render_felt(
+    seats: &[SeatView<'_>],
+    hand: Option<&pb::Hand>,
+    actions: &LastActions,
+    own: &str,
+    middle: &Markup,
+) -> Markup {
     let bottom = seats.iter().position(|seat| seat.player().is_some_and(|(id, ..)| id == own));
     let positions = POSITIONS[seats.len()].chars().cycle().skip(seats.len() - bottom.unwrap_or(0));
     html! {
         div.felt data-hand=[hand.map(|hand| hand.hand_number)] {
             div.middle { (middle) }
             @for (at, position) in seats.iter().zip(positions) {
-                div class={ "spot at" (position) } data-seat=(at.number) { (seat(at, hand, actions, own)) }
+                div class={ "spot at" (position) } data-seat=(at.number) { (render_seat(at, hand, actions, own)) }
             }
         }
     }
 }
 
-fn middle(hand: &pb::Hand, own: &str) -> Markup {
+fn render_centre(hand: &pb::Hand, own: &str) -> Markup {
     let stage = match hand.status() {
         HandStatus::Playing | HandStatus::Settled if has_showdown(hand) => "showdown",
         HandStatus::PlayedOut if has_showdown(hand) => "showdown, to be settled",
@@ -125,17 +136,17 @@ fn middle(hand: &pb::Hand, own: &str) -> Markup {
             p.pot { "Pot " b { (number(hand.total_pot)) } }
             @if hand.pots.len() > 1 {
                 ul { @for (index, pot) in hand.pots.iter().enumerate() {
-                    li { (words::pot_name(index, hand.pots.len())) ": " (number(pot.amount)) }
+                    li { (format::pot_name(index, hand.pots.len())) ": " (number(pot.amount)) }
                 } }
             }
         }
         @if !hand.common_card.is_empty() { p.common { "Common card " (cards::card(&hand.common_card)) } }
         p.aim { "The lowest hand wins." @if hand.pots.len() > 1 { " An all-in cannot win later bets." } }
-        @if let Some(why) = rules::why_opens(hand, own) { (why) }
+        @if let Some(why) = rules::explain_bring_in(hand, own) { (why) }
     }
 }
 
-fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, actions: &LastActions, own: &str) -> Markup {
+fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActions, own: &str) -> Markup {
     let Some((id, name, chips)) = seat.player() else {
         return seat.button.clone().unwrap_or_default();
     };
@@ -143,7 +154,7 @@ fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, actions: &LastActions, own: &s
     let must_cut = hand.is_some_and(|hand| hand.awaits_cut_of(seat.number));
     let stage = hand.map(pb::Hand::status).unwrap_or_default();
     let is_playing = stage == HandStatus::Playing;
-    let low = seat.dealt.and_then(cards::short_low).unwrap_or_default();
+    let low = seat.dealt.and_then(cards::low_ranks).unwrap_or_default();
     let status = seat.status(is_playing, &low);
     let dealt = seat.dealt.filter(|_| stage != HandStatus::Voided);
     let won = dealt.map_or(0, |dealt| dealt.won);
@@ -153,39 +164,39 @@ fn seat(seat: &Seat<'_>, hand: Option<&pb::Hand>, actions: &LastActions, own: &s
         div.seat.turn[turn.is_some()].out[is_out].own[id == own].winner[won > 0] {
             div.plate {
                 div {
-                    span.name title={ "Seat " (seat.number) ": " (id) } { (words::name(name, id)) }
-                    @if seat.shows_id && words::is_alias(name, id) { span.id { (words::text(id)) } }
+                    span.name title={ "Seat " (seat.number) ": " (id) } { (format::name(name, id)) }
+                    @if seat.shows_id && format::is_alias(name, id) { span.id { (format::text(id)) } }
                     span.stack { @if seat.is_live && seat.seated.is_none() { "Left" } @else { (number(chips)) } }
                 }
                 div {
                     @if status.is_empty() { span.state.number { "Seat " (seat.number) } }
                     @else { span.state { (status) } }
-                    @if let Some(turn) = turn { span.acts { span { "To act" } (clock(turn)) } }
+                    @if let Some(turn) = turn { span.acts { span { "To act" } (turn_timer(turn)) } }
                     @if must_cut { span.acts { "To cut" } }
                     @if won > 0 { span.wager.won { "Wins " (number(won)) } }
                     @else if let Some(dealt) = dealt { (actions.label(dealt, is_playing)) }
                 }
             }
             @if let Some((dealt, hand)) = seat.dealt.zip(hand).filter(|_| !(has_folded && seat.is_live)) {
-                (cards::of_player(dealt, &hand.common_card))
+                (cards::render_hand(dealt, &hand.common_card))
             } @else { div.cards {} }
         }
     }
 }
 
-fn clock(turn: &pb::Turn) -> Markup {
+fn turn_timer(turn: &pb::Turn) -> Markup {
     let Some(left) = turn.time_left else { return html! {} };
-    html! { " " (timer(left.seconds * 1000 + i64::from(left.nanos / 1_000_000))) }
+    html! { " " (countdown(left.seconds * 1000 + i64::from(left.nanos / 1_000_000))) }
 }
 
 /// Renders a countdown. A script counts down from `data-ms` rather than to a deadline, because the browser's clock may
 /// be wrong.
-pub fn timer(left_ms: i64) -> Markup {
-    html! { span role="timer" data-ms=(left_ms.max(0)) { (minutes(left_ms.max(0) / 1000)) } }
+pub fn countdown(left_ms: i64) -> Markup {
+    html! { span role="timer" data-ms=(left_ms.max(0)) { (format_clock(left_ms.max(0) / 1000)) } }
 }
 
 /// Formats a number of seconds as `9:05` or `1:09:05`.
-pub fn minutes(seconds: i64) -> String {
+pub fn format_clock(seconds: i64) -> String {
     match (seconds / 3600, seconds / 60 % 60, seconds % 60) {
         (0, minutes, seconds) => format!("{minutes}:{seconds:02}"),
         (hours, minutes, seconds) => format!("{hours}:{minutes:02}:{seconds:02}"),

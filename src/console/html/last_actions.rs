@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
-use super::words::{self, number};
+use super::format::{self, number};
 use crate::pb::{self, ActionType, GameEventType as Type};
 
 #[derive(Default)]
@@ -16,13 +16,13 @@ pub struct LastActions {
 }
 
 impl LastActions {
-    pub fn of<'a>(events: impl IntoIterator<Item = &'a pb::GameEvent>) -> LastActions {
+    pub fn from_events<'a>(events: impl IntoIterator<Item = &'a pb::GameEvent>) -> LastActions {
         let mut actions = LastActions::default();
-        actions.follow(events);
+        actions.apply_events(events);
         actions
     }
 
-    pub fn follow<'a>(&mut self, events: impl IntoIterator<Item = &'a pb::GameEvent>) {
+    pub fn apply_events<'a>(&mut self, events: impl IntoIterator<Item = &'a pb::GameEvent>) {
         for event in events {
             match event.r#type() {
                 Type::HandStarted => self.by_seat.clear(),
@@ -45,10 +45,12 @@ impl LastActions {
         let bet = if is_playing { player.bet } else { 0 };
         let last = self.by_seat.get(&player.seat).filter(|last| last.action() != ActionType::Fold);
         match last {
-            Some(last) if self.is_round_over && bet == 0 => html! { span.wager.earlier { (past(last)) } },
+            Some(last) if self.is_round_over && bet == 0 => {
+                html! { span.wager.earlier { (describe_in_past_tense(last)) } }
+            }
             Some(last) if last.total_bet == bet => html! {
-                span.wager.bet[bet > 0].raises[words::raises(last.action())] data-bet=(bet) {
-                    (words::action(last))
+                span.wager.bet[bet > 0].raises[format::increases_wager(last.action())] data-bet=(bet) {
+                    (format::action_label(last))
                 }
             },
             _ => {
@@ -58,7 +60,7 @@ impl LastActions {
     }
 }
 
-fn past(action: &pb::LegalAction) -> String {
+fn describe_in_past_tense(action: &pb::LegalAction) -> String {
     let (chips, total) = (number(action.chips), number(action.total_bet));
     match action.action() {
         ActionType::Check => "Checked".to_owned(),
@@ -66,6 +68,6 @@ fn past(action: &pb::LegalAction) -> String {
         ActionType::BringIn => format!("Brought in {chips}"),
         ActionType::Complete => format!("Completed to {total}"),
         ActionType::Raise => format!("Raised to {total}"),
-        _ => words::action(action),
+        _ => format::action_label(action),
     }
 }

@@ -2,19 +2,23 @@
 
 use maud::{Markup, html};
 
-use super::words;
+use super::format;
 use crate::console::Console;
-use crate::console::http::{encode, url};
-use crate::console::visit::Visit;
+use crate::console::context::PageContext;
+use crate::console::http::{encode_query, url};
 
-pub fn player(visit: &Visit, id: &str, currency: &str) -> Markup {
+pub fn player(page: &PageContext, id: &str, currency: &str) -> Markup {
     let to = url("/player", &[("id", id), ("currency", currency)]);
-    html! { @if visit.may_see(id) { a href=(to) { (words::text(id)) } } @else { (words::text(id)) } }
+    html! { @if page.may_see(id) { a href=(to) { (format::text(id)) } } @else { (format::text(id)) } }
 }
 
-pub fn table(visit: &Visit, id: &str, name: &str) -> Markup {
+pub fn table(page: &PageContext, id: &str, name: &str) -> Markup {
     html! {
-        @if visit.may("GetTable") { a href={ "/tables/" (id) } { (words::text(name)) } } @else { (words::text(name)) }
+        @if page.may_call("GetTable") {
+            a href={ "/tables/" (id) } { (format::text(name)) }
+        } @else {
+            (format::text(name))
+        }
     }
 }
 
@@ -23,7 +27,7 @@ pub fn hand(id: &str, number: i32) -> Markup {
 }
 
 /// Renders links to the example hands that support a suspicion.
-pub fn examples(ids: &[String]) -> Markup {
+pub fn example_hands(ids: &[String]) -> Markup {
     html! {
         p.names {
             span.muted { "Look first at" }
@@ -33,34 +37,35 @@ pub fn examples(ids: &[String]) -> Markup {
 }
 
 /// Renders a button that opens a form prefilled with `values`, if the visitor may call `method`.
-pub fn form(visit: &Visit, method: &str, form: &str, label: &str, values: &[(&str, &str)]) -> Markup {
-    html! { @if visit.may(method) { a.button href=(url(&format!("/do/{form}"), values)) { (label) } } }
+pub fn form(page: &PageContext, method: &str, form: &str, label: &str, values: &[(&str, &str)]) -> Markup {
+    html! { @if page.may_call(method) { a.button href=(url(&format!("/do/{form}"), values)) { (label) } } }
 }
 
 /// Returns the URL of the players' page, with the house's verifier keys in the fragment.
-pub fn verify(console: &Console) -> String {
-    let keys: Vec<String> = console.verifier_keys.iter().map(|key| encode(&[("key", &key.to_string())])).collect();
+pub fn verify_url(console: &Console) -> String {
+    let keys: Vec<String> =
+        console.verifier_keys.iter().map(|key| encode_query(&[("key", &key.to_string())])).collect();
     if keys.is_empty() { "/verify".to_owned() } else { format!("/verify#{}", keys.join("&")) }
 }
 
 /// Renders links to the first and next pages of a list. `name` is the parameter that holds the page token.
-pub fn pager(visit: &Visit, name: &str, next: &str) -> Markup {
+pub fn pager(page: &PageContext, name: &str, next: &str) -> Markup {
     html! {
-        @if visit.params.has(name) || !next.is_empty() {
+        @if page.params.has(name) || !next.is_empty() {
             p.buttons {
-                @if visit.params.has(name) { a.button href={ (visit.url_with(name, "")) "#" (name) } { "First page" } }
-                @if !next.is_empty() { a.button href={ (visit.url_with(name, next)) "#" (name) } { "Next page" } }
+                @if page.params.has(name) { a.button href={ (page.url_with(name, "")) "#" (name) } { "First page" } }
+                @if !next.is_empty() { a.button href={ (page.url_with(name, next)) "#" (name) } { "Next page" } }
             }
         }
     }
 }
 
 /// Renders a button that downloads a whole list as CSV.
-pub fn csv(list: &str, query: &[(&str, &str)]) -> Markup {
+pub fn csv_button(list: &str, query: &[(&str, &str)]) -> Markup {
     html! { p.buttons.save { a.button href=(url(&format!("/{list}.csv"), query)) { "Download CSV" } } }
 }
 
 /// Renders a CSV download button that copies the parameters in `names` from the current page.
-pub fn csv_of(visit: &Visit, list: &str, names: &[&str]) -> Markup {
-    csv(list, &names.iter().map(|name| (*name, visit.params.get(name))).collect::<Vec<_>>())
+pub fn csv_with_params(page: &PageContext, list: &str, names: &[&str]) -> Markup {
+    csv_button(list, &names.iter().map(|name| (*name, page.params.get(name))).collect::<Vec<_>>())
 }

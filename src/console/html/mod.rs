@@ -4,12 +4,12 @@
 pub(super) mod alerts;
 pub(super) mod cards;
 pub(super) mod charts;
+pub(super) mod errors;
 pub(super) mod felt;
+pub(super) mod format;
 pub(super) mod last_actions;
 pub(super) mod level;
 pub(super) mod links;
 pub(super) mod outcome;
-pub(super) mod parts;
-pub(super) mod refusals;
 pub(super) mod rules;
-pub(super) mod words;
+pub(super) mod widgets;

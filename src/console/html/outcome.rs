@@ -3,35 +3,35 @@
 use maud::{Markup, html};
 
 use super::cards;
-use super::words::{self, number};
+use super::format::{self, number};
 use crate::pb::{self, HandPlayerStatus as Status, HandStatus};
 
 /// Renders the outcome of a hand, or nothing while the hand is being played.
-pub fn line(hand: &pb::Hand, shows_id: bool) -> Markup {
+pub fn render(hand: &pb::Hand, shows_id: bool) -> Markup {
     html! {
         @if hand.status() == HandStatus::Voided { p { "Hand " (hand.hand_number) " was voided. All chips went back." } }
         @if matches!(hand.status(), HandStatus::PlayedOut | HandStatus::Settled) {
             p {
                 span.muted { "Hand " (hand.hand_number) ":" }
-                @for index in 0..hand.pots.len() { " " (pot(hand, index, shows_id)) }
+                @for index in 0..hand.pots.len() { " " (describe_pot(hand, index, shows_id)) }
                 @if hand.rake > 0 { " " span.muted.nowrap { "House fee (rake): " (number(hand.rake)) "." } }
             }
         }
     }
 }
 
-fn pot(hand: &pb::Hand, index: usize, shows_id: bool) -> Markup {
+fn describe_pot(hand: &pb::Hand, index: usize, shows_id: bool) -> Markup {
     let shares = &hand.pots[index].winners;
     let winners: Vec<_> = hand.players.iter().filter(|it| shares.iter().any(|share| share.seat == it.seat)).collect();
     let amount = number(shares.iter().map(|share| share.amount).sum());
     // Use only shown hands, because a winner's view includes their own low even if they did not show it.
-    let low = winners.iter().filter(|it| it.status() == Status::Shown).find_map(|it| cards::short_low(it));
+    let low = winners.iter().filter(|it| it.status() == Status::Shown).find_map(|it| cards::low_ranks(it));
     html! {
         @for (place, winner) in winners.iter().enumerate() {
             @if place > 0 { @if place + 1 == winners.len() { " and " } @else { ", " } }
-            b { (words::name(&winner.display_name, &winner.player_id)) }
-            @if shows_id && words::is_alias(&winner.display_name, &winner.player_id) {
-                " (" (words::text(&winner.player_id)) ")"
+            b { (format::name(&winner.display_name, &winner.player_id)) }
+            @if shows_id && format::is_alias(&winner.display_name, &winner.player_id) {
+                " (" (format::text(&winner.player_id)) ")"
             }
         }
         @if winners.len() > 1 { " split " } @else { " wins " }

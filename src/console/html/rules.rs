@@ -2,11 +2,11 @@
 
 use maud::{Markup, html};
 
-use super::{cards, words};
+use super::{cards, format};
 use crate::pb::{self, ActionType};
 
 /// The index of the door card, which is a player's first up card.
-const DOOR: usize = 2;
+const DOOR_CARD_INDEX: usize = 2;
 const RANKS: &str = "A23456789TJQK";
 
 pub fn how_to_play() -> Markup {
@@ -27,23 +27,25 @@ pub fn how_to_play() -> Markup {
     }
 }
 
-pub fn offers(turn: &pb::Turn, action: ActionType) -> bool {
+pub fn is_legal(turn: &pb::Turn, action: ActionType) -> bool {
     turn.legal_actions.iter().any(|legal| legal.action() == action)
 }
 
 /// Explains why the player to act must open the betting (R10 to R13). Returns `None` if no bring-in is due.
-pub fn why_opens(hand: &pb::Hand, own: &str) -> Option<Markup> {
-    let turn = hand.turn.as_ref().filter(|turn| offers(turn, ActionType::BringIn))?;
+pub fn explain_bring_in(hand: &pb::Hand, own: &str) -> Option<Markup> {
+    let turn = hand.turn.as_ref().filter(|turn| is_legal(turn, ActionType::BringIn))?;
     let opener = hand.players.iter().find(|player| player.seat == turn.seat)?;
-    let rank = |player: &pb::HandPlayer| RANKS.find(player.cards.get(DOOR)?.get(..1)?);
+    let rank = |player: &pb::HandPlayer| RANKS.find(player.cards.get(DOOR_CARD_INDEX)?.get(..1)?);
     let highest = hand.players.iter().map(rank).max()?;
     let holders: Vec<_> = hand.players.iter().filter(|player| rank(player) == highest).collect();
     let has_folded = |player: &pb::HandPlayer| player.status() == pb::HandPlayerStatus::Folded;
-    let card = cards::in_text(opener.cards.get(DOOR)?);
+    let card = cards::format_card(opener.cards.get(DOOR_CARD_INDEX)?);
     Some(html! {
         p.why {
-            b { @if opener.player_id == own { "You" } @else { (words::name(&opener.display_name, &opener.player_id)) } }
-            " must open" @if offers(turn, ActionType::Fold) { " or fold" } ": "
+            b {
+                @if opener.player_id == own { "You" } @else { (format::name(&opener.display_name, &opener.player_id)) }
+            }
+            " must open" @if is_legal(turn, ActionType::Fold) { " or fold" } ": "
             @if hand.players.iter().any(has_folded) { "the player before has folded instead." }
             @else if rank(opener) != highest { "the highest up card is all-in, so the turn passes on." }
             @else if holders.len() == 1 { (card) " is the highest up card." }

@@ -4,32 +4,32 @@ use jiff::civil::Date;
 use prost_types::Timestamp;
 
 use crate::client::{Problem, ProblemKind};
-use crate::console::http::Answer;
-use crate::console::visit::Visit;
+use crate::console::context::PageContext;
+use crate::console::http::PageResult;
 
-pub fn start_of(visit: &Visit, day: Date) -> Option<Timestamp> {
-    let start = visit.console.time_zone.to_timestamp(day.into()).ok()?;
+pub fn start_of(page: &PageContext, day: Date) -> Option<Timestamp> {
+    let start = page.console.time_zone.to_timestamp(day.into()).ok()?;
     Some(Timestamp { seconds: start.as_second(), nanos: 0 })
 }
 
 /// Returns the last `count` days, oldest first and ending with today.
-pub fn last(visit: &Visit, count: usize) -> Vec<Date> {
-    let mut days: Vec<_> = std::iter::successors(Some(visit.today()), |day| day.yesterday().ok()).take(count).collect();
+pub fn most_recent(page: &PageContext, count: usize) -> Vec<Date> {
+    let mut days: Vec<_> = std::iter::successors(Some(page.today()), |day| day.yesterday().ok()).take(count).collect();
     days.reverse();
     days
 }
 
 /// Returns the start and end of the period given by the date parameters `from` and `to`. Both days are included.
-pub fn period(visit: &Visit) -> Answer<(Option<Timestamp>, Option<Timestamp>)> {
+pub fn parse_period(page: &PageContext) -> PageResult<(Option<Timestamp>, Option<Timestamp>)> {
     let wrong = |why| Problem::new(ProblemKind::Refused, why);
     let day = |name| {
-        let day = visit.params.has(name).then(|| visit.params.get(name).parse::<Date>());
+        let day = page.params.has(name).then(|| page.params.get(name).parse::<Date>());
         day.transpose().map_err(|_| wrong("expected a date such as 2027-01-31"))
     };
     match (day("from")?, day("to")?) {
         (Some(from), Some(to)) if to < from => Err(wrong("the last day is before the first one")),
         (from, to) => {
-            Ok((from.and_then(|day| start_of(visit, day)), to.and_then(|day| start_of(visit, day.tomorrow().ok()?))))
+            Ok((from.and_then(|day| start_of(page, day)), to.and_then(|day| start_of(page, day.tomorrow().ok()?))))
         }
     }
 }

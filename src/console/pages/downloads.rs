@@ -1,8 +1,8 @@
 //! Serves a hand's evidence file and exports as downloads.
 
 use crate::client::{Problem, ProblemKind};
-use crate::console::http::{self, Answer};
-use crate::console::visit::{Visit, in_time};
+use crate::console::context::{PageContext, with_timeout};
+use crate::console::http::{self, PageResult};
 use crate::engine::Micros;
 use crate::ledger::HandId;
 use crate::pb::{self, ExportFormat};
@@ -11,48 +11,52 @@ pub struct Export {
     pub label: &'static str,
     pub file: &'static str,
     /// Whether the format can represent a voided hand.
-    pub has_voided: bool,
+    pub supports_voided: bool,
     format: ExportFormat,
 }
 
 pub const EXPORTS: [Export; 4] = [
-    Export { label: "PHH", file: "hand.phhs", has_voided: false, format: ExportFormat::Phh },
-    Export { label: "PokerStars text", file: "hand.txt", has_voided: false, format: ExportFormat::Pokerstars },
-    Export { label: "JSON", file: "hand.jsonl", has_voided: true, format: ExportFormat::JsonLines },
-    Export { label: "CSV", file: "hand.csv", has_voided: true, format: ExportFormat::Csv },
+    Export { label: "PHH", file: "hand.phhs", supports_voided: false, format: ExportFormat::Phh },
+    Export { label: "PokerStars text", file: "hand.txt", supports_voided: false, format: ExportFormat::Pokerstars },
+    Export { label: "JSON", file: "hand.jsonl", supports_voided: true, format: ExportFormat::JsonLines },
+    Export { label: "CSV", file: "hand.csv", supports_voided: true, format: ExportFormat::Csv },
 ];
 
-pub async fn file(visit: &Visit, id: &str, name: &str) -> Answer {
-    let request = pb::GetHandRequest { hand_id: id.to_owned(), as_player: visit.as_player() };
-    let hand = call!(visit, dealer.get_hand(request))?.hand.unwrap_or_default();
+pub async fn serve_file(page: &PageContext, id: &str, name: &str) -> PageResult {
+    let request = pb::GetHandRequest { hand_id: id.to_owned(), as_player: page.as_player() };
+    let hand = call!(page, dealer.get_hand(request))?.hand.unwrap_or_default();
     let text = match EXPORTS.iter().find(|export| export.file == name) {
-        Some(kind) => export(visit, &hand, kind.format).await?,
-        None if name == "evidence.json" => evidence(visit, &hand).await?,
+        Some(kind) => export_hand(page, &hand, kind.format).await?,
+        None if name == "evidence.json" => fetch_evidence(page, &hand).await?,
         None => return Err(http::not_found()),
     };
     Ok(http::download(&name.replace('.', &format!("-{}.", hand.hand_id)), "application/octet-stream", text))
 }
 
 /// Returns the `as_player` value for this hand. In the demo, the visitor sees other players' hands as staff do.
-fn viewer(visit: &Visit, hand: &pb::Hand) -> String {
-    if visit.plays_in(hand) { visit.as_player() } else { String::new() }
+fn viewer_id(page: &PageContext, hand: &pb::Hand) -> String {
+    if page.plays_in(hand) { page.as_player() } else { String::new() }
 }
 
-pub async fn evidence(visit: &Visit, hand: &pb::Hand) -> Answer<String> {
+pub async fn fetch_evidence(page: &PageContext, hand: &pb::Hand) -> PageResult<String> {
     let request =
-        pb::GetEvidenceRequest { hand_id: hand.hand_id.clone(), as_player: viewer(visit, hand), open_deck: None };
-    Ok(call!(visit, log.get_evidence(request))?.evidence)
+        pb::GetEvidenceRequest { hand_id: hand.hand_id.clone(), as_player: viewer_id(page, hand), open_deck: None };
+    Ok(call!(page, log.get_evidence(request))?.evidence)
 }
 
 /// Exports one hand, by requesting the hands that its table dealt in the millisecond encoded in the hand's ID.
-async fn export(visit: &Visit, hand: &pb::Hand, format: ExportFormat) -> Answer<String> {
+async fn export_hand(page: &PageContext, hand: &pb::Hand, format: ExportFormat) -> PageResult<String> {
     let began = HandId(uuid::Uuid::try_parse(&hand.hand_id).unwrap_or_default().into_bytes()).began_at();
     let [start_time, end_time] = [began, Micros(began.0 + 1000)].map(|time| Some(pb::timestamp(time)));
     let filter = Some(pb::HandFilter { table_id: hand.table_id.clone(), start_time, end_time, ..Default::default() });
-    let request =
-        pb::ExportHandsRequest { format: format.into(), filter, as_player: viewer(visit, hand), ..Default::default() };
-    let (mut parts, mut text, mut hands) = (call!(visit, histories.export_hands(request))?, String::new(), 0);
-    while let Some(part) = in_time("export_hands", parts.message()).await? {
+    let request = pb::ExportHandsRequest {
+        format: format.into(),
+        filter,
+        as_player: viewer_id(page, hand),
+        ..Default::default()
+    };
+    let (mut parts, mut text, mut hands) = (call!(page, histories.export_hands(request))?, String::new(), 0);
+    while let Some(part) = with_timeout("export_hands", parts.message()).await? {
         text.push_str(&part.text);
         hands += part.hand_count;
     }

@@ -3,53 +3,53 @@
 use maud::{Markup, html};
 
 use super::downloads::{self, EXPORTS};
-use crate::console::html::{links, refusals, words};
-use crate::console::visit::Visit;
+use crate::console::context::PageContext;
+use crate::console::html::{errors, format, links};
 use crate::engine::DeckOrigin;
-use crate::evidence::{AnyFile, CheckedHand, Trusted, Verifier};
+use crate::evidence::{AnyFile, CheckedHand, TrustedInputs, Verifier};
 use crate::pb;
 
 pub enum Verdict {
     Proved {
         claim: &'static str,
         /// The most important caveat about what the evidence does not prove.
-        limit: &'static str,
+        caveat: &'static str,
     },
     /// All other checks pass, but the console has no key to verify the signature.
     Unchecked,
-    False(String),
+    Invalid(String),
     /// No evidence could be checked. Holds the reason.
     Missing(String),
 }
 
-pub async fn check(visit: &Visit, hand: &pb::Hand) -> Verdict {
+pub async fn check(page: &PageContext, hand: &pb::Hand) -> Verdict {
     if hand.end_time.is_none() {
         return Verdict::Missing("a hand has evidence once it is over".to_owned());
     }
-    match downloads::evidence(visit, hand).await {
-        Ok(file) => verdict(file, hand, &visit.console.verifier_keys),
+    match downloads::fetch_evidence(page, hand).await {
+        Ok(file) => verify_file(file, hand, &page.console.verifier_keys),
         Err(problem) if matches!(&problem.reason[..], "RECORD_DAMAGED" | "LOG_FORKED") => {
-            Verdict::False(problem.message)
+            Verdict::Invalid(problem.message)
         }
-        Err(problem) => Verdict::Missing(refusals::explain(&problem)),
+        Err(problem) => Verdict::Missing(errors::explain(&problem)),
     }
 }
 
-fn verdict(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
+fn verify_file(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
     let unreadable = || Verdict::Missing("this version of the console cannot read the evidence".to_owned());
     let Ok(AnyFile::Evidence(file)) = AnyFile::read(file.into_bytes()) else { return unreadable() };
-    match file.check(Trusted { keys, ..Trusted::default() }) {
+    match file.check(TrustedInputs { keys, ..TrustedInputs::default() }) {
         Err(failure) if failure.is_newer_format() => unreadable(),
-        Err(failure) => Verdict::False(format!("{}: {failure}", failure.name())),
+        Err(failure) => Verdict::Invalid(format!("{}: {failure}", failure.name())),
         Ok(checked) if checked.logged.last_hash.0[..] != hand.record_hash => {
-            Verdict::False("the evidence is of other records than those on this page".to_owned())
+            Verdict::Invalid("the evidence is of other records than those on this page".to_owned())
         }
         Ok(_) if keys.is_empty() => Verdict::Unchecked,
-        Ok(checked) => Verdict::Proved { claim: claim(&checked), limit: limit(&checked) },
+        Ok(checked) => Verdict::Proved { claim: describe_claim(&checked), caveat: describe_caveat(&checked) },
     }
 }
 
-fn claim(checked: &CheckedHand) -> &'static str {
+fn describe_claim(checked: &CheckedHand) -> &'static str {
     if checked.hand.positions().is_some() {
         "The house has signed this hand. The deck was fixed before the first card, and was dealt in the order that \
          the cut gave. Every action and payment followed the rules, as far as the cards in the evidence show"
@@ -61,7 +61,7 @@ fn claim(checked: &CheckedHand) -> &'static str {
     }
 }
 
-fn limit(checked: &CheckedHand) -> &'static str {
+fn describe_caveat(checked: &CheckedHand) -> &'static str {
     if checked.hand.revealed().any(|position| checked.proved.card(position).is_none()) {
         "The cards are not proved, because the hand was voided without the key of its deck."
     } else if checked.hand.opening().bond.origin == DeckOrigin::Scripted {
@@ -77,49 +77,51 @@ fn limit(checked: &CheckedHand) -> &'static str {
 }
 
 impl Verdict {
-    const fn outline(&self) -> (&'static str, &'static str) {
+    const fn class_and_title(&self) -> (&'static str, &'static str) {
         match self {
             Verdict::Proved { .. } => ("good", "The evidence verifies"),
             Verdict::Unchecked => ("warn", "The signature is not checked"),
-            Verdict::False(_) => ("bad", "The evidence does not verify"),
+            Verdict::Invalid(_) => ("bad", "The evidence does not verify"),
             Verdict::Missing(_) => ("warn", "No evidence"),
         }
     }
 
     pub fn badge(&self) -> Markup {
-        let (class, title) = self.outline();
+        let (class, title) = self.class_and_title();
         html! { a.button.(class) id="verdict" href="#evidence" { (title) } }
     }
 
-    pub fn details(&self, visit: &Visit, hand: &pb::Hand) -> Markup {
-        let (class, title) = self.outline();
+    pub fn details(&self, page: &PageContext, hand: &pb::Hand) -> Markup {
+        let (class, title) = self.class_and_title();
         let why = match self {
             Verdict::Proved { claim, .. } => *claim,
             Verdict::Unchecked => "All other checks pass. Start the console with --verifier-key to check it",
-            Verdict::False(why) | Verdict::Missing(why) => why,
+            Verdict::Invalid(why) | Verdict::Missing(why) => why,
         };
-        let limit = if let Verdict::Proved { limit, .. } = self { Some(*limit) } else { None };
+        let caveat = if let Verdict::Proved { caveat, .. } = self { Some(*caveat) } else { None };
         let file = |name: &str| format!("/hands/{}/{name}", hand.hand_id);
         let is_settled = hand.status() == pb::HandStatus::Settled;
         html! {
             p.notice.(class) {
-                b { (title) ". " } (words::sentence(why))
-                @if let Some(limit) = limit { " " (limit) }
+                b { (title) ". " } (format::sentence(why))
+                @if let Some(caveat) = caveat { " " (caveat) }
             }
-            @if visit.plays_in(hand) {
+            @if page.plays_in(hand) {
                 p id="kept-root" data-hand=(hand.hand_id) data-root=(hex::encode(&hand.deck_root)) {}
                 script type="module" src="/assets/root.js" {}
             }
             @if !matches!(self, Verdict::Missing(_)) {
                 p.buttons {
                     a.button.primary href=(file("evidence.json")) { "Download the evidence" }
-                    span { "and " a href=(links::verify(&visit.console)) { "check it yourself" } ", in your browser." }
+                    span {
+                        "and " a href=(links::verify_url(&page.console)) { "check it yourself" } ", in your browser."
+                    }
                 }
             }
             @if hand.end_time.is_some() {
                 p.buttons {
                     span.muted { "Export as" }
-                    @for export in EXPORTS.iter().filter(|export| is_settled || export.has_voided) {
+                    @for export in EXPORTS.iter().filter(|export| is_settled || export.supports_voided) {
                         a.button href=(file(export.file)) { (export.label) }
                     }
                 }

@@ -3,35 +3,37 @@
 use maud::{Markup, html};
 
 use super::{buy_in, lobby, room};
-use crate::console::html::parts::{amount, panel};
-use crate::console::html::words;
-use crate::console::http::Answer;
+use crate::console::context::PageContext;
+use crate::console::html::format;
+use crate::console::html::widgets::{amount, panel};
+use crate::console::http::PageResult;
 use crate::console::layout;
-use crate::console::visit::Visit;
 use crate::pb;
 
 /// The maximum number of public tables to suggest. The rest appear in the full list of tables.
-const MAX_OPEN: usize = 10;
+const MAX_OPEN_TABLES: usize = 10;
 
 #[derive(Default)]
-struct Tables {
+struct TableGroups {
     seated: Vec<pb::TableSummary>,
     invited: Vec<pb::TableSummary>,
     open: Vec<pb::TableSummary>,
     has_others: bool,
 }
 
-pub async fn page(visit: &Visit) -> Answer {
+pub async fn page(page: &PageContext) -> PageResult {
     let request = pb::ListWalletsRequest { all_currencies: true, page_size: 1000, ..Default::default() };
-    let (wallets, tables) = (call!(visit, wallets.list_wallets(request))?.wallets, tables(visit).await?);
+    let (wallets, tables) = (call!(page, wallets.list_wallets(request))?.wallets, load_table_groups(page).await?);
     let groups = [("Your tables", &tables.seated), ("You are invited", &tables.invited), ("Free seats", &tables.open)];
     let content = html! {
         div id="home" {
-            h1 { "Hello, " (words::text(visit.player())) }
-            (balances(&wallets))
+            h1 { "Hello, " (format::text(page.player())) }
+            (render_balances(&wallets))
             @for (title, tables) in groups {
                 @if !tables.is_empty() {
-                    (panel(title, Ok(html! { @for table in tables { (offer(visit, table, &wallets).await) } })))
+                    (panel(title, Ok(html! {
+                        @for table in tables { (render_table_entry(page, table, &wallets).await) }
+                    })))
                 }
             }
             @if groups.iter().all(|(_, tables)| tables.is_empty()) {
@@ -39,25 +41,25 @@ pub async fn page(visit: &Visit) -> Answer {
                     p.empty { "There is no table for you yet. It will appear here as soon as it is ready." }
                 }
             }
-            @if tables.has_others || visit.params.has("closed") { (room::tables(visit).await?) }
+            @if tables.has_others || page.params.has("closed") { (room::render_tables(page).await?) }
         }
         @if tables.seated.is_empty() { script type="module" src="/assets/home.js" {} }
     };
-    Ok(layout::page(visit, "The room", &content))
+    Ok(layout::render_page(page, "The room", &content))
 }
 
-async fn tables(visit: &Visit) -> Answer<Tables> {
+async fn load_table_groups(context: &PageContext) -> PageResult<TableGroups> {
     let mut request = pb::ListTablesRequest { all_currencies: true, page_size: 1000, ..Default::default() };
-    let mut tables = Tables::default();
+    let mut tables = TableGroups::default();
     loop {
-        let page = call!(visit, tables.list_tables(request.clone()))?;
+        let page = call!(context, tables.list_tables(request.clone()))?;
         tables.has_others |= !page.damaged_table_ids.is_empty();
         for table in page.tables {
-            if is_seated(visit, &table) {
+            if is_seated(context, &table) {
                 tables.seated.push(table);
             } else if table.settings.as_ref().is_some_and(|settings| settings.guests.is_some()) {
                 tables.invited.push(table);
-            } else if can_join(&table) && tables.open.len() < MAX_OPEN {
+            } else if can_join(&table) && tables.open.len() < MAX_OPEN_TABLES {
                 tables.open.push(table);
             } else {
                 tables.has_others = true;
@@ -70,8 +72,8 @@ async fn tables(visit: &Visit) -> Answer<Tables> {
     }
 }
 
-fn is_seated(visit: &Visit, table: &pb::TableSummary) -> bool {
-    table.player_ids.iter().any(|id| id == visit.player())
+fn is_seated(page: &PageContext, table: &pb::TableSummary) -> bool {
+    table.player_ids.iter().any(|id| id == page.player())
 }
 
 fn can_join(table: &pb::TableSummary) -> bool {
@@ -81,7 +83,7 @@ fn can_join(table: &pb::TableSummary) -> bool {
 
 /// Renders the player's balances. Each past tournament leaves an empty wallet, so empty wallets in named currencies
 /// appear only on the account page.
-fn balances(wallets: &[pb::Wallet]) -> Markup {
+fn render_balances(wallets: &[pb::Wallet]) -> Markup {
     let shown: Vec<_> = wallets.iter().filter(|wallet| wallet.currency.is_empty() || wallet.balance > 0).collect();
     html! {
         dl.figures id="balance" {
@@ -96,21 +98,21 @@ fn balances(wallets: &[pb::Wallet]) -> Markup {
     }
 }
 
-async fn offer(visit: &Visit, table: &pb::TableSummary, wallets: &[pb::Wallet]) -> Markup {
+async fn render_table_entry(page: &PageContext, table: &pb::TableSummary, wallets: &[pb::Wallet]) -> Markup {
     let (settings, path) = (table.settings.clone().unwrap_or_default(), format!("/tables/{}", table.table_id));
     let balance = wallets.iter().find(|wallet| wallet.currency == settings.currency).map_or(0, |wallet| wallet.balance);
-    let sit_down = buy_in::sit_down(visit, table, Some(balance)).await;
+    let sit_down = buy_in::sit_down_button(page, table, Some(balance)).await;
     html! {
         div.offer {
             div {
-                p { (lobby::title(visit, table)) }
+                p { (lobby::table_title(page, table)) }
                 p.muted {
-                    (words::game(&settings, table.level.as_ref()))
+                    (format::stakes_and_level(&settings, table.level.as_ref()))
                     @if !settings.currency.is_empty() { " · " (settings.currency) }
                     " · " (table.player_ids.len()) " of " (settings.seat_count) " seats taken"
                 }
             }
-            @if is_seated(visit, table) { a.button.primary href=(path) { "Back to your table" } }
+            @if is_seated(page, table) { a.button.primary href=(path) { "Back to your table" } }
             @else if let Some(button) = sit_down { (button) }
             @else { a.button href=(path) { "Watch" } }
         }

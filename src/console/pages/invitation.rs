@@ -9,59 +9,59 @@ use hyper::http::request::Parts;
 use maud::{Markup, html};
 
 use crate::client::{Problem, ProblemKind};
-use crate::console::html::{refusals, words};
-use crate::console::http::{self, Answer, Params, Response};
-use crate::console::{Console, guard, visit};
+use crate::console::html::{errors, format};
+use crate::console::http::{self, PageResult, Params, Response};
+use crate::console::{Console, context, guard};
 use crate::pb;
 
 const ASK_AGAIN: &str = "Ask your host for a new invitation with the same name. Your chips stay yours.";
 
 pub async fn accept(console: &Console, request: &Parts, params: &Params) -> Response {
-    sign_in(console, request, params).await.unwrap_or_else(|problem| panel(&refusal(&problem)))
+    sign_in(console, request, params).await.unwrap_or_else(|problem| panel_response(&render_error(&problem)))
 }
 
-async fn sign_in(console: &Console, request: &Parts, params: &Params) -> Answer {
-    let (token, present) = (params.get("token"), signed_in(console, request).await?);
-    if token.is_empty() && present.is_some() {
+async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageResult {
+    let (token, current) = (params.get("token"), current_caller(console, request).await?);
+    if token.is_empty() && current.is_some() {
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
     if !guard::is_token(token) {
-        return Ok(panel(&broken_link()));
+        return Ok(panel_response(&broken_link_notice()));
     }
-    let invited = visit::identify(console, Some(token)).await?;
-    let other = present.filter(|it| (&it.caller_name, &it.player_id) != (&invited.caller_name, &invited.player_id));
+    let invited = context::identify(console, Some(token)).await?;
+    let other = current.filter(|it| (&it.caller_name, &it.player_id) != (&invited.caller_name, &invited.player_id));
     if let Some(other) = other.filter(|_| !params.has("switch")) {
-        return Ok(panel(&question(&other.caller_name, &invited.caller_name)));
+        return Ok(panel_response(&switch_user_prompt(&other.caller_name, &invited.caller_name)));
     }
     // Keep the cookie until the token expires, because a phone may close its browser at any time.
     let seconds = invited.expire_time.map(|end| end.seconds.saturating_sub(console.world.now() / 1_000_000));
-    Ok((StatusCode::NO_CONTENT, [(SET_COOKIE, guard::cookie(request, token, seconds))]).into_response())
+    Ok((StatusCode::NO_CONTENT, [(SET_COOKIE, guard::build_cookie(request, token, seconds))]).into_response())
 }
 
 /// Returns the caller identified by the request's cookie, or `None` if there is no valid cookie.
-async fn signed_in(console: &Console, request: &Parts) -> Answer<Option<pb::GetServerInfoResponse>> {
-    let Some(token) = guard::token(request) else { return Ok(None) };
-    match visit::identify(console, Some(&token)).await {
+async fn current_caller(console: &Console, request: &Parts) -> PageResult<Option<pb::GetServerInfoResponse>> {
+    let Some(token) = guard::token_from_cookie(request) else { return Ok(None) };
+    match context::identify(console, Some(&token)).await {
         Err(problem) if problem.kind == ProblemKind::Failed => Err(problem),
-        answer => Ok(answer.ok()),
+        result => Ok(result.ok()),
     }
 }
 
-fn panel(content: &Markup) -> Response {
+fn panel_response(content: &Markup) -> Response {
     http::html(html! { section.panel.narrow role="alert" { (content) } })
 }
 
-fn question(present: &str, invited: &str) -> Markup {
-    let (present, invited) = (words::text(present), words::text(invited));
+fn switch_user_prompt(current: &str, invited: &str) -> Markup {
+    let (current, invited) = (format::text(current), format::text(invited));
     html! {
         h1 { "Switch to " (invited) "?" }
-        p { "This browser is signed in as " b { (present) } ". The link is for " b { (invited) } "." }
+        p { "This browser is signed in as " b { (current) } ". The link is for " b { (invited) } "." }
         p.muted { "To be both, open the link on another device, or in a private window." }
         p.buttons { button.primary name="switch" { "Switch" } a href="/" { "Cancel" } }
     }
 }
 
-fn broken_link() -> Markup {
+fn broken_link_notice() -> Markup {
     html! {
         h1 { "This link does not work" }
         p { "It may be cut off. Scan the code again, or copy the whole link." }
@@ -69,12 +69,12 @@ fn broken_link() -> Markup {
     }
 }
 
-fn refusal(problem: &Problem) -> Markup {
-    let cause = problem.fact("cause").unwrap_or_default();
+fn render_error(problem: &Problem) -> Markup {
+    let cause = problem.metadata_value("cause").unwrap_or_default();
     html! {
         @if problem.kind == ProblemKind::Failed {
             h1 { "The dealer has a problem" }
-            p { (words::text(&refusals::explain(problem))) }
+            p { (format::text(&errors::explain(problem))) }
             p.buttons { button.primary name="again" { "Try again" } }
         } @else if cause == "TOKEN_EXPIRED" {
             h1 { "This link has expired" }
@@ -83,11 +83,11 @@ fn refusal(problem: &Problem) -> Markup {
             h1 { "This link was revoked" }
             p { (ASK_AGAIN) }
         } @else if ["TOKEN_UNREADABLE", "WRONG_SIGNATURE"].contains(&cause) {
-            (broken_link())
+            (broken_link_notice())
         } @else {
             h1 { "This link does not work" }
             p { "Ask your host for a new invitation, and show them this:" }
-            p.notice { (words::sentence(&problem.message)) }
+            p.notice { (format::sentence(&problem.message)) }
         }
     }
 }

@@ -2,60 +2,60 @@
 
 use maud::{Markup, html};
 
-use crate::console::html::{links, parts, words};
-use crate::console::visit::Visit;
+use crate::console::context::PageContext;
+use crate::console::html::{format, links, widgets};
 use crate::pb;
 
 /// The names of the newest tables. Other tables are labelled with their IDs.
 pub struct TableNames(Vec<pb::TableSummary>);
 
 impl TableNames {
-    pub async fn read(visit: &Visit) -> TableNames {
+    pub async fn load(page: &PageContext) -> TableNames {
         let mut tables = Vec::new();
         // If the first page is full, also list only the open tables, so that closed ones cannot crowd them out.
         for include_closed in [true, false] {
-            if visit.may("ListTables") && (include_closed || tables.len() == 100) {
+            if page.may_call("ListTables") && (include_closed || tables.len() == 100) {
                 let request = pb::ListTablesRequest { include_closed, all_currencies: true, ..Default::default() };
-                tables.extend(call!(visit, tables.list_tables(request)).unwrap_or_default().tables);
+                tables.extend(call!(page, tables.list_tables(request)).unwrap_or_default().tables);
             }
         }
         TableNames(tables)
     }
 
-    pub fn link(&self, visit: &Visit, id: &str) -> Markup {
+    pub fn link(&self, page: &PageContext, id: &str) -> Markup {
         let settings = self.0.iter().find(|table| table.table_id == id).and_then(|table| table.settings.as_ref());
-        html! { @if !id.is_empty() { (links::table(visit, id, &words::table_name(id, settings))) } }
+        html! { @if !id.is_empty() { (links::table(page, id, &format::table_name(id, settings))) } }
     }
 }
 
-pub fn request(visit: &Visit) -> pb::ListTablesRequest {
-    let (page_token, include_closed) = (visit.param("tables"), visit.params.has("closed"));
+pub fn list_request(page: &PageContext) -> pb::ListTablesRequest {
+    let (page_token, include_closed) = (page.param("tables"), page.params.has("closed"));
     pb::ListTablesRequest { page_token, include_closed, all_currencies: true, page_size: 25, ..Default::default() }
 }
 
 /// Renders a table's name as a link, followed by tags such as "private" and "closed".
-pub fn title(visit: &Visit, table: &pb::TableSummary) -> Markup {
+pub fn table_title(page: &PageContext, table: &pb::TableSummary) -> Markup {
     let settings = table.settings.as_ref();
     html! {
-        b { (links::table(visit, &table.table_id, &words::table_name(&table.table_id, settings))) }
+        b { (links::table(page, &table.table_id, &format::table_name(&table.table_id, settings))) }
         @if settings.is_some_and(|settings| settings.guests.is_some()) { " " span.tag { "private" } }
         @if table.status() == pb::TableStatus::Closed { " " span.tag { "closed" } }
         @else if table.closing { " " span.tag { "closing" } }
     }
 }
 
-pub fn list(visit: &Visit, tables: &[pb::TableSummary], none: &str) -> Markup {
+pub fn render_list(page: &PageContext, tables: &[pb::TableSummary], none: &str) -> Markup {
     let row = |table: &pb::TableSummary| {
         let settings = table.settings.clone().unwrap_or_default();
         [
-            title(visit, table),
+            table_title(page, table),
             html! {
-                (words::game(&settings, table.level.as_ref()))
+                (format::stakes_and_level(&settings, table.level.as_ref()))
                 @if !settings.currency.is_empty() { " " span.tag { (settings.currency) } }
             },
             html! { (table.player_ids.len()) " of " (settings.seat_count) },
-            html! { span.names { @for id in &table.player_ids { (links::player(visit, id, &settings.currency)) } } },
+            html! { span.names { @for id in &table.player_ids { (links::player(page, id, &settings.currency)) } } },
         ]
     };
-    parts::list(["Table", "Stakes", "#Seats", "Players"], tables.iter().map(row), none)
+    widgets::data_table(["Table", "Stakes", "#Seats", "Players"], tables.iter().map(row), none)
 }

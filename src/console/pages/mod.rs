@@ -1,12 +1,12 @@
 //! The console's pages. Each page calls the dealer and renders the responses.
 
+mod action_bar;
 pub(super) mod audit;
-mod bar;
+mod backfill;
 mod buy_in;
 pub(super) mod csv;
 mod days;
 pub(super) mod downloads;
-mod earlier;
 mod evidence;
 mod filter;
 pub(super) mod hand;

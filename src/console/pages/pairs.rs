@@ -4,57 +4,58 @@ use maud::{Markup, html};
 
 use super::lobby::TableNames;
 use super::{days, filter, quick_losses};
-use crate::console::html::parts::{self, amount};
-use crate::console::html::{links, words};
-use crate::console::http::{self, Answer, url};
+use crate::console::context::PageContext;
+use crate::console::html::widgets::{self, amount};
+use crate::console::html::{format, links};
+use crate::console::http::{self, PageResult, url};
 use crate::console::layout;
-use crate::console::visit::Visit;
 use crate::pb;
 
 const FILTER: [(&str, &str); 5] =
     [("a", "Player"), ("b", "Other player"), ("from", "First day"), ("to", "Last day"), ("currency", "Currency")];
 /// The number of days to search if the visitor does not specify a period.
-const SEARCH_DAYS: usize = 30;
+const DEFAULT_DAYS: usize = 30;
 
-pub async fn pair(visit: &Visit) -> Answer {
-    visit.require("GetPairReport")?;
+pub async fn pair_page(page: &PageContext) -> PageResult {
+    page.require("GetPairReport")?;
     let content = html! {
         h1 { "Two players" }
-        (filter::form(visit, &FILTER, &[]).await)
+        (filter::render(page, &FILTER, &[]).await)
         section.panel id="hands" {
-            @if visit.params.has("a") && visit.params.has("b") {
-                (shared_hands(visit).await.unwrap_or_else(|why| parts::problem(&why)))
+            @if page.params.has("a") && page.params.has("b") {
+                (render_shared_hands(page).await.unwrap_or_else(|why| widgets::error_notice(&why)))
             } @else {
                 p.empty { "Enter the ids of two players to see their hands, and the chips that went between them." }
             }
         }
     };
-    Ok(layout::page(visit, "Two players", &content))
+    Ok(layout::render_page(page, "Two players", &content))
 }
 
-async fn shared_hands(visit: &Visit) -> Answer<Markup> {
-    let request = pair_request(visit)?;
-    let (report, names) = (call!(visit, reports.get_pair_report(request))?, TableNames::read(visit).await);
+async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
+    let request = pair_request(page)?;
+    let (report, names) = (call!(page, reports.get_pair_report(request))?, TableNames::load(page).await);
     let pair = report.pair.unwrap_or_default();
     let row = |hand: &pb::SharedHand| {
         let link = links::hand(&hand.hand_id, hand.hand_number);
-        [link, words::time(visit, hand.end_time), names.link(visit, &hand.table_id), words::gain(-hand.net_flow)]
+        [link, format::time(page, hand.end_time), names.link(page, &hand.table_id), format::gain(-hand.net_flow)]
     };
     let result = format!("#{} against {}", pair.player_id, pair.other_player_id);
     Ok(html! {
-        (summary(visit, &pair))
-        (parts::coverage(report.coverage))
-        (parts::list(["Hand", "Settled", "Table", &result], report.hands.iter().map(row), "They shared no hand."))
-        (links::pager(visit, "hands", &report.next_page_token))
-        @if !report.hands.is_empty() { (links::csv_of(visit, "pair", &FILTER.map(|(name, _)| name))) }
+        (render_summary(page, &pair))
+        (widgets::coverage_warning(report.coverage))
+        @let columns = ["Hand", "Settled", "Table", &result];
+        (widgets::data_table(columns, report.hands.iter().map(row), "They shared no hand."))
+        (links::pager(page, "hands", &report.next_page_token))
+        @if !report.hands.is_empty() { (links::csv_with_params(page, "pair", &FILTER.map(|(name, _)| name))) }
     })
 }
 
-fn summary(visit: &Visit, pair: &pb::PlayerPair) -> Markup {
-    let (one, other, currency) = (&pair.player_id, &pair.other_player_id, visit.params.get("currency"));
+fn render_summary(page: &PageContext, pair: &pb::PlayerPair) -> Markup {
+    let (one, other, currency) = (&pair.player_id, &pair.other_player_id, page.params.get("currency"));
     html! {
-        h2 { (links::player(visit, one, currency)) " and " (links::player(visit, other, currency)) }
-        (parts::figures(&[
+        h2 { (links::player(page, one, currency)) " and " (links::player(page, other, currency)) }
+        (widgets::figures(&[
             ("Shared hands", amount(pair.hand_count)),
             (&format!("From {one} to {other}"), amount(pair.chips_lost)),
             (&format!("From {other} to {one}"), amount(pair.chips_won)),
@@ -62,11 +63,11 @@ fn summary(visit: &Visit, pair: &pb::PlayerPair) -> Markup {
     }
 }
 
-pub async fn suspicious(visit: &Visit) -> Answer {
-    visit.require("ListSuspiciousPairs")?;
-    if !visit.params.has("from") && !visit.params.has("to") {
+pub async fn suspicious_pairs_page(page: &PageContext) -> PageResult {
+    page.require("ListSuspiciousPairs")?;
+    if !page.params.has("from") && !page.params.has("to") {
         // Redirect to an explicit start date, so that a saved URL keeps the same start on later days.
-        return Ok(http::redirect(&visit.url_with("from", &days::last(visit, SEARCH_DAYS)[0].to_string())));
+        return Ok(http::redirect(&page.url_with("from", &days::most_recent(page, DEFAULT_DAYS)[0].to_string())));
     }
     let content = html! {
         h1 { "Suspicious pairs" }
@@ -74,40 +75,40 @@ pub async fn suspicious(visit: &Visit) -> Answer {
             "Players who treat each other unlike everybody else, judged by their public actions. "
             b { "A suspicion is a reason to look, never a proof." }
         }
-        (filter::form(visit, &FILTER[2..], &[]).await)
-        div id="pairs" { (search(visit).await.unwrap_or_else(|why| parts::problem(&why))) }
-        (parts::panel("Quick losses", quick_losses::list(visit).await))
+        (filter::render(page, &FILTER[2..], &[]).await)
+        div id="pairs" { (render_suspicious_pairs(page).await.unwrap_or_else(|why| widgets::error_notice(&why))) }
+        (widgets::panel("Quick losses", quick_losses::render_list(page).await))
     };
-    Ok(layout::page(visit, "Suspicious pairs", &content))
+    Ok(layout::render_page(page, "Suspicious pairs", &content))
 }
 
-async fn search(visit: &Visit) -> Answer<Markup> {
-    let request = search_request(visit)?;
-    let found = call!(visit, reports.list_suspicious_pairs(request))?;
-    let [from, to, currency] = ["from", "to", "currency"].map(|name| (name, visit.params.get(name)));
+async fn render_suspicious_pairs(page: &PageContext) -> PageResult<Markup> {
+    let request = search_request(page)?;
+    let report = call!(page, reports.list_suspicious_pairs(request))?;
+    let [from, to, currency] = ["from", "to", "currency"].map(|name| (name, page.params.get(name)));
     Ok(html! {
-        (parts::coverage(found.coverage))
-        @for pair in &found.pairs {
+        (widgets::coverage_warning(report.coverage))
+        @for pair in &report.pairs {
             @let shared = url("/pair", &[("a", &pair.player_id), ("b", &pair.other_player_id), from, to, currency]);
             section.panel {
-                (summary(visit, pair))
-                @for one in &pair.suspicions { (suspicion(one)) }
+                (render_summary(page, pair))
+                @for one in &pair.suspicions { (render_suspicion(one)) }
                 p.buttons { a.button href=(shared) { "All their hands" } }
             }
         }
-        @if found.pairs.is_empty() {
+        @if report.pairs.is_empty() {
             section.panel { p.empty { "No pair stands out. That is no proof of an honest room." } }
         }
-        (links::pager(visit, "pairs", &found.next_page_token))
-        @if !found.pairs.is_empty() { (links::csv("suspicious", &[from, to, currency])) }
+        (links::pager(page, "pairs", &report.next_page_token))
+        @if !report.pairs.is_empty() { (links::csv_button("suspicious", &[from, to, currency])) }
         p.muted {
-            "Examined: " (words::count(found.hand_count, "hand"))
-            " and " (words::count(found.tested_pair_count, "pair")) "."
+            "Examined: " (format::count(report.hand_count, "hand"))
+            " and " (format::count(report.tested_pair_count, "pair")) "."
         }
     })
 }
 
-fn suspicion(suspicion: &pb::Suspicion) -> Markup {
+fn render_suspicion(suspicion: &pb::Suspicion) -> Markup {
     let kind = match suspicion.r#type() {
         pb::SuspicionType::ChipDumping => "Chip dumping",
         pb::SuspicionType::SoftPlay => "Soft play",
@@ -115,15 +116,15 @@ fn suspicion(suspicion: &pb::Suspicion) -> Markup {
     };
     html! {
         div.suspicion {
-            p { span.tag.warn { (kind) } " " (words::text(&suspicion.text)) }
-            (links::examples(&suspicion.hand_ids))
+            p { span.tag.warn { (kind) } " " (format::text(&suspicion.text)) }
+            (links::example_hands(&suspicion.hand_ids))
         }
     }
 }
 
-pub fn pair_request(visit: &Visit) -> Answer<pb::GetPairReportRequest> {
-    let (start_time, end_time) = days::period(visit)?;
-    let [player_id, other_player_id, currency, page_token] = ["a", "b", "currency", "hands"].map(|it| visit.param(it));
+pub fn pair_request(page: &PageContext) -> PageResult<pb::GetPairReportRequest> {
+    let (start_time, end_time) = days::parse_period(page)?;
+    let [player_id, other_player_id, currency, page_token] = ["a", "b", "currency", "hands"].map(|it| page.param(it));
     Ok(pb::GetPairReportRequest {
         player_id,
         other_player_id,
@@ -135,8 +136,8 @@ pub fn pair_request(visit: &Visit) -> Answer<pb::GetPairReportRequest> {
     })
 }
 
-pub fn search_request(visit: &Visit) -> Answer<pb::ListSuspiciousPairsRequest> {
-    let (start_time, end_time) = days::period(visit)?;
-    let (currency, page_token) = (visit.param("currency"), visit.param("pairs"));
+pub fn search_request(page: &PageContext) -> PageResult<pb::ListSuspiciousPairsRequest> {
+    let (start_time, end_time) = days::parse_period(page)?;
+    let (currency, page_token) = (page.param("currency"), page.param("pairs"));
     Ok(pb::ListSuspiciousPairsRequest { start_time, end_time, page_size: 15, page_token, currency })
 }

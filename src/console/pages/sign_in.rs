@@ -7,30 +7,30 @@ use hyper::http::request::Parts;
 use maud::{Markup, html};
 
 use super::invitation;
-use crate::console::html::{parts, words};
+use crate::console::html::{format, widgets};
 use crate::console::http::{self, Params, Response};
-use crate::console::{Console, guard, layout, visit};
+use crate::console::{Console, context, guard, layout};
 
 /// Redirects to the sign-in form, which then returns the visitor to the page that they requested.
-pub fn ask(request: &Parts) -> Response {
+pub fn redirect_to_form(request: &Parts) -> Response {
     let next = request.uri.path_and_query().filter(|_| request.method == Method::GET).map_or("", |path| path.as_str());
-    let has_ended = if guard::token(request).is_some() { "1" } else { "" };
+    let has_ended = if guard::token_from_cookie(request).is_some() { "1" } else { "" };
     let is_form = if request.method == Method::POST { "1" } else { "" };
     http::redirect(&http::url("/sign-in", &[("next", next), ("ended", has_ended), ("form", is_form)]))
 }
 
 pub fn page(request: &Parts, params: &Params) -> Response {
-    draw(request, params, params.has("ended").then_some("the token has expired, or is no longer accepted"))
+    render_page(request, params, params.has("ended").then_some("the token has expired, or is no longer accepted"))
 }
 
 /// Renders the sign-in page with the form hidden. The script decides whether to show the form, because only the script
 /// can see an invitation in the URL's fragment.
-fn draw(request: &Parts, params: &Params, error: Option<&str>) -> Response {
-    let form = form(params, error);
-    let (site, next) = (guard::header(request, "sec-fetch-site"), next(params));
+fn render_page(request: &Parts, params: &Params, error: Option<&str>) -> Response {
+    let form = render_form(params, error);
+    let (site, next) = (guard::header(request, "sec-fetch-site"), next_url(params));
     // The browser omits the cookie when it follows a link from another site, and over plain HTTP it omits
     // `Sec-Fetch-Site` too. The visitor may still be signed in: a second request from this page has the cookie.
-    let may_be_signed_in = guard::token(request).is_none() && ["", "cross-site"].contains(&site);
+    let may_be_signed_in = guard::token_from_cookie(request).is_none() && ["", "cross-site"].contains(&site);
     let content = html! {
         script type="module" src="/assets/sign-in.js" {}
         div id="sign-in" hidden data-next=(next) data-check=[may_be_signed_in.then_some("1")] { (form) }
@@ -45,14 +45,14 @@ fn draw(request: &Parts, params: &Params, error: Option<&str>) -> Response {
         p.notice.warn { "An invitation needs JavaScript. Without it, paste the part of the link after the # here." }
         (form)
     };
-    layout::document(None, "Sign in", &html! { noscript { (without_script) } (content) })
+    layout::render_document(None, "Sign in", &html! { noscript { (without_script) } (content) })
 }
 
 /// Returns the URL to open after signing in. A host's invitation includes the players' names, and leads to the "New
 /// game" form.
-fn next(params: &Params) -> String {
+fn next_url(params: &Params) -> String {
     match params.get("players") {
-        "" => guard::own_path(params.get("next")).to_owned(),
+        "" => guard::safe_redirect_path(params.get("next")).to_owned(),
         players => http::url("/do/new-game", &[("players", players)]),
     }
 }
@@ -63,24 +63,24 @@ pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Resp
     }
     let token = params.get("token").trim_start_matches("Bearer ");
     if !guard::is_token(token) {
-        return draw(
+        return render_page(
             request,
             params,
             Some("expected a token: one line of up to 4,000 characters that begins with eyJ"),
         );
     }
-    if let Err(problem) = visit::identify(console, Some(token)).await {
-        return draw(request, params, Some(&problem.message));
+    if let Err(problem) = context::identify(console, Some(token)).await {
+        return render_page(request, params, Some(&problem.message));
     }
-    let next = http::redirect(guard::own_path(params.get("next")));
-    ([(SET_COOKIE, guard::cookie(request, token, None))], next).into_response()
+    let next = http::redirect(guard::safe_redirect_path(params.get("next")));
+    ([(SET_COOKIE, guard::build_cookie(request, token, None))], next).into_response()
 }
 
 pub fn sign_out(request: &Parts) -> Response {
-    ([(SET_COOKIE, guard::cookie(request, "", Some(0)))], http::redirect("/sign-in")).into_response()
+    ([(SET_COOKIE, guard::build_cookie(request, "", Some(0)))], http::redirect("/sign-in")).into_response()
 }
 
-fn form(params: &Params, error: Option<&str>) -> Markup {
+fn render_form(params: &Params, error: Option<&str>) -> Markup {
     html! {
         form.panel.narrow method="post" action="/sign-in" {
             h1 { "Sign in" }
@@ -91,13 +91,13 @@ fn form(params: &Params, error: Option<&str>) -> Markup {
                 @if params.has("ended") { "Were you invited? Ask your host for a new invitation." }
                 @else { "Were you invited? Scan your code, open the whole link, or ask your host for a new one." }
             }
-            (parts::hidden("next", &next(params)))
+            (widgets::hidden_input("next", &next_url(params)))
             div.field {
                 label for="token" { "Token" }
                 input id="token" name="token" type="password" autocomplete="off" required
                     aria-invalid=[error.map(|_| "true")] aria-describedby="token-note";
                 div id="token-note" {
-                    @if let Some(error) = error { p.error { (words::sentence(error)) } }
+                    @if let Some(error) = error { p.error { (format::sentence(error)) } }
                     small { "Whoever runs the dealer gives you one. Its role decides what you can see and do." }
                 }
             }

@@ -5,56 +5,58 @@ use maud::{Markup, html};
 use super::filter;
 use super::lobby::TableNames;
 use crate::console::cases::{self, is_about_player};
-use crate::console::html::{links, parts, words};
-use crate::console::http::{Answer, url};
+use crate::console::context::PageContext;
+use crate::console::html::{format, links, widgets};
+use crate::console::http::{PageResult, url};
 use crate::console::layout;
-use crate::console::visit::Visit;
 use crate::pb::{self, StaffRecordKind as Kind};
 
-pub async fn page(visit: &Visit) -> Answer {
-    let request = request(visit);
-    let page = call!(visit, staff.list_staff_records(request))?;
-    let names = TableNames::read(visit).await;
-    let rows = page.records.iter().map(|record| row(visit, &names, record));
-    let subject = visit.params.get("subject");
+pub async fn page(context: &PageContext) -> PageResult {
+    let request = list_request(context);
+    let page = call!(context, staff.list_staff_records(request))?;
+    let names = TableNames::load(context).await;
+    let rows = page.records.iter().map(|record| render_row(context, &names, record));
+    let subject = context.params.get("subject");
     let list = html! {
-        (parts::list(["Time", "Kind", "Subject", "By", "Reason", "Case", "#Number"], rows, "No records."))
-        (links::pager(visit, "records", &page.next_page_token))
-        @if !page.records.is_empty() { (links::csv("staff-records", &[("subject", subject), ("with_cases", "on")])) }
+        (widgets::data_table(["Time", "Kind", "Subject", "By", "Reason", "Case", "#Number"], rows, "No records."))
+        (links::pager(context, "records", &page.next_page_token))
+        @if !page.records.is_empty() {
+            (links::csv_button("staff-records", &[("subject", subject), ("with_cases", "on")]))
+        }
         p.muted { "These records are not in the signed log. Only an audit with a state file covers them." }
     };
     let name = [("name", subject)];
-    let content = html! {
+    let body = html! {
         div.heading {
             h1 { "Staff records" }
             div.buttons {
-                (links::form(visit, "RevokeTokens", "revoke-tokens", "Revoke tokens", &name))
-                (links::form(visit, "RestoreTokens", "restore-tokens", "Restore tokens", &name))
+                (links::form(context, "RevokeTokens", "revoke-tokens", "Revoke tokens", &name))
+                (links::form(context, "RestoreTokens", "restore-tokens", "Restore tokens", &name))
             }
         }
-        (filter::form(visit, &[("subject", "Player, name, or table id")], &[]).await)
-        (parts::panel("Records", Ok(list)))
+        (filter::render(context, &[("subject", "Player, name, or table id")], &[]).await)
+        (widgets::panel("Records", Ok(list)))
     };
-    Ok(layout::page(visit, "Staff records", &content))
+    Ok(layout::render_page(context, "Staff records", &body))
 }
 
-fn row(visit: &Visit, names: &TableNames, record: &pb::StaffRecord) -> [Markup; 7] {
+fn render_row(page: &PageContext, names: &TableNames, record: &pb::StaffRecord) -> [Markup; 7] {
     [
-        words::time(visit, record.time),
-        parts::plain(kind(record)),
+        format::time(page, record.time),
+        widgets::plain(kind_label(record)),
         match record.kind() {
-            Kind::TournamentPaused | Kind::TournamentResumed => names.link(visit, &record.subject),
-            _ if is_about_player(record) => links::player(visit, &record.subject, ""),
-            _ => words::text(&record.subject),
+            Kind::TournamentPaused | Kind::TournamentResumed => names.link(page, &record.subject),
+            _ if is_about_player(record) => links::player(page, &record.subject, ""),
+            _ => format::text(&record.subject),
         },
-        words::text(&record.caller_name),
-        words::text(&record.reason),
-        html! { @if is_about_player(record) { (cases::name(&record.case_id)) } },
-        parts::amount(record.number),
+        format::text(&record.caller_name),
+        format::text(&record.reason),
+        html! { @if is_about_player(record) { (cases::render_id(&record.case_id)) } },
+        widgets::amount(record.number),
     ]
 }
 
-fn kind(record: &pb::StaffRecord) -> &'static str {
+fn kind_label(record: &pb::StaffRecord) -> &'static str {
     match record.kind() {
         Kind::PlayerSuspended => match (record.case_status(), record.block_withdrawals) {
             (pb::CaseStatus::Ended, true) => "Case ended; still suspended, withdrawals blocked",
@@ -73,32 +75,32 @@ fn kind(record: &pb::StaffRecord) -> &'static str {
 }
 
 /// Renders whether and why a player is suspended, with links to the forms that change the suspension.
-pub async fn standing(visit: &Visit, player: &str) -> Answer<Markup> {
-    let (open, id) = (cases::open(visit, player).await?, ("player_id", player));
+pub async fn render_status(page: &PageContext, player: &str) -> PageResult<Markup> {
+    let (open, id) = (cases::list_open(page, player).await?, ("player_id", player));
     let end = if open.len() > 1 { "End this case" } else { "Reinstate" };
     let add = if open.is_empty() { "Suspend" } else { "Open another case" };
     Ok(html! {
         @for case in &open {
             @let key = if case.case_id.is_empty() { ("shared_case", "on") } else { ("case_id", case.case_id.as_str()) };
             @let block = ("block_withdrawals", if case.block_withdrawals { "on" } else { "" });
-            p.notice.warn { (cases::summary(visit, case)) }
-            @if visit.may("SuspendPlayer") {
+            p.notice.warn { (cases::render_summary(page, case)) }
+            @if page.may_call("SuspendPlayer") {
                 p.buttons {
-                    (links::form(visit, "ReinstatePlayer", "reinstate", end, &[id, key]))
-                    (links::form(visit, "SuspendPlayer", "suspend", "Change the suspension", &[id, key, block]))
+                    (links::form(page, "ReinstatePlayer", "reinstate", end, &[id, key]))
+                    (links::form(page, "SuspendPlayer", "suspend", "Change the suspension", &[id, key, block]))
                 }
             }
         }
         @if open.is_empty() { p { "Not suspended." } }
         p.buttons {
-            (links::form(visit, "SuspendPlayer", "suspend", add, &[id]))
-            (links::form(visit, "RevokeTokens", "revoke-tokens", "Revoke tokens", &[("name", player)]))
+            (links::form(page, "SuspendPlayer", "suspend", add, &[id]))
+            (links::form(page, "RevokeTokens", "revoke-tokens", "Revoke tokens", &[("name", player)]))
             a.button href=(url("/staff-records", &[("subject", player)])) { "History" }
         }
     })
 }
 
-pub fn request(visit: &Visit) -> pb::ListStaffRecordsRequest {
-    let (subject, page_token) = (visit.param("subject"), visit.param("records"));
+pub fn list_request(page: &PageContext) -> pb::ListStaffRecordsRequest {
+    let (subject, page_token) = (page.param("subject"), page.param("records"));
     pb::ListStaffRecordsRequest { subject, page_size: 50, page_token }
 }

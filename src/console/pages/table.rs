@@ -2,28 +2,29 @@
 
 use maud::{Markup, html};
 
-use super::buy_in::{self, Funds, Need};
-use super::{bar, earlier, play};
+use super::buy_in::{self, Funds, OfferKind};
+use super::{action_bar, backfill, play};
 use crate::client::{Problem, ProblemKind};
+use crate::console::context::{PageContext, with_timeout};
+use crate::console::html::format::{self, number};
 use crate::console::html::last_actions::LastActions;
-use crate::console::html::parts;
-use crate::console::html::words::{self, number};
+use crate::console::html::widgets;
 use crate::console::html::{felt, level, links, outcome, rules};
-use crate::console::http::{Answer, url};
+use crate::console::http::{PageResult, url};
 use crate::console::layout;
-use crate::console::visit::{Visit, in_time};
 use crate::identity::Role;
 use crate::pb;
 
-pub async fn page(visit: &Visit, id: &str) -> Answer {
-    let table =
-        first_view(visit, id).await?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
+pub async fn page(page: &PageContext, id: &str) -> PageResult {
+    let table = fetch_initial_table(page, id)
+        .await?
+        .ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
     let mut funds = Funds::default();
-    funds.refresh(visit, &table).await;
-    let events = earlier::events(visit, &table).await.unwrap_or_default();
-    let [(_, mut result), others @ ..] = regions(visit, &table, &LastActions::of(&events), &funds);
+    funds.refresh(page, &table).await;
+    let events = backfill::fetch_events(page, &table).await.unwrap_or_default();
+    let [(_, mut result), others @ ..] = render_regions(page, &table, &LastActions::from_events(&events), &funds);
     if result.0.is_empty() {
-        result = outcome_of(&table, earlier::previous_hand(visit, &table).await.as_ref());
+        result = render_outcome(&table, backfill::fetch_previous_hand(page, &table).await.as_ref());
     }
     let [title, felt, actions, last, seats] = others.map(|(id, content)| html! { div id=(id) { (content) } });
     let content = html! {
@@ -48,54 +49,59 @@ pub async fn page(visit: &Visit, id: &str) -> Answer {
         (seats)
         script type="module" src="/assets/live.js" {}
     };
-    Ok(layout::page(visit, &words::table_name(id, table.settings.as_ref()), &content))
+    Ok(layout::render_page(page, &format::table_name(id, table.settings.as_ref()), &content))
 }
 
-async fn first_view(visit: &Visit, id: &str) -> Answer<Option<pb::Table>> {
-    let (table_id, as_player) = (id.to_owned(), visit.as_player());
+async fn fetch_initial_table(page: &PageContext, id: &str) -> PageResult<Option<pb::Table>> {
+    let (table_id, as_player) = (id.to_owned(), page.as_player());
     // Use `GetTable` for a player, because closing their stream would report them as disconnected.
-    if !visit.player().is_empty() {
-        return Ok(call!(visit, tables.get_table(pb::GetTableRequest { table_id, as_player }))?.table);
+    if !page.player().is_empty() {
+        return Ok(call!(page, tables.get_table(pb::GetTableRequest { table_id, as_player }))?.table);
     }
     // Use a stream for staff, because their `spectator_delay` applies only to streams.
-    let mut stream = call!(visit, watch.watch_table(pb::WatchTableRequest { table_id, ..Default::default() }))?;
-    Ok(in_time("watch_table", stream.message()).await?.and_then(|message| message.table))
+    let mut stream = call!(page, watch.watch_table(pb::WatchTableRequest { table_id, ..Default::default() }))?;
+    Ok(with_timeout("watch_table", stream.message()).await?.and_then(|message| message.table))
 }
 
 /// Renders the parts of the page that update with the table, keyed by element ID. If a region is empty, the page keeps
 /// its previous content.
-pub fn regions(visit: &Visit, table: &pb::Table, actions: &LastActions, funds: &Funds) -> [(&'static str, Markup); 6] {
-    let (settings, offer) = (&table.settings.clone().unwrap_or_default(), funds.offer(visit, table));
+pub fn render_regions(
+    page: &PageContext,
+    table: &pb::Table,
+    actions: &LastActions,
+    funds: &Funds,
+) -> [(&'static str, Markup); 6] {
+    let (settings, offer) = (&table.settings.clone().unwrap_or_default(), funds.offer(page, table));
     [
-        ("winners", outcome_of(table, table.hand.as_ref())),
-        ("title", title(visit, table, settings)),
-        ("felt", live_felt(visit, table, actions, funds)),
-        ("actions", bar::actions(visit, table, settings, offer.as_ref())),
-        ("last", bar::last_hand(visit, table)),
-        ("seats", seats(visit, table, settings)),
+        ("winners", render_outcome(table, table.hand.as_ref())),
+        ("title", render_title(page, table, settings)),
+        ("felt", render_felt(page, table, actions, funds)),
+        ("actions", action_bar::render(page, table, settings, offer.as_ref())),
+        ("last", action_bar::last_hand_link(page, table)),
+        ("seats", render_seats(page, table, settings)),
     ]
 }
 
-pub fn outcome_of(table: &pb::Table, hand: Option<&pb::Hand>) -> Markup {
+pub fn render_outcome(table: &pb::Table, hand: Option<&pb::Hand>) -> Markup {
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
-    hand.map(|hand| outcome::line(hand, shows_id)).unwrap_or_default()
+    hand.map(|hand| outcome::render(hand, shows_id)).unwrap_or_default()
 }
 
-pub fn live_felt(visit: &Visit, table: &pb::Table, actions: &LastActions, funds: &Funds) -> Markup {
-    let offer = funds.offer(visit, table);
+pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions, funds: &Funds) -> Markup {
+    let offer = funds.offer(page, table);
     let free_seat = |seat: i32| {
-        let amount = offer.as_ref().filter(|offer| offer.need == Need::Seat)?.amount;
+        let amount = offer.as_ref().filter(|offer| offer.kind == OfferKind::Seat)?.amount;
         let button = html! {
-            (parts::hidden("amount", &amount.to_string())) (parts::hidden("seat", &seat.to_string()))
+            (widgets::hidden_input("amount", &amount.to_string())) (widgets::hidden_input("seat", &seat.to_string()))
             button.free name="move" value="sit-down" { "Take seat " (seat) }
         };
-        Some(play::form(visit, table, &button))
+        Some(play::form(page, table, &button))
     };
     // The level clock changes with every update. If it were in the title region, the buttons there would be redrawn
     // while the visitor taps them.
     html! {
-        @if is_open(table) { (level::line(table, visit.console.world.now())) }
-        (felt::table(table, actions, visit.player(), &free_seat))
+        @if is_open(table) { (level::render(table, page.console.world.now())) }
+        (felt::render_table(table, actions, page.player(), &free_seat))
     }
 }
 
@@ -105,7 +111,7 @@ pub fn is_open(table: &pb::Table) -> bool {
 
 /// Returns the current level if the tournament is paused. Closed tables are excluded, because their clock is frozen as
 /// it was at closing.
-pub fn pause(table: &pb::Table) -> Option<&pb::CurrentLevel> {
+pub fn paused_level(table: &pb::Table) -> Option<&pb::CurrentLevel> {
     table.level.as_ref().filter(|level| level.paused && is_open(table))
 }
 
@@ -113,26 +119,26 @@ pub fn has_free_seat(table: &pb::Table, settings: &pb::TableSettings) -> bool {
     is_open(table) && i32::try_from(table.players.len()).is_ok_and(|taken| taken < settings.seat_count)
 }
 
-pub fn own_seat<'a>(visit: &Visit, table: &'a pb::Table) -> Option<&'a pb::TablePlayer> {
-    table.players.iter().find(|player| player.player_id == visit.player())
+pub fn own_seat<'a>(page: &PageContext, table: &'a pb::Table) -> Option<&'a pb::TablePlayer> {
+    table.players.iter().find(|player| player.player_id == page.player())
 }
 
 pub fn open_hand(table: &pb::Table) -> Option<&pb::Hand> {
     table.hand.as_ref().filter(|hand| hand.end_time.is_none())
 }
 
-fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
+fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
     let (id, level) = (table.table_id.as_str(), table.level.as_ref());
     let seconds = |time: prost_types::Duration| time.to_string().replace('s', " s");
-    let form = |method, form, label| links::form(visit, method, form, label, &[("table_id", id)]);
+    let form = |method, form, label| links::form(page, method, form, label, &[("table_id", id)]);
     html! {
         div.heading {
             div.about {
-                h1 { (words::text(&words::table_name(id, Some(settings)))) }
+                h1 { (format::text(&format::table_name(id, Some(settings)))) }
                 p.muted {
                     @if table.closing && open_hand(table).is_some() { span.tag.warn { "last hand" } " " }
                     @if settings.guests.is_some() { span.tag { "private" } " " }
-                    "Razz " (words::game(settings, level))
+                    "Razz " (format::stakes_and_level(settings, level))
                     @if let Some(stakes) = level.map_or(settings.stakes, |level| level.stakes) {
                         " · ante " (number(stakes.ante())) " · bring-in " (number(stakes.bring_in))
                     }
@@ -143,74 +149,74 @@ fn title(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
             }
             div.buttons {
                 a.button href=(url("/hands", &[("table", id)])) { "Past hands" }
-                @if visit.may("ListTableChanges") { a.button href={ "/tables/" (id) "/history" } { "History" } }
-                @if visit.may("ListResults") { a.button href=(url("/results", &[("table", id)])) { "Results" } }
+                @if page.may_call("ListTableChanges") { a.button href={ "/tables/" (id) "/history" } { "History" } }
+                @if page.may_call("ListResults") { a.button href=(url("/results", &[("table", id)])) { "Results" } }
                 @if settings.tournament.is_none() { (form("CollectRake", "collect-rake", "Collect rake")) }
                 @if is_open(table) {
-                    @if pause(table).is_some() {
+                    @if paused_level(table).is_some() {
                         (form("ResumeTournament", "resume", "Resume")) (form("PauseTournament", "pause", "Pause again"))
                     } @else if level.is_some() { (form("PauseTournament", "pause", "Pause")) }
                     (form("UpdateTable", "change-table", "Settings")) (form("CloseTable", "close-table", "Close"))
                 }
             }
         }
-        @if let Some(level) = pause(table) {
+        @if let Some(level) = paused_level(table) {
             p.notice.warn role="status" {
                 "The tournament is paused. Open hands play on. "
                 @if let Some(left) = level.time_left {
-                    "The level clock stands at " (felt::minutes(left.seconds)) ". "
+                    "The level clock stands at " (felt::format_clock(left.seconds)) ". "
                 }
-                @if visit.may("PauseTournament") {
+                @if page.may_call("PauseTournament") {
                     "In hand-for-hand play, the director stops the clock but goes on dealing. "
                     "“Pause again” stops that too, until you resume. "
                 }
                 // Link to all records, because the pause may be recorded under another table of the tournament.
-                @if visit.may("ListStaffRecords") { a href="/staff-records" { "Who paused it, and why" } }
+                @if page.may_call("ListStaffRecords") { a href="/staff-records" { "Who paused it, and why" } }
             }
         }
     }
 }
 
-fn seats(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
-    let (id, is_staff) = (table.table_id.as_str(), !visit.is(Role::Player));
+fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
+    let (id, is_staff) = (table.table_id.as_str(), !page.has_role(Role::Player));
     let row = |player: &pb::TablePlayer| {
         let (values, is_own) =
-            ([("table_id", id), ("player_id", &player.player_id)], player.player_id == visit.player());
+            ([("table_id", id), ("player_id", &player.player_id)], player.player_id == page.player());
         let buttons = html! {
             div.buttons {
                 @if is_own && !player.sitting_out {
-                    (play::form(visit, table, &html! { button name="move" value="sit-out" { "Sit out" } }))
+                    (play::form(page, table, &html! { button name="move" value="sit-out" { "Sit out" } }))
                 }
-                @if is_open(table) && (is_staff || is_own && buy_in::serves_self(visit, settings)) {
-                    (links::form(visit, "AddChips", "add-chips", "Add chips", &values))
+                @if is_open(table) && (is_staff || is_own && buy_in::can_self_serve(page, settings)) {
+                    (links::form(page, "AddChips", "add-chips", "Add chips", &values))
                 }
-                @if visit.may_see(&player.player_id) && (!player.leaving || visit.may("Act")) {
-                    (links::form(visit, "LeaveSeat", "remove", if is_own { "Leave" } else { "Remove" }, &values))
+                @if page.may_see(&player.player_id) && (!player.leaving || page.may_call("Act")) {
+                    (links::form(page, "LeaveSeat", "remove", if is_own { "Leave" } else { "Remove" }, &values))
                 }
             }
         };
         let who = html! {
-            (links::player(visit, &player.player_id, &settings.currency))
-            " " small { (words::text(&player.display_name)) }
+            (links::player(page, &player.player_id, &settings.currency))
+            " " small { (format::text(&player.display_name)) }
             @if !player.cut_pledge.is_empty() { " " span.tag { "pledged a cut" } }
         };
         [html! { (player.seat) }, who, buttons]
     };
     let content = html! {
-        (parts::list(["Seat", "Player", "#Actions"], table.players.iter().map(row), "Nobody sits here."))
+        (widgets::data_table(["Seat", "Player", "#Actions"], table.players.iter().map(row), "Nobody sits here."))
         p.buttons {
             @if is_staff && has_free_seat(table, settings) {
-                (links::form(visit, "TakeSeat", "seat", "Seat a player", &[("table_id", id)]))
+                (links::form(page, "TakeSeat", "seat", "Seat a player", &[("table_id", id)]))
             }
             @if let Some(hand) = open_hand(table) {
-                (links::form(visit, "VoidHand", "void", "Void this hand", &[("hand_id", &hand.hand_id)]))
+                (links::form(page, "VoidHand", "void", "Void this hand", &[("hand_id", &hand.hand_id)]))
             }
         }
         @if let Some(guests) = &settings.guests {
             p.muted { "This table is private. Only staff, its guests and those who sit here can see it." }
             p.names {
                 b { "Guests:" } @if guests.player_ids.is_empty() { " none" }
-                @for guest in &guests.player_ids { " " (links::player(visit, guest, &settings.currency)) }
+                @for guest in &guests.player_ids { " " (links::player(page, guest, &settings.currency)) }
             }
         }
         @if settings.cut_time.is_some() {
@@ -222,5 +228,5 @@ fn seats(visit: &Visit, table: &pb::Table, settings: &pb::TableSettings) -> Mark
         }
         p.muted { "Table id: " code { (id) } }
     };
-    parts::panel("Players", Ok(content))
+    widgets::panel("Players", Ok(content))
 }

@@ -3,37 +3,42 @@
 use maud::html;
 
 use super::lobby::TableNames;
-use crate::console::html::{links, parts, words};
-use crate::console::http::Answer;
+use crate::console::context::PageContext;
+use crate::console::html::{format, links, widgets};
+use crate::console::http::PageResult;
 use crate::console::layout;
-use crate::console::visit::Visit;
 use crate::lists::{actors, records};
 use crate::pb;
 
-const ROWS: i32 = 100;
+const PAGE_SIZE: i32 = 100;
 
-pub async fn page(visit: &Visit, id: &str) -> Answer {
-    visit.require("ListTableChanges")?;
-    let request =
-        pb::ListTableChangesRequest { table_id: id.to_owned(), page_size: ROWS, page_token: visit.param("changes") };
-    let (page, names) = (call!(visit, audits.list_table_changes(request))?, TableNames::read(visit).await);
+pub async fn page(context: &PageContext, id: &str) -> PageResult {
+    context.require("ListTableChanges")?;
+    let request = pb::ListTableChangesRequest {
+        table_id: id.to_owned(),
+        page_size: PAGE_SIZE,
+        page_token: context.param("changes"),
+    };
+    let (page, names) = (call!(context, audits.list_table_changes(request))?, TableNames::load(context).await);
     let row = |change: &pb::TableChange| {
         [
-            words::time(visit, change.time),
-            parts::plain(&records::change_type(change).replace('_', " ")),
-            html! { @if !change.player_id.is_empty() { (links::player(visit, &change.player_id, &change.currency)) } },
-            words::text(&change.actor.as_ref().map(actors::describe).unwrap_or_default()),
-            words::text(&records::change_details(change)),
-            html! { @if change.chips != 0 { (parts::amount(change.chips)) } },
+            format::time(context, change.time),
+            widgets::plain(&records::change_type(change).replace('_', " ")),
+            html! {
+                @if !change.player_id.is_empty() { (links::player(context, &change.player_id, &change.currency)) }
+            },
+            format::text(&change.actor.as_ref().map(actors::describe).unwrap_or_default()),
+            format::text(&records::change_details(change)),
+            html! { @if change.chips != 0 { (widgets::amount(change.chips)) } },
         ]
     };
     let headings = ["Time", "Change", "Player", "By", "Details", "#Chips"];
     let list = html! {
-        (parts::damaged("table", &page.damaged_records))
-        (parts::list(headings, page.changes.iter().map(row), "No changes on this page."))
-        (links::pager(visit, "changes", &page.next_page_token))
-        (links::csv("table-history", &[("table", id)]))
+        (widgets::damage_notices("table", &page.damaged_records))
+        (widgets::data_table(headings, page.changes.iter().map(row), "No changes on this page."))
+        (links::pager(context, "changes", &page.next_page_token))
+        (links::csv_button("table-history", &[("table", id)]))
     };
-    let content = html! { h1 { "History of " (names.link(visit, id)) } (parts::panel("Changes", Ok(list))) };
-    Ok(layout::page(visit, "Table history", &content))
+    let body = html! { h1 { "History of " (names.link(context, id)) } (widgets::panel("Changes", Ok(list))) };
+    Ok(layout::render_page(context, "Table history", &body))
 }

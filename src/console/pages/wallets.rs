@@ -3,44 +3,46 @@
 use maud::{Markup, html};
 
 use super::filter;
-use crate::console::html::{links, parts, words};
-use crate::console::http::Answer;
+use crate::console::context::PageContext;
+use crate::console::html::{format, links, widgets};
+use crate::console::http::PageResult;
 use crate::console::layout;
-use crate::console::visit::Visit;
 use crate::pb;
 
-pub async fn page(visit: &Visit) -> Answer {
-    let request = request(visit);
+pub async fn page(page: &PageContext) -> PageResult {
+    let request = list_request(page);
     let content = html! {
         div.heading {
             h1 { "Players" }
-            (links::form(visit, "Deposit", "deposit", "Deposit", &[("currency", visit.params.get("currency"))]))
+            (links::form(page, "Deposit", "deposit", "Deposit", &[("currency", page.params.get("currency"))]))
         }
-        (filter::form(visit, &[("currency", "Currency")], &[]).await)
-        (parts::panel("Wallets", list(visit, request).await))
+        (filter::render(page, &[("currency", "Currency")], &[]).await)
+        (widgets::panel("Wallets", render_list(page, request).await))
     };
-    Ok(layout::page(visit, "Players", &content))
+    Ok(layout::render_page(page, "Players", &content))
 }
 
-pub async fn list(visit: &Visit, request: pb::ListWalletsRequest) -> Answer<Markup> {
-    let request = pb::ListWalletsRequest { page_token: visit.param("wallets"), ..request };
-    let is_of_all = request.player_id.is_empty();
-    let page = call!(visit, wallets.list_wallets(request))?;
+pub async fn render_list(context: &PageContext, request: pb::ListWalletsRequest) -> PageResult<Markup> {
+    let request = pb::ListWalletsRequest { page_token: context.param("wallets"), ..request };
+    let is_for_all_players = request.player_id.is_empty();
+    let page = call!(context, wallets.list_wallets(request))?;
     let row = |wallet: &pb::Wallet| {
-        let player = links::player(visit, &wallet.player_id, &wallet.currency);
-        [player, parts::plain(words::currency(&wallet.currency)), parts::amount(wallet.balance)]
+        let player = links::player(context, &wallet.player_id, &wallet.currency);
+        [player, widgets::plain(format::currency(&wallet.currency)), widgets::amount(wallet.balance)]
     };
     let none = "No wallet yet. A player's first deposit makes one.";
     Ok(html! {
         @let rows = page.wallets.iter().map(row);
         @if page.wallets.iter().all(|wallet| wallet.currency.is_empty()) {
-            (parts::list(["Player", "#Balance"], rows.map(|[player, _, balance]| [player, balance]), none))
-        } @else { (parts::list(["Player", "Currency", "#Balance"], rows, none)) }
-        (links::pager(visit, "wallets", &page.next_page_token))
-        @if is_of_all && !page.wallets.is_empty() { (links::csv_of(visit, "wallets", &["currency"])) }
+            (widgets::data_table(["Player", "#Balance"], rows.map(|[player, _, balance]| [player, balance]), none))
+        } @else { (widgets::data_table(["Player", "Currency", "#Balance"], rows, none)) }
+        (links::pager(context, "wallets", &page.next_page_token))
+        @if is_for_all_players && !page.wallets.is_empty() {
+            (links::csv_with_params(context, "wallets", &["currency"]))
+        }
     })
 }
 
-pub fn request(visit: &Visit) -> pb::ListWalletsRequest {
-    pb::ListWalletsRequest { currency: visit.param("currency"), page_size: 50, ..Default::default() }
+pub fn list_request(page: &PageContext) -> pb::ListWalletsRequest {
+    pb::ListWalletsRequest { currency: page.param("currency"), page_size: 50, ..Default::default() }
 }

@@ -50,47 +50,47 @@ const MODULES: &[(&str, &str)] = &[
     ("page.js", include_str!("page.js")),
 ];
 
-static SERVED: LazyLock<String> = LazyLock::new(|| {
+static SERVED_PAGE: LazyLock<String> = LazyLock::new(|| {
     let head =
         r#"<link rel="stylesheet" href="/verify/page.css"><script type="module" src="/verify/page.js"></script>"#;
-    page(head, r#"<a href="/check-a-hand.html" download>Download this page</a> to keep it and use it offline."#)
+    build_page(head, r#"<a href="/check-a-hand.html" download>Download this page</a> to keep it and use it offline."#)
 });
 
-static OFFLINE: LazyLock<String> = LazyLock::new(|| {
+static OFFLINE_PAGE: LazyLock<String> = LazyLock::new(|| {
     let code = MODULES.iter().flat_map(|(_, source)| source.lines()).filter(|line| !line.starts_with("import "));
-    let ((script, script_hash), (style, style_hash)) = (inline(code), inline(STYLE.lines()));
+    let ((script, script_hash), (style, style_hash)) = (inline_with_hash(code), inline_with_hash(STYLE.lines()));
     let head = format!(
         "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; base-uri 'none'; \
          form-action 'none'; img-src data:; script-src '{script_hash}'; style-src '{style_hash}'\">\n\
          <style>{style}</style>\n<script type=\"module\">{script}</script>"
     );
-    page(&head, "This copy works offline, and you can read all its code.")
+    build_page(&head, "This copy works offline, and you can read all its code.")
 });
 
 /// Returns the text of an inline element and its CSP hash. The lines are joined with plain line feeds, which is the
 /// form that a browser hashes.
-fn inline<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
+fn inline_with_hash<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
     let text = lines.collect::<Vec<_>>().join("\n");
     let hash = format!("sha256-{}", STANDARD.encode(Sha256::digest(&text)));
     (text, hash)
 }
 
-fn page(head: &str, about_copy: &str) -> String {
+fn build_page(head: &str, about_copy: &str) -> String {
     let head = format!("{head}\n<link rel=\"icon\" href=\"data:image/svg+xml;base64,{}\">", STANDARD.encode(ICON));
     let page = include_str!("page.html").replace("<!-- icon -->", ICON).replace("<!-- copy -->", about_copy);
     page.replace("<!-- head -->", &head)
 }
 
 /// Returns the served page with `more` appended to its footer.
-pub(super) fn with_footer(more: &str) -> String {
-    SERVED.replace("</footer>", &format!("{more}</footer>"))
+pub(super) fn page_with_footer(more: &str) -> String {
+    SERVED_PAGE.replace("</footer>", &format!("{more}</footer>"))
 }
 
 /// Returns the content type and body of the file at `path`.
-pub(super) fn file(path: &str) -> Option<(&'static str, &'static str)> {
+pub(super) fn find_file(path: &str) -> Option<(&'static str, &'static str)> {
     match path {
-        "/verify" => Some((HTML, SERVED.as_str())),
-        "/check-a-hand.html" => Some((HTML, OFFLINE.as_str())),
+        "/verify" => Some((HTML, SERVED_PAGE.as_str())),
+        "/check-a-hand.html" => Some((HTML, OFFLINE_PAGE.as_str())),
         "/verify/page.css" => Some(("text/css; charset=utf-8", STYLE)),
         _ => {
             let wanted = path.strip_prefix("/verify/")?;

@@ -12,7 +12,7 @@ use super::context::{RequestContext, request_hash};
 use super::prepare::prepare_table;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::limits::lock;
+use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::{CachedTable, Slot, State};
 use crate::engine::{Micros, TableEvent, Tournament, TournamentClock, TournamentKey};
 use crate::ledger::TableId;
@@ -20,11 +20,11 @@ use crate::store::StoreError;
 use crate::store::tournaments::ClockChange;
 
 /// The heartbeat age, in microseconds, above which a command writes a new heartbeat without waiting for the job.
-const LATE: u64 = 4_000_000;
+const MAX_HEARTBEAT_AGE: u64 = 4_000_000;
 
 /// Whether the clock's heartbeat is overdue: the heartbeat job is late, there was an outage, or the time was set back.
-pub(crate) fn is_overdue(clock: TournamentClock, now: Micros) -> bool {
-    clock.gap(now).unsigned_abs() > LATE
+pub(crate) fn is_heartbeat_overdue(clock: TournamentClock, now: Micros) -> bool {
+    clock.time_since_heartbeat(now).unsigned_abs() > MAX_HEARTBEAT_AGE
 }
 
 /// Reads a tournament's clock, and returns it with the time of the read.
@@ -43,10 +43,10 @@ pub(super) async fn update_clock(
     for _ in 0..MAX_ATTEMPTS {
         let began = state.now();
         let (old, now) = read_clock(state, key).await?;
-        let new = change(if is_overdue(old, now) { old.beat(now) } else { old }, now);
+        let new = change(if is_heartbeat_overdue(old, now) { old.after_heartbeat(now) } else { old }, now);
         let is_stored = new == old || state.clock_store()?.change_clock(ClockChange { key, old, new }).await?;
         // A slow response from the store may itself have been an outage, so check again in that case.
-        if is_stored && (new.alive_at.is_none() || state.now().0.abs_diff(began.0) <= LATE) {
+        if is_stored && (new.alive_at.is_none() || state.now().0.abs_diff(began.0) <= MAX_HEARTBEAT_AGE) {
             return Ok(new);
         }
     }
@@ -54,11 +54,11 @@ pub(super) async fn update_clock(
 }
 
 /// Returns `clock` with the heartbeats that a table with this schedule needs.
-fn needed_by(schedule: &Tournament, clock: TournamentClock, now: Micros) -> TournamentClock {
+fn with_required_heartbeats(schedule: &Tournament, clock: TournamentClock, now: Micros) -> TournamentClock {
     match clock.alive_at {
         None => clock.with_heartbeats(schedule.stops_in_outage(), now),
         // An outage rewinds the clock to the last heartbeat, so write one before any hand is dealt at a new level.
-        Some(last) if last < now && schedule.level_at(last) != schedule.level_at(now) => clock.beat(now),
+        Some(last) if last < now && schedule.level_at(last) != schedule.level_at(now) => clock.after_heartbeat(now),
         Some(_) => clock,
     }
 }
@@ -73,11 +73,11 @@ pub(super) async fn copy_clock(
     let (state, table) = (&*dealer.state, cached.table.state());
     let key = table.clock_key().filter(|_| state.store.parts().clocks.is_some());
     let Some((key, schedule)) = key.zip(table.settings.tournament.as_deref()) else { return Ok(false) };
-    let stops = update_clock(state, &key, &|clock, now| needed_by(schedule, clock, now)).await?.stops;
+    let stops = update_clock(state, &key, &|clock, now| with_required_heartbeats(schedule, clock, now)).await?.stops;
     if stops.version <= schedule.stops().version {
         return Ok(false);
     }
-    let context = RequestContext::of_dealer(&format!("tournament clock {}", cached.tip.seq.0));
+    let context = RequestContext::for_dealer(&format!("tournament clock {}", cached.tip.seq.0));
     let origin = context.origin(request_hash("CopyClock", &[&stops.version.to_be_bytes()]), state.now());
     let event = TableEvent::SettingsChanged(table.settings.with_stops(stops));
     let prepared = prepare_table(state, cached, &context, origin, event, None).await?;
@@ -88,11 +88,11 @@ pub(super) async fn copy_clock(
 }
 
 /// Locks a table, updates its copy of the tournament clock, and returns the updated table.
-pub(super) async fn with_current_clock(dealer: &Dealer, table: TableId) -> Result<Arc<CachedTable>, DealerError> {
+pub(super) async fn sync_table_clock(dealer: &Dealer, table: TableId) -> Result<Arc<CachedTable>, DealerError> {
     let slot = dealer.state.cache.slot(table);
-    let _guard = lock(&slot.writer).await?;
+    let _guard = lock_with_timeout(&slot.writer).await?;
     for _ in 0..MAX_ATTEMPTS {
-        let cached = dealer.state.snapshot_in(table, &slot).await?;
+        let cached = dealer.state.snapshot_from_slot(table, &slot).await?;
         if !Box::pin(copy_clock(dealer, &slot, &cached)).await? {
             return Ok(cached);
         }

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use super::ending::{ends_hand, report_finished_hand};
-use super::in_time::check_turn_start;
+use super::hand_telemetry::{ends_hand, report_finished_hand};
 use super::prepare::Prepared;
+use super::timely_actions::record_slow_turn_start;
 use crate::dealer::Dealer;
 use crate::dealer::state::{CachedTable, Slot, State};
 use crate::dealer::watch::{Change, Hub};
@@ -19,7 +19,7 @@ pub(super) async fn commit(
     (commit, after): Prepared,
 ) -> Result<Arc<CachedTable>, StoreError> {
     let is_action = matches!(commit, Commit::Act(_));
-    let in_flight = InFlight {
+    let in_flight = InFlightCommit {
         state: Arc::clone(&dealer.state),
         hub: Arc::clone(&dealer.hub),
         slot: Arc::clone(slot),
@@ -43,7 +43,7 @@ pub(super) async fn commit(
 }
 
 /// A commit in progress.
-struct InFlight {
+struct InFlightCommit {
     state: Arc<State>,
     hub: Arc<Hub>,
     slot: Arc<Slot>,
@@ -53,21 +53,21 @@ struct InFlight {
     is_committed: bool,
 }
 
-impl InFlight {
+impl InFlightCommit {
     async fn run(mut self, commit: Commit, after: Arc<CachedTable>) -> Result<(), StoreError> {
-        let InFlight { state, hub, slot, before, must_follow, is_committed } = &mut self;
+        let InFlightCommit { state, hub, slot, before, must_follow, is_committed } = &mut self;
         let is_deal = matches!(commit, Commit::Deal(_));
         // Decode the change only if the table is watched, which it usually is not.
-        let change = hub.is_watched(after.id).then(|| Change::of_commit(before, &after, &commit)).flatten();
+        let change = hub.is_watched(after.id).then(|| Change::from_commit(before, &after, &commit)).flatten();
         state.store.commit(before.epoch, commit).await?;
         if ends_hand(before, &after) {
             report_finished_hand(&after);
         }
         state.store.announce(after.id);
-        check_turn_start(state, before, &after);
+        record_slow_turn_start(state, before, &after);
         let is_only_change = slot.publish(Arc::clone(&after));
         if is_deal {
-            state.cache.weigh(&after);
+            state.cache.update_entry(&after);
         }
         if let Some(scripts) = state.scripts.as_ref().filter(|_| is_deal || after.table.state().closed) {
             scripts.prune(&after);
@@ -78,7 +78,7 @@ impl InFlight {
             state.timers.unfollow(after.id);
         }
         if is_only_change {
-            state.timers.renew(before, &after);
+            state.timers.update_after_commit(before, &after);
         } else {
             state.timers.check_soon(after.id);
         }
@@ -90,14 +90,14 @@ impl InFlight {
 
 /// A failed or cancelled commit may still take effect, so dropping it makes the cache, the timer and the watchers check
 /// the store.
-impl Drop for InFlight {
+impl Drop for InFlightCommit {
     fn drop(&mut self) {
         if !self.is_committed {
             self.slot.invalidate(&self.before);
             if self.must_follow {
                 self.state.timers.follow(&self.before);
             }
-            if self.before.duty().is_some() {
+            if self.before.next_task().is_some() {
                 self.state.timers.check_soon(self.before.id);
             }
             self.hub.schedule_catch_up(self.before.id);

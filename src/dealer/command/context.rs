@@ -55,12 +55,12 @@ pub struct RequestContext {
 
 impl RequestContext {
     /// Creates the context for an automatic settlement.
-    pub(crate) fn of_settlement() -> RequestContext {
-        RequestContext::of_dealer("settle")
+    pub(crate) fn for_settlement() -> RequestContext {
+        RequestContext::for_dealer("settle")
     }
 
     /// Creates the context for a command that the dealer itself initiates.
-    pub(crate) fn of_dealer(id: &str) -> RequestContext {
+    pub(crate) fn for_dealer(id: &str) -> RequestContext {
         RequestContext {
             request_id: RequestId(id.to_owned()),
             actor: DEALER.to_owned(),
@@ -71,8 +71,8 @@ impl RequestContext {
     }
 
     /// Creates the context for a command that the dealer runs on behalf of the staff member `caller`.
-    pub(super) fn of_staff(id: &str, caller: &str) -> RequestContext {
-        RequestContext { actor: PLATFORM.to_owned(), caller: caller.to_owned(), ..RequestContext::of_dealer(id) }
+    pub(super) fn for_staff(id: &str, caller: &str) -> RequestContext {
+        RequestContext { actor: PLATFORM.to_owned(), caller: caller.to_owned(), ..RequestContext::for_dealer(id) }
     }
 
     /// Returns the requesting player, or `None` if the actor is not a player.
@@ -83,7 +83,7 @@ impl RequestContext {
     /// Checks that `found` is the hand that the request specifies, if it specifies one.
     pub(super) fn check_hand(&self, found: HandId) -> Result<(), DealerError> {
         match self.hand {
-            Some(named) if named != found => Err(DealerError::HandUnknown(named)),
+            Some(requested) if requested != found => Err(DealerError::HandUnknown(requested)),
             _ => Ok(()),
         }
     }

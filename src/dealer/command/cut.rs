@@ -2,15 +2,15 @@
 //! engine.
 
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{HandAt, State};
+use crate::dealer::state::{BorrowedHand, State};
 use crate::engine::{Command, Cut, Event, PlayerId, Pledge, Rejection, decide};
 use crate::fairness::{pledge_of, positions_of};
 
 /// Returns the events for a player's cut. A cut is accepted until the deck is cut, even after the deadline, because
 /// each missing cut gives the house a choice.
-pub(super) async fn make(
+pub(super) async fn decide_cut(
     state: &State,
-    hand: HandAt<'_>,
+    hand: BorrowedHand<'_>,
     player: &PlayerId,
     cut: Cut,
     next_pledge: Option<Pledge>,
@@ -25,7 +25,7 @@ pub(super) async fn make(
 
 /// Returns the events that deal the hand from the cuts received so far. The hand is never reopened, because that would
 /// give the house a second try.
-pub(super) async fn end_wait(state: &State, hand: HandAt<'_>) -> Result<Vec<Event>, DealerError> {
+pub(super) async fn decide_end_of_wait(state: &State, hand: BorrowedHand<'_>) -> Result<Vec<Event>, DealerError> {
     let positions = positions_of(&hand.log.opening.0, hand.cuts());
     Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::EndCut { positions })?)
 }

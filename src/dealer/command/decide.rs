@@ -6,9 +6,9 @@ use super::context::RequestContext;
 use super::cut;
 use super::request::TableRequest;
 use crate::dealer::error::{DealerError, InvalidFields};
-use crate::dealer::state::{CachedTable, Chance, HandAt, NextDeck, Queued, State, Task};
+use crate::dealer::state::{BorrowedHand, CachedTable, NextDeck, QueueWait, State, Task, TurnFairness};
 use crate::dealer::view::show;
-use crate::engine::{Asker, Command, Event, TableCommand, TableEvent};
+use crate::engine::{CallerKind, Command, Event, TableCommand, TableEvent};
 use crate::record::{DEALER, Micros, Seq};
 
 /// The effect of a command.
@@ -32,27 +32,27 @@ pub(super) async fn decide(
     request: &TableRequest,
     arrived: Option<Micros>,
 ) -> Result<Option<(Effect, Micros)>, DealerError> {
-    let is_own = context.actor == DEALER;
+    let is_from_dealer = context.actor == DEALER;
     let is_clock = matches!(
         request,
         TableRequest::TimeOut { .. } | TableRequest::RestartClock { .. } | TableRequest::EndCut { .. }
     );
-    if is_clock && !is_own {
+    if is_clock && !is_from_dealer {
         let fields = vec![("actor".to_owned(), "the dealer, because only the dealer runs the clock".to_owned())];
         return Err(DealerError::Invalid(InvalidFields { fields }));
     }
-    let decided = effect_of(state, cached, context, request, arrived).await?;
-    Ok(decided.filter(|(_, at)| !is_own || is_still_due(cached, request, *at)))
+    let decided = decide_effect(state, cached, context, request, arrived).await?;
+    Ok(decided.filter(|(_, at)| !is_from_dealer || is_still_due(cached, request, *at)))
 }
 
 /// Whether one of the dealer's own requests is still due. While it waited for the table's lock, a player may have
 /// returned or disconnected, or the settings may have changed.
 fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bool {
-    let due = cached.duty_of_hand().filter(|duty| cached.waits_until(*duty, now).is_none());
+    let due = cached.hand_task().filter(|scheduled| cached.waits_until(*scheduled, now).is_none());
     match request {
         // Setting the clock back makes all tasks due, but must not end a turn, so compare the times directly.
-        TableRequest::TimeOut { .. } => due.is_some_and(|duty| duty.at <= now),
-        TableRequest::RestartClock { .. } => due.is_some_and(|duty| duty.task == Task::TimeOut),
+        TableRequest::TimeOut { .. } => due.is_some_and(|scheduled| scheduled.at <= now),
+        TableRequest::RestartClock { .. } => due.is_some_and(|scheduled| scheduled.task == Task::TimeOut),
         TableRequest::Settle { .. } => due.is_some() || cached.table.hand().opening().settings.settle_after_ms == 0,
         TableRequest::Deal { .. } | TableRequest::DealInPause { .. } | TableRequest::EndCut { .. } => due.is_some(),
         // The engine checks automatic table commands itself, and the other requests have no timer.
@@ -64,7 +64,7 @@ fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bo
     }
 }
 
-async fn effect_of(
+async fn decide_effect(
     state: &State,
     cached: &CachedTable,
     context: &RequestContext,
@@ -72,7 +72,7 @@ async fn effect_of(
     arrived: Option<Micros>,
 ) -> Result<Option<(Effect, Micros)>, DealerError> {
     let table = &cached.table;
-    let of_hand = |events: Vec<Event>| (!events.is_empty()).then(|| (Effect::Hand(events), state.now()));
+    let hand_effect = |events: Vec<Event>| (!events.is_empty()).then(|| (Effect::Hand(events), state.now()));
     Ok(match request {
         TableRequest::Deal { hand } | TableRequest::DealInPause { hand } => {
             // Check this first, so that a rejected command consumes no random numbers.
@@ -82,42 +82,46 @@ async fn effect_of(
             }
             let revision = Box::pin(state.rules_revision()).await?;
             let next = state.next_deck(cached, *hand)?;
-            let (events, at) = (table.deal_by(revision, next.at, *hand, &next.deck.deck, next.bond)?, next.at);
+            let (events, at) =
+                (table.deal_with_revision(revision, next.at, *hand, &next.deck.deck, next.bond)?, next.at);
             Some((Effect::Deal(events, Box::new(next)), at))
         }
         TableRequest::Act { hand, player, action, expected_seq } => {
-            let latest = to_act(cached, *hand)?;
+            let latest = hand_awaiting_action(cached, *hand)?;
             if let Some(expected) = expected_seq {
                 // A restart of the clock does not count as a change.
                 check_seq(state, latest, Seq(*expected), latest.log.acted)?;
             }
             let seat = latest.seat_of(player).ok_or(DealerError::NotInHand)?;
             let command = Command::Act { seat, action: *action, to: None };
-            Some(play(state, cached, latest, &command, arrived, false).await?)
+            Some(decide_turn(state, cached, latest, &command, arrived, false).await?)
         }
         TableRequest::TimeOut { hand, seq } => {
-            let latest = to_act(cached, *hand)?;
+            let latest = hand_awaiting_action(cached, *hand)?;
             check_seq(state, latest, *seq, latest.log.tip.seq)?;
             let is_expired = !latest.waits_for().is_some_and(|seat| table.is_absent(seat));
             // The time-out may have been queued behind other commands. If a timely action failed in the meantime, the
             // player must be able to retry it.
-            if is_expired && state.chance(cached, state.now(), Queued::default()) == Chance::Interrupted {
+            if is_expired && state.turn_fairness(cached, state.now(), QueueWait::default()) == TurnFairness::Interrupted
+            {
                 return Err(DealerError::Busy);
             }
-            Some(play(state, cached, latest, &Command::TimeOut, None, is_expired).await?)
+            Some(decide_turn(state, cached, latest, &Command::TimeOut, None, is_expired).await?)
         }
         TableRequest::RestartClock { hand, seq } => {
-            let latest = to_act(cached, *hand)?;
+            let latest = hand_awaiting_action(cached, *hand)?;
             check_seq(state, latest, *seq, latest.log.tip.seq)?;
-            of_hand(table.end(*hand, &Command::RestartClock)?)
+            hand_effect(table.end(*hand, &Command::RestartClock)?)
         }
-        TableRequest::Cut { hand, player, cut, next_pledge } => {
-            of_hand(Box::pin(cut::make(state, latest(cached, *hand)?, player, *cut, next_pledge.clone())).await?)
+        TableRequest::Cut { hand, player, cut, next_pledge } => hand_effect(
+            Box::pin(cut::decide_cut(state, latest_hand(cached, *hand)?, player, *cut, next_pledge.clone())).await?,
+        ),
+        TableRequest::EndCut { hand } => {
+            hand_effect(Box::pin(cut::decide_end_of_wait(state, latest_hand(cached, *hand)?)).await?)
         }
-        TableRequest::EndCut { hand } => of_hand(Box::pin(cut::end_wait(state, latest(cached, *hand)?)).await?),
-        TableRequest::Settle { hand } => of_hand(table.end(*hand, &Command::Settle)?),
+        TableRequest::Settle { hand } => hand_effect(table.end(*hand, &Command::Settle)?),
         TableRequest::Void { hand, reason } => {
-            of_hand(table.end(*hand, &Command::Void { reason: Arc::clone(reason) })?)
+            hand_effect(table.end(*hand, &Command::Void { reason: Arc::clone(reason) })?)
         }
         TableRequest::Update(update) => {
             let settings = (update.apply)(&table.state().settings).map_err(DealerError::Invalid)?;
@@ -125,8 +129,8 @@ async fn effect_of(
             table.decide(&TableCommand::ChangeSettings(settings), at)?.map(|event| (Effect::Table(event), at))
         }
         TableRequest::Table(command) => {
-            let (asker, now) = (asker(state, context, command).await?, state.present());
-            let event = table.decide_for(asker, command, now)?;
+            let (caller, now) = (caller_kind(state, context, command).await?, state.now_for_comparison());
+            let event = table.decide_for(caller, command, now)?;
             if let Some(TableEvent::DeckOpened { hand, .. }) = &event {
                 // If the deck cannot be loaded, do not record that it was opened.
                 Box::pin(show::opened_hand(state, cached, *hand)).await?;
@@ -137,31 +141,39 @@ async fn effect_of(
 }
 
 /// Classifies the caller of a command for the rules.
-async fn asker(state: &State, context: &RequestContext, command: &TableCommand) -> Result<Asker, DealerError> {
+async fn caller_kind(
+    state: &State,
+    context: &RequestContext,
+    command: &TableCommand,
+) -> Result<CallerKind, DealerError> {
     if context.player().is_some() {
-        return Ok(Asker::Player);
+        return Ok(CallerKind::Player);
     }
     let removes =
         matches!(command, TableCommand::LeaveSeat { after_hand: true, .. } | TableCommand::LeaveAfterPlay { .. });
-    Ok(if removes && Box::pin(state.rules_revision()).await? >= 2 { Asker::Platform } else { Asker::Anybody })
+    Ok(if removes && Box::pin(state.rules_revision()).await? >= 2 {
+        CallerKind::Platform
+    } else {
+        CallerKind::Unspecified
+    })
 }
 
 /// Returns the hand with this number, or an error if it is not the table's latest hand.
-fn latest(cached: &CachedTable, hand: u64) -> Result<HandAt<'_>, DealerError> {
+fn latest_hand(cached: &CachedTable, hand: u64) -> Result<BorrowedHand<'_>, DealerError> {
     cached.table.check_number(hand)?;
     cached.latest().ok_or(DealerError::HandArchived { table: cached.id, hand })
 }
 
 /// Returns the hand with this number, or an error if it is not waiting for a player to act.
-fn to_act(cached: &CachedTable, hand: u64) -> Result<HandAt<'_>, DealerError> {
-    let latest = latest(cached, hand)?;
+fn hand_awaiting_action(cached: &CachedTable, hand: u64) -> Result<BorrowedHand<'_>, DealerError> {
+    let latest = latest_hand(cached, hand)?;
     latest.to_act()?;
     Ok(latest)
 }
 
 /// Checks that the hand has not changed since the caller saw record `expected`. `oldest` is the earliest record that
 /// still counts as the current state.
-fn check_seq(state: &State, hand: HandAt<'_>, expected: Seq, oldest: Seq) -> Result<(), DealerError> {
+fn check_seq(state: &State, hand: BorrowedHand<'_>, expected: Seq, oldest: Seq) -> Result<(), DealerError> {
     if (oldest..=hand.log.tip.seq).contains(&expected) {
         return Ok(());
     }
@@ -170,10 +182,10 @@ fn check_seq(state: &State, hand: HandAt<'_>, expected: Seq, oldest: Seq) -> Res
 }
 
 /// Returns the effect of an action or a time-out, including any charge to the player's time bank.
-async fn play(
+async fn decide_turn(
     state: &State,
     cached: &CachedTable,
-    hand: HandAt<'_>,
+    hand: BorrowedHand<'_>,
     command: &Command,
     arrived: Option<Micros>,
     is_expired: bool,
@@ -184,11 +196,11 @@ async fn play(
     if cached.has_clock() {
         // Do not charge the player for the time that the action spent waiting for other commands.
         let now = arrived.map_or(at, |arrived| arrived.max(hand.moved_at).min(at));
-        let is_charged = |_: &Event| match state.chance(cached, now, state.timers.queued(cached.id)) {
-            Chance::Fair => true,
+        let is_charged = |_: &Event| match state.turn_fairness(cached, now, state.timers.queue_wait(cached.id)) {
+            TurnFairness::Fair => true,
             // The timer job already found this time-out fair. A later delay must not refund the time bank.
-            Chance::Stalled => is_expired,
-            Chance::Interrupted => false,
+            TurnFairness::Stalled => is_expired,
+            TurnFairness::Interrupted => false,
         };
         events.splice(0..0, cached.time_bank_used(now).filter(is_charged));
     }

@@ -34,11 +34,11 @@ impl Dealer {
         reason: Arc<str>,
         context: &RequestContext,
     ) -> Result<OpenedHand, DealerError> {
-        self.open_deck_for(table, hand, DeckRequest { auditor, reason, quiet: false, context: context.clone() }).await
+        self.open_deck_with(table, hand, DeckRequest { auditor, reason, quiet: false, context: context.clone() }).await
     }
 
     /// Like [`Dealer::open_deck`], but also supports quiet openings.
-    pub(crate) async fn open_deck_for(
+    pub(crate) async fn open_deck_with(
         &self,
         table: TableId,
         hand: u64,
@@ -63,9 +63,9 @@ impl Dealer {
         mut request: DeckRequest,
     ) -> Result<HandEvidence, DealerError> {
         // Open the deck last. An opening is recorded permanently, so a rejected request must not cause one.
-        let mut evidence = HandEvidence::of(&self.state, self.log(), hand, viewer).await?;
+        let mut evidence = HandEvidence::collect(&self.state, self.log(), hand, viewer).await?;
         request.context.hand = Some(hand);
-        evidence.add_deck(self.open_deck_for(evidence.table, evidence.number, request).await?);
+        evidence.add_deck(self.open_deck_with(evidence.table, evidence.number, request).await?);
         Ok(evidence)
     }
 }

@@ -7,15 +7,15 @@ use super::clock_copy::copy_clock;
 use super::commit::commit;
 use super::context::RequestContext;
 use super::decide::{Effect, decide};
-use super::in_time;
-use super::prepare::{prepare_deal, prepare_hand, prepare_table, transfer};
-use super::repeat::{self, Scope};
+use super::prepare::{prepare_deal, prepare_hand, prepare_table, transfer_for_event};
 use super::request::TableRequest;
+use super::retry::{self, RequestIdScope};
 use super::rights::Rights;
+use super::timely_actions;
 use crate::dealer::Dealer;
 use crate::dealer::cancel::check_cancelled;
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, HandAt, Slot, State};
+use crate::dealer::state::{BorrowedHand, CachedTable, Slot, State};
 use crate::engine::{Event, TableEvent};
 use crate::ledger::TableId;
 use crate::record::{DEALER, Micros, Origin, RequestHash};
@@ -23,7 +23,7 @@ use crate::store::StoreError;
 use crate::telemetry;
 
 /// The result of a successful command.
-pub(crate) struct Done {
+pub(crate) struct CommandResult {
     /// The current state of the table.
     pub table: Arc<CachedTable>,
     /// Whether this call made the change, rather than an earlier call or another dealer.
@@ -38,33 +38,39 @@ pub(crate) fn execute(
     table: TableId,
     context: &RequestContext,
     request: &TableRequest,
-) -> impl Future<Output = Result<Done, DealerError>> {
-    execute_with(Rights::Full, dealer, table, context, request)
+) -> impl Future<Output = Result<CommandResult, DealerError>> {
+    execute_with_rights(Rights::Full, dealer, table, context, request)
 }
 
 /// Like [`execute`], but for a caller with the given rights.
-pub(super) async fn execute_with(
+pub(super) async fn execute_with_rights(
     rights: Rights,
     dealer: &Dealer,
     table: TableId,
     context: &RequestContext,
     request: &TableRequest,
-) -> Result<Done, DealerError> {
+) -> Result<CommandResult, DealerError> {
     telemetry::describe_call(|call| call.table = Some(table.0));
     let state = &*dealer.state;
     let slot = state.cache.slot(table);
-    let arrived = in_time::arrival(state, &slot, request);
+    let arrived = timely_actions::arrival_time(state, &slot, request);
     let command =
         Command { dealer, state, table, slot: &slot, context, request, hash: request.hash(), arrived, rights };
     // The dealer's own commands are exempt from the limits. Otherwise players could stop the clock with a flood of
     // calls.
     let admitted = async {
-        let is_own = context.actor == DEALER;
-        let permits = if is_own { None } else { Some((state.permits.command()?, slot.commands.try_acquire()?)) };
-        let guard = in_time::lock_table(state, &slot, arrived).await?;
+        let is_from_dealer = context.actor == DEALER;
+        let permits = if is_from_dealer {
+            None
+        } else {
+            Some((state.permits.try_acquire_command()?, slot.commands.try_acquire()?))
+        };
+        let guard = timely_actions::lock_table(state, &slot, arrived).await?;
         check_cancelled().map(|()| (permits, guard))
     };
-    let _admitted = admitted.await.inspect_err(|error| in_time::not_admitted(state, table, request, arrived, error))?;
+    let _admitted = admitted
+        .await
+        .inspect_err(|error| timely_actions::record_unadmitted_action(state, table, request, arrived, error))?;
     let mut was_locked = false;
     for _ in 0..MAX_ATTEMPTS {
         match command.attempt(&mut was_locked).await {
@@ -94,58 +100,60 @@ struct Command<'a> {
 
 /// The result of one attempt. `Ok(None)` means that the command must be tried again, usually because the cached table
 /// was stale.
-type Attempt = Result<Option<Done>, DealerError>;
+type AttemptResult = Result<Option<CommandResult>, DealerError>;
 
 /// The fast path, which decides on the cached table and commits without a read. The slow paths are boxed, because they
 /// would enlarge the future of every command.
 impl Command<'_> {
     /// Tries once to decide and commit the command. `was_locked` records whether an earlier attempt failed because its
     /// settlement had to wait for the table's row.
-    async fn attempt(&self, was_locked: &mut bool) -> Attempt {
+    async fn attempt(&self, was_locked: &mut bool) -> AttemptResult {
         let cached = match self.slot.latest() {
             Some(cached) => cached,
-            None => Box::pin(self.state.load_into(self.table, self.slot)).await?,
+            None => Box::pin(self.state.load_into_slot(self.table, self.slot)).await?,
         };
         let span = telemetry::Step::decide();
         telemetry::describe_call(|call| self.request.describe(self.table, call));
         if let Some(hand) = self.retried_or_mismatched_hand(&cached) {
-            return Box::pin(self.repeated_or_wrong_hand(&cached, hand)).await;
+            return Box::pin(self.handle_retry_or_wrong_hand(&cached, hand)).await;
         }
         if self.needs_tournament_clock(&cached) && Box::pin(copy_clock(self.dealer, self.slot, &cached)).await? {
             return Ok(None);
         }
         let (mut effect, at) = match decide(self.state, &cached, self.context, self.request, self.arrived).await {
             Ok(Some(decided)) => decided,
-            no_effect => return Box::pin(self.without_effect(cached, no_effect.err())).await,
+            no_effect => return Box::pin(self.handle_no_effect(cached, no_effect.err())).await,
         };
         if let Err(refusal) = self.check_rights(&cached, &effect) {
-            return Box::pin(self.without_effect(cached, Some(refusal))).await;
+            return Box::pin(self.handle_no_effect(cached, Some(refusal))).await;
         }
         if depends_on_connection(&cached, &effect) && Box::pin(self.is_stale(&cached)).await? {
             return Ok(None);
         }
-        let settles = in_time::defer_settlement(self.state, &cached, self.request, &mut effect, *was_locked);
+        let settles = timely_actions::defer_settlement(self.state, &cached, self.request, &mut effect, *was_locked);
         let event = if let Effect::Table(event) = &effect { Some(event.clone()) } else { None };
-        match self.apply(&cached, effect, at, span).await {
-            Ok(table) => Ok(Some(Done { table, is_new: true, event })),
+        match self.commit_effect(&cached, effect, at, span).await {
+            Ok(table) => Ok(Some(CommandResult { table, is_new: true, event })),
             Err(DealerError::Store(StoreError::Busy)) if settles => {
                 *was_locked = true;
                 Ok(None)
             }
-            Err(error) => Box::pin(self.not_committed(error)).await,
+            Err(error) => Box::pin(self.handle_commit_error(error)).await,
         }
     }
 
     /// Returns the latest hand if the request is for its number, but the hand already contains the request's ID or is
     /// not the hand that the request specifies.
-    fn retried_or_mismatched_hand<'a>(&self, cached: &'a CachedTable) -> Option<HandAt<'a>> {
+    fn retried_or_mismatched_hand<'a>(&self, cached: &'a CachedTable) -> Option<BorrowedHand<'a>> {
         let hand = cached.latest().filter(|latest| self.request.hand() == Some(latest.number()))?;
-        (self.context.check_hand(hand.log.id).is_err() || repeat::seq_in(hand, self.context).is_some()).then_some(hand)
+        (self.context.check_hand(hand.log.id).is_err() || retry::original_seq(hand, self.context).is_some())
+            .then_some(hand)
     }
 
     /// Whether the table's copy of its tournament's clock must be up to date before the request is decided.
     fn needs_tournament_clock(&self, cached: &CachedTable) -> bool {
-        (self.request.deals() || self.request.changes_settings()) && cached.table.state().settings.tournament.is_some()
+        (self.request.is_deal() || self.request.changes_settings())
+            && cached.table.state().settings.tournament.is_some()
     }
 
     /// Checks that the caller may cause `effect`. Only table events need this check.
@@ -157,7 +165,7 @@ impl Command<'_> {
     }
 
     /// Commits an effect, and returns the updated table.
-    async fn apply(
+    async fn commit_effect(
         &self,
         cached: &Arc<CachedTable>,
         effect: Effect,
@@ -169,7 +177,7 @@ impl Command<'_> {
         let (prepared, _wallet_guard) = match effect {
             Effect::Hand(events) => (prepare_hand(state, cached, origin, events).await?, None),
             Effect::Deal(events, deck) => (Box::pin(prepare_deal(state, cached, origin, events, *deck)).await?, None),
-            Effect::Table(event) => match transfer(cached, &event) {
+            Effect::Table(event) => match transfer_for_event(cached, &event) {
                 None => (Box::pin(prepare_table(state, cached, context, origin, event, None)).await?, None),
                 Some(transfer) => {
                     let key = transfer.wallet();
@@ -192,25 +200,25 @@ impl Command<'_> {
 /// failover may have lost its last records.
 impl Command<'_> {
     async fn is_stale(&self, cached: &Arc<CachedTable>) -> Result<bool, DealerError> {
-        Ok(!Arc::ptr_eq(&self.state.snapshot_in(self.table, self.slot).await?, cached))
+        Ok(!Arc::ptr_eq(&self.state.snapshot_from_slot(self.table, self.slot).await?, cached))
     }
 
     /// Handles a request whose ID the latest hand already contains, or that specifies a different hand.
-    async fn repeated_or_wrong_hand(&self, cached: &Arc<CachedTable>, hand: HandAt<'_>) -> Attempt {
+    async fn handle_retry_or_wrong_hand(&self, cached: &Arc<CachedTable>, hand: BorrowedHand<'_>) -> AttemptResult {
         if self.is_stale(cached).await? {
             return Ok(None);
         }
         self.context.check_hand(hand.log.id)?;
-        self.find_repeat(Scope::Hand(hand), cached).await
+        self.find_original(RequestIdScope::Hand(hand), cached).await
     }
 
     /// Handles a request that was rejected or has nothing to change. In both cases it may be a retry of a request that
     /// succeeded.
-    async fn without_effect(&self, cached: Arc<CachedTable>, refusal: Option<DealerError>) -> Attempt {
+    async fn handle_no_effect(&self, cached: Arc<CachedTable>, refusal: Option<DealerError>) -> AttemptResult {
         if self.is_stale(&cached).await? {
             return Ok(None);
         }
-        if let Some(done) = self.find_table_repeat(&cached).await? {
+        if let Some(done) = self.find_original_in_table(&cached).await? {
             return Ok(Some(done));
         }
         match refusal {
@@ -221,13 +229,13 @@ impl Command<'_> {
             }
             Some(refusal) => Err(refusal),
             None => {
-                repeat::confirm(self.state, cached.epoch).await?;
-                Ok(Some(Done { table: cached, is_new: false, event: None }))
+                retry::confirm_durable(self.state, cached.epoch).await?;
+                Ok(Some(CommandResult { table: cached, is_new: false, event: None }))
             }
         }
     }
 
-    async fn not_committed(&self, error: DealerError) -> Attempt {
+    async fn handle_commit_error(&self, error: DealerError) -> AttemptResult {
         match error {
             DealerError::Store(StoreError::Conflict) => {
                 telemetry::count_conflict();
@@ -241,22 +249,32 @@ impl Command<'_> {
             | DealerError::ChipLimit
             | DealerError::UpgradeNotFinished(_)
             | DealerError::Store(StoreError::DuplicateRequest | StoreError::Suspended) => {
-                let current = self.state.snapshot_in(self.table, self.slot).await?;
-                self.find_table_repeat(&current).await?.ok_or(error).map(Some)
+                let current = self.state.snapshot_from_slot(self.table, self.slot).await?;
+                self.find_original_in_table(&current).await?.ok_or(error).map(Some)
             }
             error => Err(error),
         }
     }
 
     /// Looks for an earlier execution of the request in the table's stream. Requests to a hand are never stored there.
-    async fn find_table_repeat(&self, current: &Arc<CachedTable>) -> Result<Option<Done>, DealerError> {
-        if self.request.hand().is_some() { Ok(None) } else { self.find_repeat(Scope::Table(self.table), current).await }
+    async fn find_original_in_table(&self, current: &Arc<CachedTable>) -> Result<Option<CommandResult>, DealerError> {
+        if self.request.hand().is_some() {
+            Ok(None)
+        } else {
+            self.find_original(RequestIdScope::Table(self.table), current).await
+        }
     }
 
-    async fn find_repeat(&self, scope: Scope<'_>, current: &Arc<CachedTable>) -> Result<Option<Done>, DealerError> {
-        let Some(repeat) = repeat::find(self.state, scope, self.context, self.hash).await? else { return Ok(None) };
-        let event = repeat.confirm(self.state, current.epoch).await?;
-        Ok(Some(Done { table: Arc::clone(current), is_new: false, event }))
+    async fn find_original(
+        &self,
+        scope: RequestIdScope<'_>,
+        current: &Arc<CachedTable>,
+    ) -> Result<Option<CommandResult>, DealerError> {
+        let Some(original) = retry::find_original(self.state, scope, self.context, self.hash).await? else {
+            return Ok(None);
+        };
+        let event = original.confirm_durable(self.state, current.epoch).await?;
+        Ok(Some(CommandResult { table: Arc::clone(current), is_new: false, event }))
     }
 }
 

@@ -1,14 +1,14 @@
 //! Commands that deal, play, settle or void a hand.
 
-use super::chores::execute_after_eliminations;
+use super::auto_commands::execute_after_eliminations;
 use super::context::RequestContext;
-use super::execute::{Done, execute};
-use super::in_time::deferred_settlement;
-use super::repeat::{self, Scope};
+use super::execute::{CommandResult, execute};
 use super::request::TableRequest;
+use super::retry::{self, RequestIdScope};
+use super::timely_actions::deferred_settlement;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::view::commands::{Refuse, check_command};
+use crate::dealer::view::commands::{AccessCheck, check_command};
 use crate::dealer::view::{HandAnswer, delay, guests, show};
 use crate::engine::{Outcome, Rejection, Viewer};
 use crate::ledger::TableId;
@@ -27,26 +27,35 @@ impl Dealer {
         request: &TableRequest,
         viewer: &Viewer,
     ) -> Result<HandAnswer, DealerError> {
-        let check = |refuse: Refuse| check_command(&self.state, table, context.hand, viewer, refuse);
-        check(Refuse::StrangersAndDelayed).await?;
+        let check = |access: AccessCheck| check_command(&self.state, table, context.hand, viewer, access);
+        check(AccessCheck::GuestListAndDelay).await?;
         let done = match self.execute_and_settle(table, context, request).await {
             Err(DealerError::Rejected {
                 why: Rejection::HandOver { hand } | Rejection::AlreadyDealt { hand }, ..
             }) => {
-                return Box::pin(self.answer_ended(table, hand, context, request, viewer)).await;
+                return Box::pin(self.respond_for_ended_hand(table, hand, context, request, viewer)).await;
             }
-            Err(refusal) if guests::tells_of_table(&refusal) => {
-                return check(Refuse::Strangers).await.and(Err(refusal));
+            Err(refusal) if guests::reveals_table(&refusal) => {
+                return check(AccessCheck::GuestList).await.and(Err(refusal));
             }
             done => done?,
         };
         match done.table.latest() {
             Some(latest) if request.hand() == Some(latest.number()) => {
                 guests::check_hand(&done.table, latest, viewer).map_err(DealerError::after_commit)?;
-                show::hand(&self.state, latest, viewer).await.map_err(DealerError::after_commit)
+                show::hand_view(&self.state, latest, viewer).await.map_err(DealerError::after_commit)
             }
             // The request is a retry, and another dealer has since dealt the next hand.
-            _ => Box::pin(self.answer_ended(table, request.hand().unwrap_or_default(), context, request, viewer)).await,
+            _ => {
+                Box::pin(self.respond_for_ended_hand(
+                    table,
+                    request.hand().unwrap_or_default(),
+                    context,
+                    request,
+                    viewer,
+                ))
+                .await
+            }
         }
     }
 
@@ -58,7 +67,7 @@ impl Dealer {
         table: TableId,
         context: &RequestContext,
         request: &TableRequest,
-    ) -> Result<Done, DealerError> {
+    ) -> Result<CommandResult, DealerError> {
         let done = match request {
             TableRequest::Deal { .. } | TableRequest::DealInPause { .. } => {
                 Box::pin(execute_after_eliminations(self, table, context, request)).await?
@@ -67,11 +76,11 @@ impl Dealer {
         };
         let is_action = |&hand: &u64| matches!(request, TableRequest::Act { .. }) && request.hand() == Some(hand);
         let Some(hand) = deferred_settlement(&done.table).filter(is_action) else { return Ok(done) };
-        let (context, settle) = (RequestContext::of_settlement(), TableRequest::Settle { hand });
+        let (context, settle) = (RequestContext::for_settlement(), TableRequest::Settle { hand });
         match Box::pin(execute(self, table, &context, &settle)).await {
             // Another command has voided the hand or dealt the next one.
             Err(DealerError::Rejected { .. }) => {
-                Box::pin(self.state.snapshot(table)).await.map(|table| Done { table, ..done })
+                Box::pin(self.state.snapshot(table)).await.map(|table| CommandResult { table, ..done })
             }
             settled => settled,
         }
@@ -80,7 +89,7 @@ impl Dealer {
 
     /// Responds to a request to a hand that accepts no more actions. A retry succeeds, as does settling a settled hand
     /// or voiding a voided one.
-    async fn answer_ended(
+    async fn respond_for_ended_hand(
         &self,
         table: TableId,
         hand: u64,
@@ -89,28 +98,30 @@ impl Dealer {
         viewer: &Viewer,
     ) -> Result<HandAnswer, DealerError> {
         let epoch = self.state.snapshot(table).await?.epoch;
-        let earlier = self.state.load_hand_number(table, hand).await?;
-        let then = earlier.get();
-        context.check_hand(then.log.id)?;
-        delay::check_hand(&self.state, then, viewer).await?;
-        if let Some(repeat) = repeat::find(&self.state, Scope::Hand(then), context, request.hash()).await? {
-            repeat.confirm(&self.state, epoch).await?;
-            return show::hand(&self.state, then, viewer).await.map_err(DealerError::after_commit);
+        let loaded = self.state.load_hand_by_number(table, hand).await?;
+        let ended = loaded.as_borrowed();
+        context.check_hand(ended.log.id)?;
+        delay::check_hand(&self.state, ended, viewer).await?;
+        if let Some(original) =
+            retry::find_original(&self.state, RequestIdScope::Hand(ended), context, request.hash()).await?
+        {
+            original.confirm_durable(&self.state, epoch).await?;
+            return show::hand_view(&self.state, ended, viewer).await.map_err(DealerError::after_commit);
         }
-        let why = match (request, then.outcome()) {
+        let why = match (request, ended.outcome()) {
             (TableRequest::Deal { .. } | TableRequest::DealInPause { .. }, _) => Rejection::AlreadyDealt { hand },
             (TableRequest::Cut { player, .. }, _) => {
-                let seat = then.seat_of(player).ok_or(DealerError::NotInHand)?;
-                then.awaited_pledge(seat).err().unwrap_or(Rejection::CutTooLate { hand })
+                let seat = ended.seat_of(player).ok_or(DealerError::NotInHand)?;
+                ended.awaited_pledge(seat).err().unwrap_or(Rejection::CutTooLate { hand })
             }
             (TableRequest::Settle { .. }, Some(Outcome::Settled))
             | (TableRequest::Void { .. }, Some(Outcome::Voided(_))) => {
-                return show::hand(&self.state, then, viewer).await;
+                return show::hand_view(&self.state, ended, viewer).await;
             }
             (_, Some(Outcome::Settled)) => Rejection::HandSettled { hand },
             (_, Some(Outcome::Voided(_))) => Rejection::HandVoided { hand },
             (_, None) => Rejection::HandOver { hand },
         };
-        Err(DealerError::Rejected { why, hand: Some(then.log.id), turn: None })
+        Err(DealerError::Rejected { why, hand: Some(ended.log.id), turn: None })
     }
 }

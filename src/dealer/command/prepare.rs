@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::context::RequestContext;
-use super::proof::proof;
+use super::proof::build_proof;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedHand, CachedTable, NextDeck, State};
 use crate::engine::{Chips, Event, PlayerId, TableEvent};
@@ -37,7 +37,7 @@ pub(super) async fn prepare_deal(
     let end = if settlement.is_empty() {
         None
     } else {
-        let origin = RequestContext::of_settlement().origin(origin.request_hash, origin.at);
+        let origin = RequestContext::for_settlement().origin(origin.request_hash, origin.at);
         let record = add_record(state, next, settlement, None, &origin, Some(&deck.secret)).await?;
         Some(end_hand(next, id, record))
     };
@@ -88,7 +88,7 @@ async fn add_record(
         next.table.apply_to_hand(event).map_err(DealerError::Broken)?;
     }
     let archived = || DealerError::HandArchived { table: next.id, hand: next.table.hand().number() };
-    let proof = proof(state, next.latest().ok_or_else(archived)?, was_over, &events, new_deck).await?;
+    let proof = build_proof(state, next.latest().ok_or_else(archived)?, was_over, &events, new_deck).await?;
     let record = HandRecord { origin: origin.clone(), start, events, proof };
     let latest = next.latest.as_mut().ok_or(DealerError::Busy)?;
     let sealed = state.chain(&Stream::Hand(latest.log.id), latest.log.tip, &record).await?;
@@ -113,19 +113,19 @@ pub(super) async fn prepare_table(
     let record = TableRecord { origin, event, state: next.table.state().clone() };
     let sealed = state.chain(&Stream::Table(cached.id), cached.tip, &record).await?;
     let transfer = match transfer {
-        Some((transfer, wallet)) => Some(new_transfer(state, transfer, wallet, context, record.origin).await?),
+        Some((transfer, wallet)) => Some(prepare_transfer(state, transfer, wallet, context, record.origin).await?),
         None => None,
     };
     next.tip = sealed.tip();
     if !record.event.is_quiet() {
         next.public_tip = next.tip;
     }
-    let change = table_change(next, cached, sealed, context, transfer);
+    let change = build_table_change(next, cached, sealed, context, transfer);
     Ok((Commit::Table(Box::new(change)), after))
 }
 
 /// Builds the `TableChange` from `before` to `next`. For a new table, pass the same state as both.
-pub(super) fn table_change(
+pub(super) fn build_table_change(
     next: &CachedTable,
     before: &CachedTable,
     record: Sealed,
@@ -163,12 +163,12 @@ fn end_hand(next: &mut CachedTable, hand: HandId, record: Sealed) -> End {
 }
 
 /// Returns the wallet transfer that a table event causes, if any.
-pub(super) fn transfer(cached: &CachedTable, event: &TableEvent) -> Option<Transfer> {
+pub(super) fn transfer_for_event(cached: &CachedTable, event: &TableEvent) -> Option<Transfer> {
     transfer_in(&cached.table.state().settings.currency, cached.id, cached.tip.seq.next(), event)
 }
 
 /// Builds the wallet record for a transfer. Fails if the new balance would be out of range.
-pub(super) async fn new_transfer(
+pub(super) async fn prepare_transfer(
     state: &State,
     transfer: Transfer,
     wallet: &StoredWallet,

@@ -1,7 +1,7 @@
 //! Builds the proof that a record stores for the cards that its events reveal.
 
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{HandAt, State};
+use crate::dealer::state::{BorrowedHand, State};
 use crate::engine::Event;
 use crate::fairness::{DeckSecret, HandRef, Node};
 use crate::record::{OpenDeck, Proof};
@@ -11,9 +11,9 @@ use crate::record::{OpenDeck, Proof};
 ///
 /// A hand can be settled or voided without its sealing key, so that no chip depends on a key. In that case only the
 /// proof is missing. An action needs the deck itself, and therefore the key.
-pub(super) async fn proof(
+pub(super) async fn build_proof(
     state: &State,
-    hand: HandAt<'_>,
+    hand: BorrowedHand<'_>,
     was_over: bool,
     events: &[Event],
     new_deck: Option<&DeckSecret>,
@@ -21,32 +21,32 @@ pub(super) async fn proof(
     let revealed: Vec<u8> = events.iter().flat_map(Event::revealed).map(|(position, _)| position).collect();
     let salts = if revealed.is_empty() { Vec::new() } else { state.deck_of(hand).await?.salts(&revealed) };
     let is_over = hand.is_played_out() || !hand.is_open();
-    let nodes = if is_over && !was_over { Box::pin(closing(state, hand)).await? } else { Vec::new() };
+    let nodes = if is_over && !was_over { Box::pin(multiproof_nodes(state, hand)).await? } else { Vec::new() };
     let opens =
         hand.opening().settings.open_decks && events.iter().any(|event| matches!(event, Event::HandSettled { .. }));
     let deck = match new_deck {
         _ if !opens => None,
-        Some(secret) => Some(open_deck(secret)),
-        None => Box::pin(opened(state, hand)).await?,
+        Some(secret) => Some(reveal_secret(secret)),
+        None => Box::pin(load_open_deck(state, hand)).await?,
     };
     Ok(Proof { salts, nodes, deck })
 }
 
 /// Returns the Merkle nodes that link the leaves of all revealed cards to the deck root.
-async fn closing(state: &State, hand: HandAt<'_>) -> Result<Vec<Node>, DealerError> {
-    let Some(deck) = keyless(state.deck_of(hand).await)? else { return Ok(Vec::new()) };
+async fn multiproof_nodes(state: &State, hand: BorrowedHand<'_>) -> Result<Vec<Node>, DealerError> {
+    let Some(deck) = none_if_unreadable(state.deck_of(hand).await)? else { return Ok(Vec::new()) };
     let positions: Vec<u8> = hand.revealed().collect();
     let proof = deck.commit(HandRef(hand.log.id.0)).multiproof(&positions);
     // The proof is `None` only if no card was revealed.
     Ok(proof.map(|proof| proof.nodes).unwrap_or_default())
 }
 
-async fn opened(state: &State, hand: HandAt<'_>) -> Result<Option<OpenDeck>, DealerError> {
-    let bound = keyless(state.load_deck(hand).await)?;
-    Ok(bound.map(|(secret, _)| open_deck(&secret)))
+async fn load_open_deck(state: &State, hand: BorrowedHand<'_>) -> Result<Option<OpenDeck>, DealerError> {
+    let loaded = none_if_unreadable(state.load_deck(hand).await)?;
+    Ok(loaded.map(|(secret, _)| reveal_secret(&secret)))
 }
 
-fn open_deck(secret: &DeckSecret) -> OpenDeck {
+fn reveal_secret(secret: &DeckSecret) -> OpenDeck {
     match secret {
         DeckSecret::Seed(seed) => OpenDeck::Seed(*seed.bytes()),
         DeckSecret::Script { deck, salts } => {
@@ -56,7 +56,7 @@ fn open_deck(secret: &DeckSecret) -> OpenDeck {
 }
 
 /// Converts an unreadable deck into `None` and logs a warning. The record then has no proof.
-fn keyless<T>(read: Result<T, DealerError>) -> Result<Option<T>, DealerError> {
+fn none_if_unreadable<T>(read: Result<T, DealerError>) -> Result<Option<T>, DealerError> {
     match read {
         Ok(read) => Ok(Some(read)),
         Err(error @ DealerError::DeckUnreadable { .. }) => {

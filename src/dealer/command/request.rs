@@ -118,7 +118,7 @@ impl TableRequest {
         }
     }
 
-    pub(super) const fn deals(&self) -> bool {
+    pub(super) const fn is_deal(&self) -> bool {
         matches!(self, TableRequest::Deal { .. } | TableRequest::DealInPause { .. })
     }
 
@@ -158,7 +158,7 @@ impl TableRequest {
             TableRequest::EndCut { hand } => request_hash("EndCut", &[&hand.to_be_bytes()]),
             TableRequest::Settle { hand } => request_hash("Settle", &[&hand.to_be_bytes()]),
             TableRequest::Void { hand, reason } => request_hash("VoidHand", &[&hand.to_be_bytes(), reason.as_bytes()]),
-            TableRequest::Table(command) => table_hash(command),
+            TableRequest::Table(command) => hash_table_command(command),
             TableRequest::Update(update) => request_hash("UpdateTable", &[&update.bytes]),
         }
     }
@@ -170,7 +170,7 @@ pub(super) fn settings_bytes(settings: &TableSettings) -> Vec<u8> {
     TableRecord { origin: Origin::default(), event: TableEvent::TableCreated, state }.encode()
 }
 
-fn table_hash(command: &TableCommand) -> RequestHash {
+fn hash_table_command(command: &TableCommand) -> RequestHash {
     let chips_bytes = |chips: &Chips| chips.units().to_be_bytes();
     match command {
         TableCommand::ChangeSettings(settings) => request_hash("ChangeSettings", &[&settings_bytes(settings)]),

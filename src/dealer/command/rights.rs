@@ -18,7 +18,7 @@ impl Rights {
         "add a clock, or shorten time_to_act, time_bank or reconnect_time, while any player is seated";
     pub(crate) const SHOW_MORE_CARDS: &str =
         "change to rules that show losing or mucked hands to more people, while any player is seated";
-    pub(crate) const MAKE_LEAVER_PLAY: &str = "keep this player in play: they are already leaving after the hand";
+    pub(crate) const KEEP_LEAVER_IN_PLAY: &str = "keep this player in play: they are already leaving after the hand";
 
     /// Checks that these rights allow `event`, given the state that it was decided on. If that state is stale, the
     /// commit fails.
@@ -27,10 +27,12 @@ impl Rights {
             _ if self == Rights::Full => None,
             TableEvent::SettingsChanged(new) => {
                 let is_anybody_seated = before.seats.iter().any(|(_, occupant)| occupant.is_some());
-                refused_change(&before.settings.hand, &new.hand, is_anybody_seated)
+                forbidden_change(&before.settings.hand, &new.hand, is_anybody_seated)
             }
-            TableEvent::LeavesAfterPlay { seat, .. } if before.seats[*seat].as_ref().is_some_and(has_given_up) => {
-                Some(Rights::MAKE_LEAVER_PLAY)
+            TableEvent::LeavesAfterPlay { seat, .. }
+                if before.seats[*seat].as_ref().is_some_and(is_leaving_without_playing) =>
+            {
+                Some(Rights::KEEP_LEAVER_IN_PLAY)
             }
             _ => None,
         };
@@ -38,17 +40,17 @@ impl Rights {
     }
 }
 
-const fn has_given_up(occupant: &Occupant) -> bool {
+const fn is_leaving_without_playing(occupant: &Occupant) -> bool {
     occupant.leaving && !occupant.plays_on
 }
 
-fn refused_change(old: &Settings, new: &Settings, is_anybody_seated: bool) -> Option<&'static str> {
+fn forbidden_change(old: &Settings, new: &Settings, is_anybody_seated: bool) -> Option<&'static str> {
     let turns_on = |is_on: fn(&Settings) -> bool| is_on(new) && !is_on(old);
-    let shows_more = turns_on(|it| it.rules.losing_hands == LosingHands::Shown)
-        || turns_on(|it| it.rules.mucked_hands == MuckedHands::PlayersOfTheHand);
-    if turns_on(|it| it.open_decks) {
+    let shows_more = turns_on(|settings| settings.rules.losing_hands == LosingHands::Shown)
+        || turns_on(|settings| settings.rules.mucked_hands == MuckedHands::PlayersOfTheHand);
+    if turns_on(|settings| settings.open_decks) {
         Some("turn on open_decks, which shows folded cards")
-    } else if is_anybody_seated && is_tighter(old.clock, new.clock) {
+    } else if is_anybody_seated && is_stricter_clock(old.clock, new.clock) {
         Some(Rights::SHORTEN_CLOCK)
     } else if is_anybody_seated && shows_more {
         Some(Rights::SHOW_MORE_CARDS)
@@ -57,7 +59,7 @@ fn refused_change(old: &Settings, new: &Settings, is_anybody_seated: bool) -> Op
     }
 }
 
-fn is_tighter(old: Clock, new: Clock) -> bool {
+fn is_stricter_clock(old: Clock, new: Clock) -> bool {
     let is_shorter = new.time_to_act_ms < old.time_to_act_ms
         || new.time_bank_ms < old.time_bank_ms
         || new.reconnect_ms < old.reconnect_ms;

@@ -2,7 +2,7 @@
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::limits::lock;
+use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::{Script, Task};
 use crate::engine::Rejection;
 use crate::ledger::TableId;
@@ -14,10 +14,10 @@ impl Dealer {
         let Some(scripts) = &state.scripts else {
             return Err(DealerError::ScriptMismatch("only a sandbox can deal scripted hands".to_owned()));
         };
-        let (_permit, slot) = (state.permits.command()?, state.cache.slot(table));
+        let (_permit, slot) = (state.permits.try_acquire_command()?, state.cache.slot(table));
         // A concurrent deal holds the same lock, so it either uses this script or makes this call fail.
-        let _guard = lock(&slot.writer).await?;
-        let cached = state.snapshot_in(table, &slot).await?;
+        let _guard = lock_with_timeout(&slot.writer).await?;
+        let cached = state.snapshot_from_slot(table, &slot).await?;
         match cached.table.ready_to_deal(hand) {
             Err(why @ Rejection::AlreadyDealt { .. }) => {
                 return Err(DealerError::Rejected { why, hand: state.store.hand_id(table, hand).await?, turn: None });
@@ -26,7 +26,7 @@ impl Dealer {
             // Any other reason not to deal is temporary, so accept the script.
             _ => scripts.set(&cached, hand, script)?,
         }
-        if cached.duty_of_hand().is_some_and(|duty| duty.task == Task::Deal) {
+        if cached.hand_task().is_some_and(|duty| duty.task == Task::Deal) {
             // Wake the timer, because an automatic deal may be waiting for a script that matches the seats.
             state.timers.set(table, state.now(), None);
         }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::context::{RequestContext, request_hash};
-use super::repeat;
+use super::retry;
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::dealer::state::State;
@@ -49,8 +49,8 @@ impl Dealer {
         if !request.case_id.is_empty() && !state.allows_cases().await? {
             return Err(DealerError::UpgradeNotFinished("case_id"));
         }
-        check_ids(state, player, request, allow_no_wallet).await?;
-        let record = add_once(state, request, state.staff()?.add_staff_record(request)).await?;
+        check_player_and_case_exist(state, player, request, allow_no_wallet).await?;
+        let record = add_staff_record_once(state, request, state.staff_store()?.add_staff_record(request)).await?;
         self.finish_suspensions(Some(player)).await.map_err(DealerError::after_commit)?;
         let open = state.open_cases(player.as_str()).await.map_err(DealerError::from);
         Ok((record, open.map_err(DealerError::after_commit)?))
@@ -58,12 +58,13 @@ impl Dealer {
 
     /// Revokes or restores the tokens issued to a name.
     pub(crate) async fn change_revocation(&self, request: &StaffRequest) -> Result<StaffRecord, DealerError> {
-        let record = add_once(&self.state, request, self.state.staff()?.add_staff_record(request)).await?;
+        let record =
+            add_staff_record_once(&self.state, request, self.state.staff_store()?.add_staff_record(request)).await?;
         if request.kind == StaffKind::Revoke {
             // A token's issue time has a resolution of one second. Wait for the next second, so that a token issued
             // after the response is valid.
             let left = (record.at.0 / SECOND + 1) * SECOND - self.state.now().0;
-            tokio::time::sleep(Duration::from_micros(left.clamp(0, SECOND).unsigned_abs()) + CLOCK_ERROR).await;
+            tokio::time::sleep(Duration::from_micros(left.clamp(0, SECOND).unsigned_abs()) + MAX_CLOCK_SKEW).await;
         }
         Ok(record)
     }
@@ -71,13 +72,13 @@ impl Dealer {
 
 /// Checks that the player and the case exist, so that a mistyped ID does not appear to succeed. Wallets and cases are
 /// never deleted, so a retry also passes.
-async fn check_ids(
+async fn check_player_and_case_exist(
     state: &State,
     player: &PlayerId,
     request: &StaffRequest,
     allow_no_wallet: bool,
 ) -> Result<(), DealerError> {
-    let cases = state.staff()?.staff_records(StaffQuery::Cases(player.as_str()), u32::MAX).await?;
+    let cases = state.staff_store()?.staff_records(StaffQuery::Cases(player.as_str()), u32::MAX).await?;
     if !allow_no_wallet
         && cases.is_empty()
         && let Some(wallets) = state.store.parts().wallet_lists
@@ -94,15 +95,15 @@ async fn check_ids(
 }
 
 /// The maximum amount by which the dealer's estimate of the database's clock can be ahead.
-const CLOCK_ERROR: Duration = Duration::from_millis(50);
+const MAX_CLOCK_SKEW: Duration = Duration::from_millis(50);
 
 /// Runs `add`, which stores the request. For a retry, returns the record of the original request.
-pub(super) async fn add_once(
+pub(super) async fn add_staff_record_once(
     state: &State,
     request: &StaffRequest,
     add: impl Future<Output = Result<StaffRecord, StoreError>>,
 ) -> Result<StaffRecord, DealerError> {
-    let _permit = state.permits.command()?;
+    let _permit = state.permits.try_acquire_command()?;
     if !state.allows_staff_records().await? {
         return Err(DealerError::UpgradeNotFinished("a suspension, revocation or pause"));
     }
@@ -113,9 +114,10 @@ pub(super) async fn add_once(
     // Read an arbitrary wallet to get the store's epoch.
     let (epoch, _) = state.store.wallet(&PlayerId::new(HOUSE).ok_or(DealerError::Busy)?).await?;
     // The record existed a moment ago, so only a failover can have removed it. A retry detects that.
-    let first = state.staff()?.staff_records(StaffQuery::Request(request), 1).await?.pop().ok_or(DealerError::Busy)?;
+    let first =
+        state.staff_store()?.staff_records(StaffQuery::Request(request), 1).await?.pop().ok_or(DealerError::Busy)?;
     if first.request.hash != request.hash {
         return Err(DealerError::RequestIdReused);
     }
-    repeat::confirm(state, epoch).await.map(|()| first)
+    retry::confirm_durable(state, epoch).await.map(|()| first)
 }

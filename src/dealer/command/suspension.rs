@@ -4,14 +4,14 @@ use super::context::RequestContext;
 use super::execute::execute;
 use super::request::TableRequest;
 use crate::dealer::Dealer;
-use crate::dealer::error::{DealerError, isolated};
+use crate::dealer::error::{DealerError, catch_panic};
 use crate::engine::{Currencies, PlayerId, TableCommand};
 use crate::ledger::TableId;
 use crate::store::LobbyFilter;
-use crate::store::staff::{Pending, StaffStore};
+use crate::store::staff::{PendingSuspension, StaffStore};
 
 /// The number of tables to read per page.
-const PAGE: u32 = 100;
+const PAGE_SIZE: u32 = 100;
 
 impl Dealer {
     /// Finishes the pending suspensions of one player, or of all players. Returns whether there were any.
@@ -25,24 +25,30 @@ impl Dealer {
         result
     }
 
-    async fn finish_suspension(&self, staff: &dyn StaffStore, pending: &Pending) -> Result<(), DealerError> {
+    async fn finish_suspension(&self, staff: &dyn StaffStore, pending: &PendingSuspension) -> Result<(), DealerError> {
         // Read the tables before the cases, so that the list never includes a seat taken after a reinstatement.
         let tables = self.open_tables_of(&pending.player).await?;
         if let Some(suspension) = self.state.open_cases(pending.player.as_str()).await?.first() {
             // All dealers use the same request ID, so a slow dealer does not repeat the work. Players can see the ID,
             // so it must not reveal the cause.
-            let context = RequestContext::of_staff(&pending.id, &suspension.request.caller);
+            let context = RequestContext::for_staff(&pending.id, &suspension.request.caller);
             let mut result = Ok(());
             // Continue after an error, so that one failing table does not keep the player at the others.
             for table in tables {
-                result = isolated(Box::pin(self.suspend_at(table, &pending.player, &context))).await.and(result);
+                result =
+                    catch_panic(Box::pin(self.suspend_at_table(table, &pending.player, &context))).await.and(result);
             }
             result?;
         }
         Ok(staff.remove_pending(&pending.id).await?)
     }
 
-    async fn suspend_at(&self, table: TableId, player: &PlayerId, context: &RequestContext) -> Result<(), DealerError> {
+    async fn suspend_at_table(
+        &self,
+        table: TableId,
+        player: &PlayerId,
+        context: &RequestContext,
+    ) -> Result<(), DealerError> {
         let suspend = TableRequest::Table(TableCommand::Suspend { player: player.clone() });
         match execute(self, table, context, &suspend).await {
             // The wallet has no room for the stack, so the player keeps the seat and is sat out instead.
@@ -58,9 +64,9 @@ impl Dealer {
             LobbyFilter { player: Some(player.clone()), currencies: Currencies::All, ..LobbyFilter::default() };
         let (mut tables, mut before) = (Vec::new(), None);
         loop {
-            let page = self.state.store.lobby(&filter, before, PAGE).await?;
+            let page = self.state.store.lobby(&filter, before, PAGE_SIZE).await?;
             tables.extend(page.iter().map(|row| row.key.1));
-            let Some(last) = page.get(PAGE as usize - 1) else { return Ok(tables) };
+            let Some(last) = page.get(PAGE_SIZE as usize - 1) else { return Ok(tables) };
             before = Some(last.key);
         }
     }

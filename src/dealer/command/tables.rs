@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use super::chores::do_chores;
+use super::auto_commands::run_auto_commands;
 use super::context::{RequestContext, request_hash};
-use super::execute::execute_with;
-use super::prepare::table_change;
-use super::repeat::{self, Scope};
+use super::execute::execute_with_rights;
+use super::prepare::build_table_change;
 use super::request::{SettingsUpdate, TableRequest, settings_bytes};
+use super::retry::{self, RequestIdScope};
 use super::rights::Rights;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::limits::lock;
+use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::CachedTable;
-use crate::dealer::view::commands::{Refuse, check_command};
+use crate::dealer::view::commands::{AccessCheck, check_command};
 use crate::dealer::view::{TableAnswer, TableChanged, delay, guests, show};
 use crate::engine::{Stops, Table, TableCommand, TableEvent, TableSettings, Viewer};
 use crate::ledger::TableId;
@@ -32,23 +32,23 @@ impl Dealer {
         settings: TableSettings,
         context: &RequestContext,
     ) -> Result<TableAnswer, DealerError> {
-        self.create_table_as(id, &settings, &settings, context).await
+        self.create_table_hashed_as(id, &settings, &settings, context).await
     }
 
     /// Like `create_table`, but computes the request hash that identifies a retry from `hashed`.
-    pub(crate) async fn create_table_as(
+    pub(crate) async fn create_table_hashed_as(
         &self,
         id: TableId,
         settings: &TableSettings,
         hashed: &TableSettings,
         context: &RequestContext,
     ) -> Result<TableAnswer, DealerError> {
-        let _permit = self.state.permits.command()?;
+        let _permit = self.state.permits.try_acquire_command()?;
         let [settings, hashed] = [settings, hashed].map(|given| given.with_stops(Stops::default()));
         let hash = request_hash("CreateTable", &[&settings_bytes(&hashed)]);
         let created = Box::pin(self.commit_new_table(id, settings, hash, context)).await?;
-        let joined = Box::pin(self.join_clock(created)).await.map_err(DealerError::after_commit)?;
-        show::table(&self.state, &joined, &Viewer::Public).await.map_err(DealerError::after_commit)
+        let joined = Box::pin(self.attach_to_tournament_clock(created)).await.map_err(DealerError::after_commit)?;
+        show::table_view(&self.state, &joined, &Viewer::Public).await.map_err(DealerError::after_commit)
     }
 
     async fn commit_new_table(
@@ -60,21 +60,21 @@ impl Dealer {
     ) -> Result<Arc<CachedTable>, DealerError> {
         telemetry::describe_call(|call| call.table = Some(id.0));
         let slot = self.state.cache.slot(id);
-        let _guard = lock(&slot.writer).await?;
+        let _guard = lock_with_timeout(&slot.writer).await?;
         let now = self.state.now();
         let mut new = CachedTable::new(id, Table::new(settings, now));
         let state = new.table.state().clone();
         let record = TableRecord { origin: context.origin(hash, now), event: TableEvent::TableCreated, state };
         let sealed = self.state.chain(&Stream::Table(id), Tip::default(), &record).await?;
-        let change = table_change(&new, &new, sealed, context, None);
+        let change = build_table_change(&new, &new, sealed, context, None);
         (new.tip, new.public_tip) = (change.record.tip(), change.record.tip());
         match self.state.store.commit(new.epoch, Commit::Table(Box::new(change))).await {
             Ok(()) => Ok(Arc::new(new)),
             Err(StoreError::Conflict | StoreError::DuplicateRequest) => {
-                let repeat = repeat::find(&self.state, Scope::NewTable(id), context, hash).await?;
-                let repeat = repeat.ok_or(DealerError::TableExists(id))?;
-                let now = self.state.snapshot_in(id, &slot).await.map_err(DealerError::after_commit)?;
-                repeat.confirm(&self.state, now.epoch).await?;
+                let original = retry::find_original(&self.state, RequestIdScope::NewTable(id), context, hash).await?;
+                let original = original.ok_or(DealerError::TableExists(id))?;
+                let now = self.state.snapshot_from_slot(id, &slot).await.map_err(DealerError::after_commit)?;
+                original.confirm_durable(&self.state, now.epoch).await?;
                 Ok(now)
             }
             Err(error) => Err(error.into()),
@@ -91,7 +91,7 @@ impl Dealer {
         command: TableCommand,
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
-        self.change(Rights::Full, table, &TableRequest::Table(command), context).await
+        self.change_table_with_rights(Rights::Full, table, &TableRequest::Table(command), context).await
     }
 
     /// Updates some of a table's settings.
@@ -104,11 +104,11 @@ impl Dealer {
         update: SettingsUpdate,
         context: &RequestContext,
     ) -> Result<TableAnswer, DealerError> {
-        Ok(self.change(Rights::Full, table, &TableRequest::Update(update), context).await?.table)
+        Ok(self.change_table_with_rights(Rights::Full, table, &TableRequest::Update(update), context).await?.table)
     }
 
     /// Changes a table's seats or settings, for a caller with the given rights.
-    pub(crate) async fn change(
+    pub(crate) async fn change_table_with_rights(
         &self,
         rights: Rights,
         table: TableId,
@@ -116,20 +116,21 @@ impl Dealer {
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
         let caller = context.player().unwrap_or(Viewer::Public);
-        check_command(&self.state, table, None, &caller, Refuse::Strangers).await?;
-        let done = execute_with(rights, self, table, context, request).await;
-        if done.as_ref().map_or_else(guests::tells_of_table, |done| !done.is_new) {
-            check_command(&self.state, table, None, &caller, Refuse::Strangers).await?;
+        check_command(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
+        let done = execute_with_rights(rights, self, table, context, request).await;
+        if done.as_ref().map_or_else(guests::reveals_table, |done| !done.is_new) {
+            check_command(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
         }
         let mut done = done?;
         if request.changes_settings() {
-            done.table = Box::pin(self.join_clock(done.table)).await.map_err(DealerError::after_commit)?;
+            done.table =
+                Box::pin(self.attach_to_tournament_clock(done.table)).await.map_err(DealerError::after_commit)?;
         }
         // If no hand is open, the caller expects the table to be closed when the call returns.
         if matches!(request, TableRequest::Table(TableCommand::CloseAfterHand | TableCommand::Close))
             && done.table.table.state().closing
         {
-            done.table = Box::pin(do_chores(self, done.table)).await;
+            done.table = Box::pin(run_auto_commands(self, done.table)).await;
         }
         // A suspended player can be moved to another tournament table, and must then sit out there too.
         if let Some(TableEvent::SeatTaken { player, .. }) = &done.event
@@ -139,8 +140,8 @@ impl Dealer {
             done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
         }
         // A player who has left can still retry a request, so apply the spectator delay to the response.
-        let viewer = if delay::waits_in_calls(&done.table, &caller) { caller } else { Viewer::Public };
-        let table = show::table(&self.state, &done.table, &viewer).await.map_err(DealerError::after_commit)?;
+        let viewer = if delay::applies_to_calls(&done.table, &caller) { caller } else { Viewer::Public };
+        let table = show::table_view(&self.state, &done.table, &viewer).await.map_err(DealerError::after_commit)?;
         Ok(TableChanged { table, event: done.event })
     }
 }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 
 use super::MAX_ATTEMPTS;
-use super::clock_copy::{read_clock, update_clock, with_current_clock};
-use super::staff::add_once;
+use super::clock_copy::{read_clock, sync_table_clock, update_clock};
+use super::staff::add_staff_record_once;
 use crate::dealer::Dealer;
-use crate::dealer::error::{DealerError, isolated};
+use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::state::{CachedTable, State};
 use crate::dealer::view::{TableAnswer, show};
 use crate::engine::{Currencies, Micros, TableSettings, TournamentKey, Viewer};
@@ -19,37 +19,37 @@ use crate::store::tournaments::ClockChange;
 use crate::store::{LobbyFilter, Row, StoreError};
 
 /// The number of tables to read per page.
-const PAGE: u32 = 25;
+const PAGE_SIZE: u32 = 25;
 /// The number of tables whose clock is updated concurrently. Each update uses a connection that play also needs.
-const COPIES: usize = 3;
+const MAX_CONCURRENT_COPIES: usize = 3;
 
 impl Dealer {
     /// Pauses or resumes a table's tournament. When this returns, all of its tables have the updated clock.
     #[doc(hidden)]
-    pub async fn change_pause(
+    pub async fn pause_or_resume(
         &self,
         table: TableId,
         request: &StaffRequest,
     ) -> Result<(TableAnswer, StaffRecord), DealerError> {
         let state = &*self.state;
         let key = {
-            let _permit = state.permits.read().await?;
+            let _permit = state.permits.acquire_read().await?;
             state.snapshot(table).await?.table.state().settings.tournament_key()
         };
         let key = key.ok_or(DealerError::NotATournament(table))?;
-        let record = add_once(state, request, store_pause(state, &key, request)).await?;
-        self.spread_clock(&key).await.map_err(DealerError::after_commit)?;
+        let record = add_staff_record_once(state, request, store_pause(state, &key, request)).await?;
+        self.copy_clock_to_tables(&key).await.map_err(DealerError::after_commit)?;
         let cached = state.snapshot(table).await.map_err(DealerError::after_commit)?;
-        Ok((show::table(state, &cached, &Viewer::Public).await.map_err(DealerError::after_commit)?, record))
+        Ok((show::table_view(state, &cached, &Viewer::Public).await.map_err(DealerError::after_commit)?, record))
     }
 
     /// Accounts for any outage, and copies the tournament's clock to each table that has an older version.
-    pub(in crate::dealer) async fn spread_clock(&self, key: &TournamentKey) -> Result<(), DealerError> {
+    pub(in crate::dealer) async fn copy_clock_to_tables(&self, key: &TournamentKey) -> Result<(), DealerError> {
         let version = update_clock(&self.state, key, &|clock, _| clock).await?.stops.version;
         let stale = find_tables(&self.state, key, usize::MAX, &|table| table.stops().version < version).await?;
         let mut result = Ok(());
-        for tables in stale.chunks(COPIES) {
-            let copies: Vec<_> = tables.iter().map(|id| isolated(Box::pin(with_current_clock(self, *id)))).collect();
+        for tables in stale.chunks(MAX_CONCURRENT_COPIES) {
+            let copies: Vec<_> = tables.iter().map(|id| catch_panic(Box::pin(sync_table_clock(self, *id)))).collect();
             for outcome in join_all(copies).await {
                 match outcome {
                     Err(error) if error.is_outage() => return Err(error),
@@ -63,7 +63,7 @@ impl Dealer {
     }
 
     /// Stops a clock's heartbeats, unless an open table has `stops_in_outage`.
-    pub(in crate::dealer) async fn review_heartbeats(&self, key: &TournamentKey) -> Result<(), DealerError> {
+    pub(in crate::dealer) async fn stop_unneeded_heartbeats(&self, key: &TournamentKey) -> Result<(), DealerError> {
         let state = &*self.state;
         if !find_tables(state, key, 1, &TableSettings::stops_in_outage).await?.is_empty() {
             return Ok(());
@@ -72,19 +72,22 @@ impl Dealer {
         // A table created in the meantime relies on the heartbeats. Updating its clock restarts them.
         let created = find_tables(state, key, 1, &TableSettings::stops_in_outage).await?.pop();
         let Some(created) = created else { return Ok(()) };
-        with_current_clock(self, created).await.map(drop)
+        sync_table_clock(self, created).await.map(drop)
     }
 
     /// Attaches a table with new settings to its tournament's clock. This runs after the commit, so that either a
     /// concurrent pause finds the table, or the table sees the pause.
-    pub(super) async fn join_clock(&self, cached: Arc<CachedTable>) -> Result<Arc<CachedTable>, DealerError> {
+    pub(super) async fn attach_to_tournament_clock(
+        &self,
+        cached: Arc<CachedTable>,
+    ) -> Result<Arc<CachedTable>, DealerError> {
         let key = cached.table.state().clock_key().filter(|_| self.state.store.parts().clocks.is_some());
         let Some(key) = key else { return Ok(cached) };
         if !cached.table.state().settings.stops_in_outage() && read_clock(&self.state, &key).await?.0.alive_at.is_some()
         {
-            self.review_heartbeats(&key).await?;
+            self.stop_unneeded_heartbeats(&key).await?;
         }
-        with_current_clock(self, cached.id).await
+        sync_table_clock(self, cached.id).await
     }
 }
 
@@ -93,7 +96,7 @@ async fn store_pause(state: &State, key: &TournamentKey, request: &StaffRequest)
         let (old, now) = read_clock(state, key).await?;
         let new = if request.kind == StaffKind::Pause { old.pause(now) } else { old.resume(now) };
         // Write the clock even if it is unchanged. Otherwise the latest staff record could contradict the clock.
-        match state.clock_store()?.change_clock_for(ClockChange { key, old, new }, request).await {
+        match state.clock_store()?.change_clock_with_record(ClockChange { key, old, new }, request).await {
             Err(StoreError::Conflict) => {}
             stored => return stored,
         }
@@ -112,8 +115,8 @@ async fn find_tables(
     let filter = LobbyFilter { currencies: Currencies::One(key.currency.clone()), ..LobbyFilter::default() };
     let (mut found, mut before) = (Vec::new(), None::<(Micros, TableId)>);
     loop {
-        let page = state.store.lobby(&filter, before, PAGE).await?;
-        before = page.get(PAGE as usize - 1).map(|last| last.key);
+        let page = state.store.lobby(&filter, before, PAGE_SIZE).await?;
+        before = page.get(PAGE_SIZE as usize - 1).map(|last| last.key);
         for Row { key: (_, id), row } in page {
             let record = row.ok().and_then(|listed| PlayedTable::read(id, &listed.record, listed.previous).ok());
             if record.is_none_or(|it| it.state.clock_key().as_ref() == Some(key) && test(&it.state.settings)) {

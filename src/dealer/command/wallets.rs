@@ -2,8 +2,8 @@
 
 use super::MAX_ATTEMPTS;
 use super::context::{RequestContext, request_hash};
-use super::prepare::new_transfer;
-use super::repeat::{self, Scope};
+use super::prepare::prepare_transfer;
+use super::retry::{self, RequestIdScope};
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::view::WalletAnswer;
@@ -24,7 +24,7 @@ impl Dealer {
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
-        self.pay(&Transfer::of_wallet(&player, chips, TransferKind::Deposit), context).await
+        self.execute_transfer(&Transfer::of_wallet(&player, chips, TransferKind::Deposit), context).await
     }
 
     /// Withdraws chips from the wallet whose key is `player`.
@@ -37,18 +37,22 @@ impl Dealer {
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
-        self.pay(&Transfer::of_wallet(&player, chips, TransferKind::Withdrawal), context).await
+        self.execute_transfer(&Transfer::of_wallet(&player, chips, TransferKind::Withdrawal), context).await
     }
 
     /// Executes a deposit or a withdrawal.
-    pub(crate) async fn pay(&self, transfer: &Transfer, context: &RequestContext) -> Result<WalletAnswer, DealerError> {
+    pub(crate) async fn execute_transfer(
+        &self,
+        transfer: &Transfer,
+        context: &RequestContext,
+    ) -> Result<WalletAnswer, DealerError> {
         let (state, player, hash) = (&*self.state, &transfer.wallet(), payment_hash(transfer));
-        let _permit = state.permits.command()?;
+        let _permit = state.permits.try_acquire_command()?;
         let _guard = self.wallet_locks.lock(player).await?;
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(player).await?;
             let origin = context.origin(hash, state.now());
-            let error = match new_transfer(state, transfer.clone(), &wallet, context, origin).await {
+            let error = match prepare_transfer(state, transfer.clone(), &wallet, context, origin).await {
                 Ok(new) => {
                     let (balance, tip) = (wallet.balance + transfer.gain(), new.record.tip());
                     match state.store.commit(epoch, Commit::Transfer(Box::new(new))).await {
@@ -67,10 +71,12 @@ impl Dealer {
                 Err(error) => return Err(error),
             };
             // The request may be a retry of one that already moved the chips.
-            let repeat = repeat::find(state, Scope::Wallet(player), context, hash).await?.ok_or(error)?;
-            repeat.confirm(state, epoch).await?;
-            let (_, now) = state.store.wallet(player).await.map_err(|error| DealerError::from(error).after_commit())?;
-            return Ok(now.into());
+            let original =
+                retry::find_original(state, RequestIdScope::Wallet(player), context, hash).await?.ok_or(error)?;
+            original.confirm_durable(state, epoch).await?;
+            let (_, current) =
+                state.store.wallet(player).await.map_err(|error| DealerError::from(error).after_commit())?;
+            return Ok(current.into());
         }
         Err(DealerError::Busy)
     }

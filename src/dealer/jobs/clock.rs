@@ -8,30 +8,30 @@ use std::time::Duration;
 
 use tokio::sync::Semaphore;
 
-use super::tasks::{Outcome, perform};
-use super::tournaments::{keep_beating, keep_repairing};
+use super::tasks::{TaskOutcome, perform_task};
+use super::tournaments::{run_clock_repairs, run_heartbeats};
 use crate::dealer::Dealer;
-use crate::dealer::error::{DealerError, isolated};
+use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::state::{Outages, TablePlace, Task, Timer};
 use crate::ledger::TableId;
 use crate::record::Micros;
 use crate::store::StoreError;
 
 /// The maximum number of timers that fire concurrently. The limit keeps timers from delaying players' requests.
-const MAX_CONCURRENT: usize = 64;
+const MAX_CONCURRENT_TIMERS: usize = 64;
 
 /// The delay before rechecking a table at which nothing is due, in microseconds. The takeover job can find such a table
 /// repeatedly, for example when a player is sitting out and no hand can be dealt.
-pub(super) const RECHECK: i64 = 10_000_000;
+pub(super) const RECHECK_DELAY: i64 = 10_000_000;
 
 impl Dealer {
     /// Runs the tables' scheduled tasks as they become due, for as long as the dealer is serving.
     pub async fn run_clock(self: Arc<Dealer>) {
-        tokio::join!(self.fire_timers(), self.keep_following(), keep_beating(&self), keep_repairing(&self));
+        tokio::join!(self.fire_timers(), self.run_follow_loop(), run_heartbeats(&self), run_clock_repairs(&self));
     }
 
     async fn fire_timers(self: &Arc<Dealer>) {
-        let (permits, timers) = (Arc::new(Semaphore::new(MAX_CONCURRENT)), &self.state.timers);
+        let (permits, timers) = (Arc::new(Semaphore::new(MAX_CONCURRENT_TIMERS)), &self.state.timers);
         // The semaphore is never closed.
         while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
             // Tick once per table, so that a long queue of timers is not mistaken for a stalled process.
@@ -39,12 +39,15 @@ impl Dealer {
             if let Some((table, timer)) = timers.take_due(now) {
                 let dealer = Arc::clone(self);
                 tokio::spawn(async move {
-                    dealer.fire(table, timer).await;
+                    dealer.fire_timer(table, timer).await;
                     drop(permit);
                 });
                 continue;
             }
-            let wait = timers.first().map_or(i64::MAX, |first| first.0.saturating_sub(now.0)).clamp(0, Outages::TICK);
+            let wait = timers
+                .earliest_due_time()
+                .map_or(i64::MAX, |first| first.0.saturating_sub(now.0))
+                .clamp(0, Outages::TICK);
             // Sleep until the next timer is due, or until an earlier timer is set.
             let _ = tokio::time::timeout(Duration::from_micros(wait.unsigned_abs()), timers.wake.notified()).await;
         }
@@ -53,11 +56,11 @@ impl Dealer {
     /// Fires the timers that are currently due, and returns the number of tables affected. Intended for callers that
     /// drive the clock manually.
     pub async fn do_due(&self) -> usize {
-        Box::pin(self.follow_hands()).await;
+        Box::pin(self.poll_followed_hands()).await;
         let now = self.tick();
         let due: Vec<_> = std::iter::from_fn(|| self.state.timers.take_due(now)).collect();
         for (table, timer) in &due {
-            self.fire(*table, *timer).await;
+            self.fire_timer(*table, *timer).await;
         }
         due.len()
     }
@@ -69,52 +72,52 @@ impl Dealer {
     }
 
     /// Runs the tasks that are due at a table, and schedules a retry on failure.
-    async fn fire(&self, table: TableId, timer: Timer) {
-        let Err(error) = isolated(self.perform_duties(table, timer)).await else { return };
+    async fn fire_timer(&self, table: TableId, timer: Timer) {
+        let Err(error) = catch_panic(self.run_due_tasks(table, timer)).await else { return };
         self.state.record_if_outage(&error);
         if error.is_transient() {
             tracing::debug!(%table, %error, "a table's scheduled task was postponed");
         } else {
             tracing::error!(%table, %error, "a table's scheduled task failed");
         }
-        self.state.timers.retry(table, self.state.now(), timer, error.is_transient());
+        self.state.timers.schedule_retry(table, self.state.now(), timer, error.is_transient());
     }
 
-    async fn perform_duties(&self, table: TableId, timer: Timer) -> Result<(), DealerError> {
+    async fn run_due_tasks(&self, table: TableId, timer: Timer) -> Result<(), DealerError> {
         let state = &self.state;
         // Check the store for changes, because a player may have left or disconnected through another dealer.
         let cached = state.snapshot(table).await?;
-        let cursor = TablePlace::of(&cached);
+        let cursor = TablePlace::at_end_of(&cached);
         // The timer belongs to the dealer that last advanced the hand. A change to the table alone does not transfer
         // the timer, because that change may predate this dealer's last action.
         let is_same_hand = |timed: TablePlace| TablePlace { table: cursor.table, ..timed } == cursor;
-        let is_ours = |timed| timed == cursor || (is_same_hand(timed) && cached.duty().is_some());
+        let is_ours = |timed| timed == cursor || (is_same_hand(timed) && cached.next_task().is_some());
         if !timer.cursor.is_none_or(is_ours) {
             return Ok(());
         }
-        if cached.duty().is_none() {
-            state.timers.set_if_none(table, Micros(state.now().0.saturating_add(RECHECK)), Some(cursor));
+        if cached.next_task().is_none() {
+            state.timers.set_if_none(table, Micros(state.now().0.saturating_add(RECHECK_DELAY)), Some(cursor));
         }
         let is_locked = |error: &DealerError| matches!(error, DealerError::Store(StoreError::Busy));
         let mut failure = None;
-        for duty in cached.duties() {
+        for scheduled in cached.scheduled_tasks() {
             // After one lock timeout, skip the remaining table changes: waiting again for each seat would delay actions
             // and time-outs. The hand's task still runs, because the lock may only be on a leaving player's wallet.
-            if failure.as_ref().is_some_and(is_locked) && matches!(duty.task, Task::Chore(_)) {
+            if failure.as_ref().is_some_and(is_locked) && matches!(scheduled.task, Task::AutoCommand(_)) {
                 continue;
             }
             let now = state.now();
-            if let Some(until) = cached.waits_until(duty, now) {
+            if let Some(until) = cached.waits_until(scheduled, now) {
                 // Any failed task is retried at this time at the latest. If the table has changed in the meantime, it
                 // already has a timer.
-                let at = until.min(Micros(now.0.saturating_add(RECHECK)));
+                let at = until.min(Micros(now.0.saturating_add(RECHECK_DELAY)));
                 state.timers.set_if_none(table, at, failure.is_none().then_some(cursor));
                 continue;
             }
-            match perform(self, &cached, duty.task, timer.queued).await {
-                Ok(Outcome::Done | Outcome::Obsolete) => return Ok(()),
-                Ok(Outcome::NotDue) => {
-                    state.timers.retry(table, now, timer, true);
+            match perform_task(self, &cached, scheduled.task, timer.queued).await {
+                Ok(TaskOutcome::Done | TaskOutcome::Obsolete) => return Ok(()),
+                Ok(TaskOutcome::NotDue) => {
+                    state.timers.schedule_retry(table, now, timer, true);
                     return Ok(());
                 }
                 // No retry is needed, because any change to the table or the script sets a new timer.

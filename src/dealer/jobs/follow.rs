@@ -11,7 +11,7 @@
 use std::time::Duration;
 
 use crate::dealer::Dealer;
-use crate::dealer::error::{DealerError, isolated};
+use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::state::TablePlace;
 use crate::ledger::TableId;
 use crate::store::SeenTable;
@@ -25,21 +25,21 @@ const BATCH: usize = 50;
 
 impl Dealer {
     /// Polls the followed hands for as long as other dealers can write to the store.
-    pub(super) async fn keep_following(&self) {
+    pub(super) async fn run_follow_loop(&self) {
         while self.state.store.is_shared() {
             tokio::time::sleep(INTERVAL).await;
-            self.follow_hands().await;
+            self.poll_followed_hands().await;
         }
     }
 
     /// Updates the timers of followed hands that have advanced.
-    pub(super) async fn follow_hands(&self) {
+    pub(super) async fn poll_followed_hands(&self) {
         let timers = &self.state.timers;
-        let moved = self.moved_since(&timers.followed()).await;
+        let moved = self.tables_changed_since(&timers.followed()).await;
         let moved = moved.inspect_err(|error| tracing::debug!(%error, "cannot poll the followed hands"));
         for (table, seen) in moved.unwrap_or_default() {
-            match isolated(self.state.snapshot(table)).await {
-                Ok(current) => timers.catch_up(seen, &current),
+            match catch_panic(self.state.snapshot(table)).await {
+                Ok(current) => timers.update_followed(seen, &current),
                 Err(error) if error.is_transient() => tracing::debug!(%table, %error, "cannot load a followed hand"),
                 // Leave the table to the clock job, which logs the error and backs off.
                 Err(_) => {
@@ -62,9 +62,9 @@ impl Dealer {
         timed.retain(|(table, _)| {
             state.cache.peek(*table).is_none_or(|cached| cached.table.state().settings.tournament.is_some())
         });
-        for (table, _) in self.moved_since(&timed).await? {
+        for (table, _) in self.tables_changed_since(&timed).await? {
             // Load errors are ignored here, because the clock job logs them.
-            if let Some(duty) = isolated(state.snapshot(table)).await.ok().and_then(|now| now.duty_of_follower()) {
+            if let Some(duty) = catch_panic(state.snapshot(table)).await.ok().and_then(|now| now.next_follower_task()) {
                 state.timers.bring_forward(table, duty.at.max(state.now()));
             }
         }
@@ -72,7 +72,10 @@ impl Dealer {
     }
 
     /// Returns the tables that have advanced past the given cursors.
-    async fn moved_since(&self, tables: &[(TableId, TablePlace)]) -> Result<Vec<(TableId, TablePlace)>, DealerError> {
+    async fn tables_changed_since(
+        &self,
+        tables: &[(TableId, TablePlace)],
+    ) -> Result<Vec<(TableId, TablePlace)>, DealerError> {
         let seen = |&(table, at): &(TableId, TablePlace)| SeenTable {
             table,
             seq: at.table.seq,
@@ -81,8 +84,8 @@ impl Dealer {
         };
         let mut all = Vec::new();
         for batch in tables.chunks(BATCH) {
-            let asked: Vec<SeenTable> = batch.iter().map(seen).collect();
-            let moved = self.state.store.moved(&asked).await?;
+            let positions: Vec<SeenTable> = batch.iter().map(seen).collect();
+            let moved = self.state.store.moved(&positions).await?;
             all.extend(batch.iter().filter(|(table, _)| moved.contains(table)));
         }
         Ok(all)

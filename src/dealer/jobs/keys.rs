@@ -18,14 +18,14 @@ const PAGE: u32 = 200;
 const PAGES: i64 = 50;
 
 /// Logs each missing deck key, retrying until the check succeeds.
-pub(super) async fn report_missing(dealer: Arc<Dealer>) {
-    while let Err(error) = check(&dealer).await {
+pub(super) async fn log_missing_keys(dealer: Arc<Dealer>) {
+    while let Err(error) = check_deck_keys(&dealer).await {
         tracing::warn!(%error, "cannot check which keys the stored decks need");
         tokio::time::sleep(RETRY_INTERVAL).await;
     }
 }
 
-async fn check(dealer: &Dealer) -> Result<(), StoreError> {
+async fn check_deck_keys(dealer: &Dealer) -> Result<(), StoreError> {
     let open = dealer.store().keys_in_use().await?;
     for (key, hands) in open.into_iter().filter(|(key, _)| !dealer.has_key(key)) {
         let key = hex::encode(key);
@@ -58,14 +58,14 @@ async fn keys_of_ended_hands(store: &dyn Store) -> Result<BTreeMap<Vec<u8>, u64>
         for stored in decks.into_iter().filter(|stored| !stored.in_use) {
             *keys.entry(stored.deck.key_id).or_default() += 1;
         }
-        after = Some(next_page(last, newest, left - 1, PAGES));
+        after = Some(next_page_cursor(last, newest, left - 1, PAGES));
     }
     Ok(keys)
 }
 
 /// Returns the cursor for the next page, given that `left` pages remain. The last `samples` pages are spread evenly
 /// over the time up to the newest hand.
-fn next_page(last: HandId, newest: HandId, left: i64, samples: i64) -> HandId {
+fn next_page_cursor(last: HandId, newest: HandId, left: i64, samples: i64) -> HandId {
     if !(1..=samples).contains(&left) {
         return last;
     }
@@ -78,11 +78,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pages_follow_each_other_and_then_spread_up_to_the_newest_hand() {
+    fn pages_are_consecutive_then_sampled_up_to_newest_hand() {
         let at = |second: i64| HandId::first_at(Micros(second * 1_000_000));
         for (left, expected) in [(5, 10), (4, 35), (2, 60), (1, 110)] {
-            assert_eq!(next_page(at(10), at(110), left, 4), at(expected), "{left} left");
+            assert_eq!(next_page_cursor(at(10), at(110), left, 4), at(expected), "{left} left");
         }
-        assert_eq!(next_page(at(120), at(110), 2, 4), at(120), "hands were dealt meanwhile");
+        assert_eq!(next_page_cursor(at(120), at(110), 2, 4), at(120), "hands were dealt meanwhile");
     }
 }

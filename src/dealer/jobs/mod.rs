@@ -4,11 +4,11 @@
 mod clock;
 mod follow;
 mod keys;
+mod maintenance;
 mod presence;
 mod takeover;
 mod tasks;
 mod tournaments;
-mod upkeep;
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -29,7 +29,7 @@ impl Dealer {
     /// If a job panics, or if a job that should run forever returns. A panic while processing a single table is only
     /// treated as an error for that table.
     pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
-        let (clock, log) = (endless("clock", Arc::clone(&self).run_clock()), Arc::clone(&self.log));
+        let (clock, log) = (panic_on_exit("clock", Arc::clone(&self).run_clock()), Arc::clone(&self.log));
         // The jobs are boxed because tokio's task code is compiled once for each future type.
         let jobs: [Pin<Box<dyn Future<Output = ()> + Send>>; _] = [
             Box::pin(async move {
@@ -39,13 +39,13 @@ impl Dealer {
                     () = clock => {}
                 }
             }),
-            Box::pin(endless("watchers", Arc::clone(&self).feed_watchers())),
-            Box::pin(endless("takeover", takeover::run(Arc::clone(&self)))),
-            Box::pin(endless("maintenance", upkeep::maintain_store(Arc::clone(&self)))),
-            Box::pin(endless("log", async move { log.run().await })),
-            Box::pin(endless("reports", self.reports.clone().run())),
-            Box::pin(upkeep::measure(Arc::clone(&self))),
-            Box::pin(keys::report_missing(self)),
+            Box::pin(panic_on_exit("watchers", Arc::clone(&self).feed_watchers())),
+            Box::pin(panic_on_exit("takeover", takeover::run(Arc::clone(&self)))),
+            Box::pin(panic_on_exit("maintenance", maintenance::maintain_store(Arc::clone(&self)))),
+            Box::pin(panic_on_exit("log", async move { log.run().await })),
+            Box::pin(panic_on_exit("reports", self.reports.clone().run())),
+            Box::pin(maintenance::update_gauges(Arc::clone(&self))),
+            Box::pin(keys::log_missing_keys(self)),
         ];
         JoinSet::from_iter(jobs).join_all().await;
     }
@@ -57,7 +57,7 @@ impl Dealer {
 }
 
 /// Runs a job that should never return, and panics if it does.
-async fn endless(name: &str, job: impl Future<Output = ()>) {
+async fn panic_on_exit(name: &str, job: impl Future<Output = ()>) {
     job.await;
     panic!("background job `{name}` exited unexpectedly");
 }

@@ -16,34 +16,34 @@ use tokio::sync::Semaphore;
 
 use crate::dealer::Dealer;
 use crate::dealer::command::{RequestContext, TableRequest, execute};
-use crate::dealer::error::{DealerError, isolated};
+use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::view::TableAnswer;
 use crate::engine::{PlayerId, Seat, Settings, TableCommand, TableEvent};
 use crate::ledger::{Seq, TableId};
 use crate::record::{DEALER, TableRecord};
 
 /// A player who opens a new stream within this period stays connected. Streams end routinely whenever a token expires.
-const GRACE: Duration = Duration::from_secs(1);
+const RECONNECT_GRACE: Duration = Duration::from_secs(1);
 
 /// The maximum number of connection changes recorded concurrently. Thousands of streams can break at once, and must not
 /// exhaust the connection pool.
 const MAX_REPORTS: usize = 2;
 
 /// The maximum number of attempts to record a connection change.
-const ATTEMPTS: u32 = 5;
+const MAX_ATTEMPTS: u32 = 5;
 /// The maximum number of table records searched for a player's disconnect.
-const SEARCH: u32 = 100;
+const SEARCH_LIMIT: u32 = 100;
 
-type Key = (TableId, PlayerId);
+type PlayerKey = (TableId, PlayerId);
 
 /// Counts the streams that seated players have open at this dealer.
 pub(crate) struct PlayerStreams {
-    by_player: Mutex<HashMap<Key, Streams>>,
+    by_player: Mutex<HashMap<PlayerKey, StreamCount>>,
     reports: Semaphore,
 }
 
 #[derive(Default)]
-struct Streams {
+struct StreamCount {
     count: usize,
     /// Whether one of the streams is already reporting the player's reconnection, so that the others can skip it.
     is_reporting: bool,
@@ -55,7 +55,7 @@ impl PlayerStreams {
     }
 
     /// Sets `is_reporting`, and returns whether the value changed.
-    fn set_reporting(&self, key: &Key, value: bool) -> bool {
+    fn set_reporting(&self, key: &PlayerKey, value: bool) -> bool {
         self.by_player
             .lock()
             .get_mut(key)
@@ -63,7 +63,7 @@ impl PlayerStreams {
     }
 
     /// Removes a stream, and returns whether it was the player's last one.
-    fn remove(&self, key: &Key) -> bool {
+    fn remove(&self, key: &PlayerKey) -> bool {
         let mut all = self.by_player.lock();
         let Some(streams) = all.get_mut(key) else { return false };
         streams.count -= 1;
@@ -74,7 +74,7 @@ impl PlayerStreams {
 /// A guard, owned by one of a player's streams, that keeps the player connected until it is dropped.
 pub struct Presence {
     dealer: Arc<Dealer>,
-    key: Key,
+    key: PlayerKey,
     /// Whether this stream is counted. Counting starts once the stream shows the player seated, so spectators cost
     /// nothing.
     is_counted: bool,
@@ -131,7 +131,7 @@ impl Drop for Presence {
         let (dealer, key) = (Arc::clone(&self.dealer), self.key.clone());
         let is_closed_by_dealer = Arc::clone(&self.is_closed_by_dealer);
         runtime.spawn(async move {
-            tokio::time::sleep(GRACE).await;
+            tokio::time::sleep(RECONNECT_GRACE).await;
             if dealer.player_streams.remove(&key) && !is_closed_by_dealer() {
                 dealer.report_connection(&key, None).await;
             }
@@ -142,32 +142,32 @@ impl Drop for Presence {
 impl Dealer {
     /// Records whether the player has a stream open at this dealer. Does not override a disconnect that the platform
     /// reported after record `since`.
-    async fn report_connection(&self, key: &Key, since: Option<Seq>) {
+    async fn report_connection(&self, key: &PlayerKey, since: Option<Seq>) {
         // Report one player per table at a time, so that a locked table cannot use up all the permits.
         let slot = self.state.cache.slot(key.0);
         let _reporting = slot.reporting.lock().await;
-        for attempt in 1..=ATTEMPTS {
-            let Err(error) = isolated(Box::pin(self.try_report(key, since))).await else { return };
+        for attempt in 1..=MAX_ATTEMPTS {
+            let Err(error) = catch_panic(Box::pin(self.try_report_connection(key, since))).await else { return };
             tracing::debug!(table = %key.0, %error, "cannot record whether a player is connected");
-            tokio::time::sleep(attempt * GRACE).await;
+            tokio::time::sleep(attempt * RECONNECT_GRACE).await;
         }
     }
 
-    async fn try_report(&self, key: &Key, since: Option<Seq>) -> Result<(), DealerError> {
+    async fn try_report_connection(&self, key: &PlayerKey, since: Option<Seq>) -> Result<(), DealerError> {
         let _permit = self.player_streams.reports.acquire().await;
         let (table, player) = key;
         let cached = self.state.snapshot(*table).await?;
         let Some((seat, own)) = cached.table.occupants().find(|(_, it)| it.player == *player) else { return Ok(()) };
         let connected = self.player_streams.by_player.lock().contains_key(key);
         let is_needed = if connected {
-            own.disconnected && !self.platform_has_reported(*table, seat, since).await?
+            own.disconnected && !self.is_reported_by_platform(*table, seat, since).await?
         } else {
             let gives_time = |settings: &Settings| settings.clock.reconnect_ms > 0;
             let (this_hand, next_hand) = (&cached.table.hand().opening().settings, cached.table.settings());
             !own.disconnected && (gives_time(this_hand) || gives_time(next_hand))
         };
         if is_needed {
-            let context = RequestContext::of_dealer(&format!("connection {seat} {}", cached.tip.seq.0));
+            let context = RequestContext::for_dealer(&format!("connection {seat} {}", cached.tip.seq.0));
             let request = TableRequest::Table(TableCommand::SetConnected { player: player.clone(), connected });
             execute(self, *table, &context, &request).await?;
         }
@@ -175,9 +175,14 @@ impl Dealer {
     }
 
     /// Returns whether the platform reported this seat as disconnected after record `since`.
-    async fn platform_has_reported(&self, table: TableId, seat: Seat, since: Option<Seq>) -> Result<bool, DealerError> {
+    async fn is_reported_by_platform(
+        &self,
+        table: TableId,
+        seat: Seat,
+        since: Option<Seq>,
+    ) -> Result<bool, DealerError> {
         let Some(since) = since else { return Ok(false) };
-        for stored in self.state.store.table_records(table, since, SEARCH).await? {
+        for stored in self.state.store.table_records(table, since, SEARCH_LIMIT).await? {
             let TableRecord { origin, event, .. } = TableRecord::decode(&stored.record.bytes)?;
             if origin.actor != DEALER && event == (TableEvent::ConnectionChanged { seat, connected: false }) {
                 return Ok(true);

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::clock::RECHECK;
-use super::tasks::{Outcome, perform};
+use super::clock::RECHECK_DELAY;
+use super::tasks::{TaskOutcome, perform_task};
 use crate::dealer::Dealer;
-use crate::dealer::error::{DealerError, isolated};
-use crate::dealer::state::{CachedTable, MAX_LAG, Queued, Task};
+use crate::dealer::error::{DealerError, catch_panic};
+use crate::dealer::state::{CachedTable, MAX_LAG, QueueWait, Task};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::Micros;
-use crate::store::{OpenHand, wake_in_play_ms};
+use crate::store::{OpenHand, wake_after_cuts_ms};
 use crate::telemetry;
 
 /// The interval between searches.
@@ -47,10 +47,10 @@ pub(super) async fn run(dealer: Arc<Dealer>) {
 
 /// The idle hands that a dealer has already checked, tracked to avoid reloading them in every search.
 #[derive(Debug, Default)]
-pub struct IdleHands(BTreeMap<TableId, Idle>);
+pub struct IdleHands(BTreeMap<TableId, IdleHand>);
 
 #[derive(Clone, Copy, Debug)]
-struct Idle {
+struct IdleHand {
     hand: HandId,
     seq: Seq,
     /// The time of the next check and the current backoff. `None` if the hand is waiting for a player with no time
@@ -63,7 +63,7 @@ struct Idle {
 impl IdleHands {
     /// Marks the hand as seen in this round, and returns whether its check can be skipped for now.
     fn can_skip(&mut self, open: &OpenHand, now: i64, round: u64) -> bool {
-        let same = |idle: &&mut Idle| idle.hand == open.hand && idle.seq == open.seq;
+        let same = |idle: &&mut IdleHand| idle.hand == open.hand && idle.seq == open.seq;
         let Some(idle) = self.0.get_mut(&open.table).filter(same) else { return false };
         idle.round = round;
         idle.retry.is_none_or(|(at, _)| at > now)
@@ -71,23 +71,23 @@ impl IdleHands {
 
     fn skip_until(&mut self, open: &OpenHand, until: Option<Micros>, round: u64) {
         let retry = until.map(|until| (until.0, MIN_BACKOFF));
-        self.0.insert(open.table, Idle { hand: open.hand, seq: open.seq, retry, round });
+        self.0.insert(open.table, IdleHand { hand: open.hand, seq: open.seq, retry, round });
     }
 
     fn back_off(&mut self, open: &OpenHand, now: i64, round: u64) {
         let before = self.0.get(&open.table).filter(|idle| idle.hand == open.hand).and_then(|idle| idle.retry);
         let backoff = before.map_or(MIN_BACKOFF, |(_, backoff)| (2 * backoff).min(MAX_BACKOFF));
         let retry = Some((now.saturating_add(backoff), backoff));
-        self.0.insert(open.table, Idle { hand: open.hand, seq: open.seq, retry, round });
+        self.0.insert(open.table, IdleHand { hand: open.hand, seq: open.seq, retry, round });
     }
 }
 
 /// The result of checking an idle hand.
-enum Checked {
+enum IdleCheck {
     /// This call settled the hand.
     Settled,
     /// Another caller has already ended the hand.
-    Over,
+    AlreadyEnded,
     /// Nothing is due yet. Holds the time of the next check, or `None` to wait until the hand advances.
     NotDue(Option<Micros>),
 }
@@ -135,13 +135,13 @@ impl Dealer {
             let Some(last) = page.last() else { break };
             after = Some(last.table);
             for open in &page {
-                if idle.can_skip(open, now, round) || self.has_timer(open) || self.is_early(open) {
+                if idle.can_skip(open, now, round) || self.has_timer(open) || self.is_reported_early(open) {
                     continue;
                 }
-                match isolated(self.check_idle_hand(open.table, open.number)).await {
-                    Ok(Checked::Settled) => done.settled += 1,
-                    Ok(Checked::Over) => {}
-                    Ok(Checked::NotDue(until)) => idle.skip_until(open, until, round),
+                match catch_panic(self.check_idle_hand(open.table, open.number)).await {
+                    Ok(IdleCheck::Settled) => done.settled += 1,
+                    Ok(IdleCheck::AlreadyEnded) => {}
+                    Ok(IdleCheck::NotDue(until)) => idle.skip_until(open, until, round),
                     Err(error) => {
                         if done.add_failure(open.table, open.number, error)? {
                             idle.back_off(open, now, round);
@@ -162,7 +162,7 @@ impl Dealer {
         let mut done = Round::default();
         for &(table, hand) in hands {
             match self.check_idle_hand(table, hand).await {
-                Ok(checked) => done.settled += u32::from(matches!(checked, Checked::Settled)),
+                Ok(checked) => done.settled += u32::from(matches!(checked, IdleCheck::Settled)),
                 Err(error) => _ = done.add_failure(table, hand, error)?,
             }
         }
@@ -181,7 +181,7 @@ impl Dealer {
             _ => {}
         }
         let (state, mut after) = (&self.state, None);
-        let soon = Micros(state.now().0.saturating_add(RECHECK));
+        let soon = Micros(state.now().0.saturating_add(RECHECK_DELAY));
         loop {
             let page = state.store.idle_tables(after, PAGE).await.map_err(DealerError::from);
             let page = page.inspect_err(|error| state.record_if_outage(error))?;
@@ -200,48 +200,48 @@ impl Dealer {
         self.state.cache.peek(open.table).is_some_and(|cached| {
             let is_current =
                 cached.latest().is_some_and(|hand| hand.log.id == open.hand && hand.log.tip.seq == open.seq);
-            is_current && cached.is_clock_running() && self.state.timers.covers(&cached)
+            is_current && cached.is_clock_running() && self.state.timers.has_timer_for(&cached)
         })
     }
 
     /// Returns whether the store reported the hand as overdue too early. The store reports a hand with pledges whenever
     /// it has been idle for `cut_time`, which is too soon once the deck has been cut.
-    fn is_early(&self, open: &OpenHand) -> bool {
+    fn is_reported_early(&self, open: &OpenHand) -> bool {
         self.state.cache.peek(open.table).is_some_and(|cached| {
             let cut = cached.latest().filter(|hand| hand.log.id == open.hand && hand.positions().is_some());
             // After a failover, the store can be behind the cache.
             cut.filter(|hand| hand.log.tip.seq <= open.seq)
-                .is_some_and(|hand| open.idle.as_millis() < wake_in_play_ms(&hand.opening().settings).into())
+                .is_some_and(|hand| open.idle.as_millis() < wake_after_cuts_ms(&hand.opening().settings).into())
         })
     }
 
     /// Settles a hand if it is due, or takes over its timer if it is waiting for a player.
-    async fn check_idle_hand(&self, table: TableId, hand: u64) -> Result<Checked, DealerError> {
+    async fn check_idle_hand(&self, table: TableId, hand: u64) -> Result<IdleCheck, DealerError> {
         let cached = self.state.snapshot(table).await?;
         if cached.latest().is_some_and(|latest| !latest.is_played_out()) {
-            return Ok(Checked::NotDue(self.take_over_clock(&cached)));
+            return Ok(IdleCheck::NotDue(self.take_over_clock(&cached)));
         }
         let settles_at = cached.latest().and_then(|latest| latest.settles_at());
         if let Some(at) = settles_at.filter(|at| !cached.is_due(*at, self.state.now())) {
-            return Ok(Checked::NotDue(Some(at)));
+            return Ok(IdleCheck::NotDue(Some(at)));
         }
-        if perform(self, &cached, Task::Settle(hand), Queued::default()).await? != Outcome::Done {
-            return Ok(Checked::Over);
+        if perform_task(self, &cached, Task::Settle(hand), QueueWait::default()).await? != TaskOutcome::Done {
+            return Ok(IdleCheck::AlreadyEnded);
         }
         tracing::info!(%table, hand, "hand settled automatically, because Settle was not called in time");
-        Ok(Checked::Settled)
+        Ok(IdleCheck::Settled)
     }
 
     /// Sets a timer for an overdue turn that no dealer has ended. Returns the time of the next check.
     fn take_over_clock(&self, cached: &CachedTable) -> Option<Micros> {
-        let due = cached.duty()?.at.max(cached.latest()?.moved_at);
+        let due = cached.next_task()?.at.max(cached.latest()?.moved_at);
         // Allow `MAX_LAG` of delay, because the dealer that holds the timer may still be alive.
         let lost = Micros(due.0.saturating_add(MAX_LAG));
         let now = self.state.now();
         if !cached.is_due(lost, now) {
             return Some(lost);
         }
-        if !self.state.timers.covers(cached) {
+        if !self.state.timers.has_timer_for(cached) {
             self.state.timers.set(cached.id, now, None);
         }
         Some(now)

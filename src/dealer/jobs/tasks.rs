@@ -1,13 +1,13 @@
 //! Converts a due task into a command and executes it. Used by both the clock job and the takeover job.
 
 use crate::dealer::Dealer;
-use crate::dealer::command::{RequestContext, TableRequest, chore_request, execute};
+use crate::dealer::command::{RequestContext, TableRequest, auto_command_request, execute};
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, Chance, Queued, Task};
+use crate::dealer::state::{CachedTable, QueueWait, Task, TurnFairness};
 use crate::telemetry::{self, Expiry};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Outcome {
+pub(super) enum TaskOutcome {
     /// This call performed the task, and its commit set the next timer.
     Done,
     /// The task is no longer due. A commit with an unknown outcome may have performed it, so the table may lack a
@@ -18,48 +18,48 @@ pub(super) enum Outcome {
 }
 
 /// Performs a task. `queued` is how long its timer waited behind other timers.
-pub(super) async fn perform(
+pub(super) async fn perform_task(
     dealer: &Dealer,
     table: &CachedTable,
     task: Task,
-    queued: Queued,
-) -> Result<Outcome, DealerError> {
+    queued: QueueWait,
+) -> Result<TaskOutcome, DealerError> {
     let state = &dealer.state;
-    let restarts_clock = task == Task::TimeOut && state.chance(table, state.now(), queued) != Chance::Fair;
-    let Some((context, request)) = request(table, task, restarts_clock) else { return Ok(Outcome::Obsolete) };
+    let restarts_clock = task == Task::TimeOut && state.turn_fairness(table, state.now(), queued) != TurnFairness::Fair;
+    let Some((context, request)) = build_request(table, task, restarts_clock) else { return Ok(TaskOutcome::Obsolete) };
     match execute(dealer, table.id, &context, &request).await {
         Ok(done) if done.is_new => {
             if task == Task::TimeOut {
                 telemetry::count_expired_clock(if restarts_clock { Expiry::Restarted } else { Expiry::TimedOut });
             }
-            Ok(Outcome::Done)
+            Ok(TaskOutcome::Done)
         }
-        Ok(_) => Ok(Outcome::NotDue),
+        Ok(_) => Ok(TaskOutcome::NotDue),
         Err(
             DealerError::HandChanged { .. }
             | DealerError::HandUnknown(_)
             | DealerError::Rejected { .. }
             | DealerError::RequestIdReused,
-        ) => Ok(Outcome::Obsolete),
+        ) => Ok(TaskOutcome::Obsolete),
         Err(error) => Err(error),
     }
 }
 
 /// Builds the request for a task, with a request ID that is unique to that task within its table or hand.
-fn request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Option<(RequestContext, TableRequest)> {
+fn build_request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Option<(RequestContext, TableRequest)> {
     Some(match task {
-        Task::Chore(chore) => chore_request(cached, chore),
-        Task::Settle(hand) => (RequestContext::of_settlement(), TableRequest::Settle { hand }),
-        Task::Deal => (RequestContext::of_dealer("deal"), TableRequest::Deal { hand: cached.table.next_number() }),
+        Task::AutoCommand(chore) => auto_command_request(cached, chore),
+        Task::Settle(hand) => (RequestContext::for_settlement(), TableRequest::Settle { hand }),
+        Task::Deal => (RequestContext::for_dealer("deal"), TableRequest::Deal { hand: cached.table.next_number() }),
         Task::EndCut => {
             let latest = cached.latest()?;
-            let context = RequestContext { hand: Some(latest.log.id), ..RequestContext::of_dealer("cut") };
+            let context = RequestContext { hand: Some(latest.log.id), ..RequestContext::for_dealer("cut") };
             (context, TableRequest::EndCut { hand: latest.number() })
         }
         Task::ActForAbsent | Task::TimeOut => {
             let latest = cached.latest()?;
             let (hand, seq) = (latest.number(), latest.log.tip.seq);
-            let context = RequestContext::of_dealer(&format!("clock {}", seq.0));
+            let context = RequestContext::for_dealer(&format!("clock {}", seq.0));
             let request = if restarts_clock {
                 TableRequest::RestartClock { hand, seq }
             } else {

@@ -13,7 +13,7 @@ use crate::engine::{Event, Hand, LeaveCause, Micros, Seat, TableEvent, TableStat
 use crate::history::{What, of_hand};
 use crate::ledger::{Seq, TableId};
 use crate::record::{Actor, HandRecord, HandStart, Origin, Sealed, TableRecord, WalletRecord};
-use crate::replay::time_out_in;
+use crate::replay::find_time_out;
 use crate::store::{StoreError, StoredTransfer};
 use crate::tlog::feed::{Content, Entry};
 
@@ -43,7 +43,7 @@ pub(crate) struct HandActors {
 
 impl Attribution {
     /// Returns who voided the hand, or `None` if `last` is not a record that voids it.
-    pub(super) fn of_void(last: &Sealed) -> Option<Attribution> {
+    pub(super) fn from_void_record(last: &Sealed) -> Option<Attribution> {
         let record = HandRecord::decode(&last.bytes).ok()?;
         is_voided(&record.events).then_some(Attribution::Direct(record.origin))
     }
@@ -54,7 +54,7 @@ fn is_voided(events: &[Event]) -> bool {
 }
 
 fn is_dealer(origin: &Origin) -> bool {
-    Actor::of(&origin.actor) == Actor::Dealer
+    Actor::parse(&origin.actor) == Actor::Dealer
 }
 
 impl Dealer {
@@ -67,7 +67,7 @@ impl Dealer {
             let record = HandRecord::decode(&sealed.bytes)?;
             let at = record.origin.at;
             start = start.or(record.start);
-            let mut requester = Some(match (time_out_in(&record), start) {
+            let mut requester = Some(match (find_time_out(&record), start) {
                 (Some((seat, true)), Some(start)) => {
                     reader.absence_actor(start, seat, at, hand.has_missed_turns(seat)).await?
                 }
@@ -93,7 +93,7 @@ impl Dealer {
     /// Returns the actor of each transfer.
     pub(crate) async fn transfer_actors(&self, transfers: &[StoredTransfer]) -> Result<Vec<Attribution>, DealerError> {
         let (mut reader, mut actors) = (TableReader::new(&*self.state.store), Vec::new());
-        let _permit = self.state.permits.list().await?;
+        let _permit = self.state.permits.acquire_list().await?;
         for transfer in transfers {
             actors.push(reader.transfer_actor(&WalletRecord::decode(&transfer.stored.record.bytes)?).await?);
         }
@@ -128,15 +128,16 @@ impl TableReader<'_> {
         let before = seq.0.saturating_sub(1);
         match record.event {
             TableEvent::SeatLeft { seat, cause: LeaveCause::Asked, .. } => {
-                self.cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.leaving)).await
+                self.find_cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.leaving)).await
             }
             // A player without chips would have lost the seat anyway, so only look for a cause if they had chips.
             TableEvent::SeatLeft { seat, cause: LeaveCause::Idle, chips, .. } if !chips.is_zero() => {
-                self.cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.sitting_out)).await
+                self.find_cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.sitting_out))
+                    .await
             }
             TableEvent::SeatLeft { cause: LeaveCause::Closed, .. }
             | TableEvent::RakeCollected { .. }
-            | TableEvent::TableClosed => self.cause(table, before, |state| state.closing).await,
+            | TableEvent::TableClosed => self.find_cause(table, before, |state| state.closing).await,
             _ => Ok(Attribution::Dealer),
         }
     }
@@ -169,7 +170,7 @@ impl TableReader<'_> {
                 }
                 None if !self.ends_before(start.table, seq) => break,
                 _ => match last_away {
-                    Some(away) => return self.cause(start.table, away, |state| state.is_away(seat)).await,
+                    Some(away) => return self.find_cause(start.table, away, |state| state.is_away(seat)).await,
                     None if has_missed_turns => return Ok(Attribution::Dealer),
                     None => break,
                 },
@@ -179,7 +180,7 @@ impl TableReader<'_> {
     }
 
     /// Searches backwards from record `last` for the request since which `holds` has been continuously true.
-    async fn cause(
+    async fn find_cause(
         &mut self,
         table: TableId,
         last: u64,

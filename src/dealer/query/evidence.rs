@@ -24,7 +24,7 @@ impl Dealer {
     /// # Errors
     /// If the hand is unknown or open, no checkpoint covers it, or its records differ from those that were logged.
     pub(crate) async fn evidence(&self, hand: HandId, viewer: &Viewer) -> Result<HandEvidence, DealerError> {
-        HandEvidence::of(&self.state, self.log(), hand, viewer).await
+        HandEvidence::collect(&self.state, self.log(), hand, viewer).await
     }
 
     /// Returns a page of a hand's raw records, skipping the first `skip`. The records are neither decoded nor checked.
@@ -33,8 +33,8 @@ impl Dealer {
     /// # Errors
     /// [`DealerError::HandUnknown`] if the hand has no records.
     pub(crate) async fn hand_records(&self, hand: HandId, skip: u64, limit: u32) -> Result<RecordPage, DealerError> {
-        let _permit = self.state.permits.list().await?;
-        let stored = self.state.stored_hand(hand).await?.records;
+        let _permit = self.state.permits.acquire_list().await?;
+        let stored = self.state.read_hand_records(hand).await?.records;
         let (mut records, mut bytes) = (Vec::new(), 0);
         for (index, record) in (0..).zip(stored).skip_while(|(index, _)| *index < skip) {
             bytes += record.bytes.len();

@@ -20,10 +20,10 @@ const PAGE: usize = 20;
 
 /// The result limit of the first search, and the maximum limit of any search. A search may have to scan all hands of a
 /// player or currency to find those that ended first, so the limit grows each time to keep searches few.
-const SEARCH: (u32, u32) = (250, 32_000);
+const SEARCH_LIMITS: (u32, u32) = (250, 32_000);
 
 /// The maximum number of cached tables.
-const TABLES: usize = 10_000;
+const MAX_CACHED_TABLES: usize = 10_000;
 
 /// An export in progress.
 #[derive(Clone, Debug)]
@@ -33,18 +33,18 @@ pub struct Export {
     /// The last hand that was exported.
     cursor: HandEnd,
     /// The end number of the last hand examined. This is ahead of `cursor` if hands of a private table were skipped.
-    passed: u64,
+    last_examined: u64,
     /// The highest end number that this export includes, or `None` before the first page.
     until: Option<u64>,
     /// Hands that a search has found but that have not been exported yet.
     found: VecDeque<HandEnd>,
     /// The result limit of the next search, or 0 if there are no more hands.
-    search: u32,
+    search_limit: u32,
     /// A cache of each table's state as of its last exported hand.
     tables: BTreeMap<TableId, TableAtDeal>,
     needs_table: fn(&HandHistory) -> bool,
     has_actors: bool,
-    is_over: bool,
+    is_finished: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -78,10 +78,10 @@ impl From<HandHistory> for ExportedHand {
 }
 
 /// A page of hands, each either exported or with the error that made it unreadable.
-type Batch = Vec<(HandEnd, Result<ExportedHand, DealerError>)>;
+type ExportBatch = Vec<(HandEnd, Result<ExportedHand, DealerError>)>;
 
 /// Returns whether the error concerns only one hand's stored data, so that other hands may still be readable.
-const fn is_damage(error: &DealerError) -> bool {
+const fn is_hand_corruption(error: &DealerError) -> bool {
     use DealerError::{Corrupt, DeckUnreadable, Store};
     matches!(error, Corrupt(_) | DeckUnreadable { .. } | Store(StoreError::Corrupt(_)))
 }
@@ -93,8 +93,8 @@ impl Export {
     }
 
     /// Sets whether to include each hand's actors. They are never included in a player's view.
-    pub(crate) fn with_actors(self, are_wanted: bool) -> Export {
-        Export { has_actors: are_wanted && self.viewer == Viewer::Public, ..self }
+    pub(crate) fn with_actors(self, include: bool) -> Export {
+        Export { has_actors: include && self.viewer == Viewer::Public, ..self }
     }
 
     /// The viewer that the hands are exported for.
@@ -122,14 +122,14 @@ impl Dealer {
             query,
             viewer,
             cursor: from,
-            passed: from.number,
+            last_examined: from.number,
             until: None,
             found,
-            search: SEARCH.0,
+            search_limit: SEARCH_LIMITS.0,
             tables,
             needs_table: |_| true,
             has_actors: false,
-            is_over: false,
+            is_finished: false,
         }
     }
 
@@ -143,48 +143,54 @@ impl Dealer {
     /// If the store fails, a hand cannot be read, or the event log does not contain the export's starting cursor.
     pub async fn export_page(&self, export: &mut Export) -> Result<Option<Vec<HandHistory>>, DealerError> {
         let before = export.cursor;
-        let hands = |batch: Batch| batch.into_iter().map(|(_, hand)| Ok(hand?.history)).collect();
+        let hands = |batch: ExportBatch| batch.into_iter().map(|(_, hand)| Ok(hand?.history)).collect();
         let page = self.export_batch(export).await.and_then(|batch| batch.map(hands).transpose());
         if page.is_err() {
             // Roll back, so that the cursor does not skip hands that the caller never received.
-            (export.cursor, export.found, export.is_over) = (before, VecDeque::new(), false);
-            (export.passed, export.search) = (before.number, SEARCH.0);
+            (export.cursor, export.found, export.is_finished) = (before, VecDeque::new(), false);
+            (export.last_examined, export.search_limit) = (before.number, SEARCH_LIMITS.0);
         }
         page
     }
 
     /// Like [`Dealer::export_page`], but an unreadable hand does not stop the export.
-    pub(crate) async fn export_batch(&self, export: &mut Export) -> Result<Option<Batch>, DealerError> {
-        if export.is_over {
+    pub(crate) async fn export_batch(&self, export: &mut Export) -> Result<Option<ExportBatch>, DealerError> {
+        if export.is_finished {
             return Ok(None);
         }
-        let _permit = self.state.permits.list().await?;
+        let _permit = self.state.permits.acquire_list().await?;
         let until = if let Some(until) = export.until {
             until
         } else {
             self.check_export_cursor(export.cursor).await?;
             *export.until.insert(self.state.store.last_end().await?)
         };
-        if export.found.is_empty() && export.search > 0 {
-            let found = self.state.store.ends(&export.query, export.passed, until, export.search).await?;
-            export.search = if found.len() < export.search as usize { 0 } else { SEARCH.1.min(export.search * 4) };
+        if export.found.is_empty() && export.search_limit > 0 {
+            let found = self.state.store.ends(&export.query, export.last_examined, until, export.search_limit).await?;
+            export.search_limit = if found.len() < export.search_limit as usize {
+                0
+            } else {
+                SEARCH_LIMITS.1.min(export.search_limit * 4)
+            };
             export.found = found.into();
         }
         let page: Vec<HandEnd> = export.found.drain(..export.found.len().min(PAGE)).collect();
-        export.is_over = page.is_empty();
+        export.is_finished = page.is_empty();
         let ids: Vec<HandId> = page.iter().map(|end| end.hand).collect();
         let mut hands = Vec::with_capacity(page.len());
-        for (end, records) in page.into_iter().zip(self.records_of_each(&ids).await?) {
-            export.passed = end.number;
-            match self.exported(export, end.hand, records).await {
-                Err(DealerError::HandUnknown(_)) if Box::pin(self.is_private(end.hand, &export.viewer)).await? => {
+        for (end, records) in page.into_iter().zip(self.read_hand_records(&ids).await?) {
+            export.last_examined = end.number;
+            match self.export_hand(export, end.hand, records).await {
+                Err(DealerError::HandUnknown(_))
+                    if Box::pin(self.is_private_hand(end.hand, &export.viewer)).await? =>
+                {
                     continue;
                 }
                 Err(DealerError::HandUnknown(_)) => {
-                    export.is_over = true;
+                    export.is_finished = true;
                     break;
                 }
-                Err(error) if !is_damage(&error) => return Err(error),
+                Err(error) if !is_hand_corruption(&error) => return Err(error),
                 hand => hands.push((end, hand)),
             }
             export.cursor = end;
@@ -193,20 +199,20 @@ impl Dealer {
     }
 
     /// Returns whether the hand was played at a private table that the viewer has no access to.
-    async fn is_private(&self, hand: HandId, viewer: &Viewer) -> Result<bool, DealerError> {
-        let table = self.state.load_hand(hand).await?.get().table;
+    async fn is_private_hand(&self, hand: HandId, viewer: &Viewer) -> Result<bool, DealerError> {
+        let table = self.state.load_hand(hand).await?.as_borrowed().table;
         Ok(guests::check_table(&*self.state.snapshot(table).await?, viewer).is_err())
     }
 
     /// Builds the export of one finished hand from its records.
-    async fn exported(
+    async fn export_hand(
         &self,
         export: &mut Export,
         id: HandId,
         records: Result<Vec<Sealed>, DealerError>,
     ) -> Result<ExportedHand, DealerError> {
         let records = records?;
-        let history = self.history_of(id, &records, Duration::ZERO, &export.viewer).await?;
+        let history = self.build_history(id, &records, Duration::ZERO, &export.viewer).await?;
         if history.hand.ended_at.is_none() {
             return Err(DealerError::Corrupt(format!("hand {id}: its last record is missing")));
         }
@@ -219,21 +225,21 @@ impl Dealer {
         let (table, tip) = (history.hand.table, HandRecord::decode(&first.bytes)?.start.map(|start| start.table_tip));
         let at_deal = match tables.remove(&table).filter(|cached| Some(cached.tip) == tip) {
             Some(cached) => cached,
-            None => self.table_at(table, tip.unwrap_or_default()).await?,
+            None => self.load_table_at(table, tip.unwrap_or_default()).await?,
         };
-        if tables.len() >= TABLES {
+        if tables.len() >= MAX_CACHED_TABLES {
             tables.clear();
         }
         let (table_name, seat_count, sitting_out) =
             (Arc::clone(&at_deal.name), at_deal.seat_count, at_deal.sitting_out);
         let level = at_deal.tournament.as_ref().zip(history.played.opening().level);
-        let level = level.map(|(tournament, number)| tournament.level_of_play(number));
+        let level = level.map(|(tournament, number)| tournament.display_level_number(number));
         tables.insert(table, at_deal);
         Ok(ExportedHand { history: HandHistory { table_name, ..history }, actors, seat_count, sitting_out, level })
     }
 
     /// Loads the state of a table as of the record `tip`.
-    async fn table_at(&self, table: TableId, tip: Tip) -> Result<TableAtDeal, DealerError> {
+    async fn load_table_at(&self, table: TableId, tip: Tip) -> Result<TableAtDeal, DealerError> {
         // Also read the previous record, whose hash is needed to verify this one.
         let read = self.state.store.table_records(table, Seq(tip.seq.0.saturating_sub(2)), 2).await?;
         let mut records = read.iter().map(|stored| &stored.record);

@@ -29,7 +29,7 @@ impl Dealer {
     /// Opens a stream of the log's entries. No deck keys are needed.
     pub(crate) async fn watch_log(self: Arc<Self>, start: Start) -> Result<LogWatch, DealerError> {
         to_the_end(async move {
-            let permit = self.state.permits.list().await?;
+            let permit = self.state.permits.acquire_list().await?;
             let feed = Feed::open(Arc::clone(&self.log), start).await?;
             drop(permit);
             Ok(LogWatch { dealer: self, feed, has_begun: false })
@@ -54,11 +54,11 @@ impl LogWatch {
             return Ok((Vec::new(), Vec::new(), self));
         }
         to_the_end(async move {
-            let permit = self.dealer.state.permits.list().await?;
+            let permit = self.dealer.state.permits.acquire_list().await?;
             let entries = self.feed.read().await?;
             let actors = if with_actors { self.dealer.entry_actors(&entries).await? } else { Vec::new() };
             drop(permit);
-            entries.iter().for_each(report_fault);
+            entries.iter().for_each(log_if_unreadable);
             Ok((entries, actors, self))
         })
         .await
@@ -66,7 +66,7 @@ impl LogWatch {
 }
 
 /// Logs an error if the entry is unreadable, because the operator needs to know about damaged data.
-fn report_fault(entry: &Entry) {
+fn log_if_unreadable(entry: &Entry) {
     if let Content::Unreadable { subject, fault } = &entry.content {
         let subject = subject.as_ref().map(tracing::field::display);
         tracing::error!(index = entry.index(), subject, "an entry of the log cannot be read: {fault}");

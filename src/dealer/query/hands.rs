@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{HandAt, LoadedHand};
+use crate::dealer::state::{BorrowedHand, LoadedHand};
 use crate::dealer::view::{HandAnswer, delay, show};
 use crate::engine::{Seat, SeatSet, Viewer};
 use crate::ledger::{HandId, TableId};
@@ -45,12 +45,12 @@ impl Dealer {
     /// # Errors
     /// [`DealerError::HandUnknown`] if there is no such hand.
     pub async fn locate(&self, hand: HandId) -> Result<(TableId, u64), DealerError> {
-        if let Some(found) = self.state.cache.locate(hand) {
+        if let Some(found) = self.state.cache.locate_hand(hand) {
             return Ok(found);
         }
-        let _permit = self.state.permits.hand(hand, self.state.store.now()).await?;
+        let _permit = self.state.permits.acquire_hand_read(hand, self.state.store.now()).await?;
         let stored = self.state.load_hand(hand).await?;
-        Ok((stored.get().table, stored.get().number()))
+        Ok((stored.as_borrowed().table, stored.as_borrowed().number()))
     }
 
     /// Returns the current state of a hand, or its final state if it has ended.
@@ -58,10 +58,10 @@ impl Dealer {
     /// # Errors
     /// If there is no such hand.
     pub async fn hand(&self, hand: HandId, viewer: &Viewer) -> Result<HandAnswer, DealerError> {
-        let _permit = self.state.permits.hand(hand, self.state.store.now()).await?;
+        let _permit = self.state.permits.acquire_hand_read(hand, self.state.store.now()).await?;
         let mut cached = self.state.snapshot_with_hand(hand).await?;
         let stored = if cached.is_none() { Some(self.state.load_hand(hand).await?) } else { None };
-        let stored = stored.as_ref().map(LoadedHand::get);
+        let stored = stored.as_ref().map(LoadedHand::as_borrowed);
         if let Some(open) = stored.filter(|stored| stored.is_open()) {
             // Also load the table, because an open hand's clock depends on it.
             cached = Some(self.state.snapshot(open.table).await?);
@@ -69,9 +69,9 @@ impl Dealer {
         let latest = cached.as_ref().and_then(|cached| cached.latest()).filter(|latest| latest.log.id == hand);
         let found = latest.or(stored).ok_or(DealerError::HandUnknown(hand))?;
         let Some(part) = delay::visible_part(&self.state, found, viewer).await? else {
-            return show::hand(&self.state, found, viewer).await;
+            return show::hand_view(&self.state, found, viewer).await;
         };
-        show::hand(&self.state, self.state.replay_hand(hand, &part, Duration::ZERO)?.get(), viewer).await
+        show::hand_view(&self.state, self.state.replay_hand(hand, &part, Duration::ZERO)?.as_borrowed(), viewer).await
     }
 
     /// Returns a page of open hands ordered by table, and the table after which the next page begins.
@@ -84,11 +84,11 @@ impl Dealer {
         let mut hands = Vec::with_capacity(page.len());
         for open in page {
             let (table, id, hand) = (open.table, open.hand, open.number);
-            match self.state.load_hand_number(table, hand).await {
+            match self.state.load_hand_by_number(table, hand).await {
                 Ok(loaded) => {
-                    let needs_key = loaded.get().opening().settings.open_decks
+                    let needs_key = loaded.as_borrowed().opening().settings.open_decks
                         && self.state.store.deck(id).await?.is_some_and(|deck| !self.has_key(&deck.key_id));
-                    let waits = waits(loaded.get());
+                    let waits = pending_step(loaded.as_borrowed());
                     hands.extend(waits.map(|waits| OpenHand { table, id, hand, waits: Ok(waits), needs_key }));
                 }
                 Err(error) if error.is_outage() => return Err(error),
@@ -100,7 +100,7 @@ impl Dealer {
 }
 
 /// Returns what the hand is waiting for, or `None` if it has ended in the meantime.
-fn waits(hand: HandAt<'_>) -> Option<Waits> {
+fn pending_step(hand: BorrowedHand<'_>) -> Option<Waits> {
     let cuts = hand.cut_deadline().map(|_| Waits::Cuts(hand.missing_cuts()));
     hand.waits_for().map(Waits::Player).or(cuts).or_else(|| hand.settles_at().map(Waits::Settle))
 }

@@ -43,9 +43,9 @@ pub struct ListedHand {
 
 impl ListedHand {
     /// Creates the list entry for a finished hand.
-    pub(crate) fn of(played: &PlayedHand) -> ListedHand {
+    pub(crate) fn from_finished(played: &PlayedHand) -> ListedHand {
         let PlayedHand { start, hand, log } = played;
-        let answer = HandAnswer {
+        let response = HandAnswer {
             id: log.id,
             table: start.table,
             tip: log.tip,
@@ -57,7 +57,7 @@ impl ListedHand {
             sealed: None,
             cut: None,
         };
-        ListedHand { hand: answer, results: results(hand) }
+        ListedHand { hand: response, results: results(hand) }
     }
 }
 
@@ -99,7 +99,7 @@ impl Dealer {
         limit: u32,
     ) -> Result<(HandPage, Vec<HandId>, BTreeMap<HandId, Attribution>), DealerError> {
         let ids = {
-            let _permit = self.state.permits.list().await?;
+            let _permit = self.state.permits.acquire_list().await?;
             self.state.store.hands(query, after, limit).await?
         };
         let next = ids.last().copied().filter(|_| ids.len() >= limit as usize);
@@ -107,15 +107,15 @@ impl Dealer {
         let mut voids = BTreeMap::new();
         for ids in ids.chunks(BATCH) {
             let read = {
-                let _permit = self.state.permits.list().await?;
-                self.records_of_each(ids).await?
+                let _permit = self.state.permits.acquire_list().await?;
+                self.read_hand_records(ids).await?
             };
             // Replaying is slow, so let other calls run first.
             yield_now().await;
             for (&id, records) in ids.iter().zip(read) {
                 let last = records.as_ref().ok().and_then(|records| records.last());
-                voids.extend(last.and_then(Attribution::of_void).map(|actor| (id, actor)));
-                match records.and_then(|records| self.listed(id, &records)) {
+                voids.extend(last.and_then(Attribution::from_void_record).map(|actor| (id, actor)));
+                match records.and_then(|records| self.build_list_entry(id, &records)) {
                     Ok(listed) => hands.push(listed),
                     Err(error) => {
                         tracing::error!(hand = %id, %error, "omitting an unreadable hand from the list");
@@ -134,7 +134,7 @@ impl Dealer {
     }
 
     /// Returns each hand's records, or an error for each hand that is damaged.
-    pub(super) async fn records_of_each(
+    pub(super) async fn read_hand_records(
         &self,
         ids: &[HandId],
     ) -> Result<Vec<Result<Vec<Sealed>, DealerError>>, DealerError> {
@@ -158,10 +158,10 @@ impl Dealer {
         Ok(each)
     }
 
-    fn listed(&self, id: HandId, records: &[Sealed]) -> Result<ListedHand, DealerError> {
+    fn build_list_entry(&self, id: HandId, records: &[Sealed]) -> Result<ListedHand, DealerError> {
         let loaded = self.state.replay_hand(id, records, Duration::ZERO)?;
-        let hand = loaded.get();
-        Ok(ListedHand { results: results(&hand), hand: HandAnswer::of(hand, &Viewer::Public, None) })
+        let hand = loaded.as_borrowed();
+        Ok(ListedHand { results: results(&hand), hand: HandAnswer::for_viewer(hand, &Viewer::Public, None) })
     }
 
     /// Returns the history of a hand from start to settlement, as this viewer may see it.
@@ -169,15 +169,15 @@ impl Dealer {
     /// # Errors
     /// If there is no such hand, or it cannot be read.
     pub async fn hand_history(&self, id: HandId, viewer: &Viewer) -> Result<HandHistory, DealerError> {
-        let _permit = self.state.permits.hand(id, self.state.store.now()).await?;
+        let _permit = self.state.permits.acquire_hand_read(id, self.state.store.now()).await?;
         // Always use the stored records, so that the events and the hand state describe the same moment.
-        let stored = self.state.stored_hand(id).await?;
-        match self.history_of(id, &stored.records, stored.idle, viewer).await {
+        let stored = self.state.read_hand_records(id).await?;
+        match self.build_history(id, &stored.records, stored.idle, viewer).await {
             // A spectator gets only the part of the hand whose delay has passed.
             Err(DealerError::HandUnknown(_)) => {
                 let whole = self.state.replay_hand(id, &stored.records, stored.idle)?;
-                let part = delay::visible_part(&self.state, whole.get(), viewer).await?;
-                self.history_of(id, &part.unwrap_or(stored.records), Duration::ZERO, viewer).await
+                let part = delay::visible_part(&self.state, whole.as_borrowed(), viewer).await?;
+                self.build_history(id, &part.unwrap_or(stored.records), Duration::ZERO, viewer).await
             }
             history => history,
         }
@@ -185,25 +185,25 @@ impl Dealer {
 
     /// Returns the public history of a hand, together with its actors.
     pub(crate) async fn attributed_history(&self, id: HandId) -> Result<(HandHistory, HandActors), DealerError> {
-        let _permit = self.state.permits.hand(id, self.state.store.now()).await?;
-        let stored = self.state.stored_hand(id).await?;
-        let history = self.history_of(id, &stored.records, stored.idle, &Viewer::Public).await?;
+        let _permit = self.state.permits.acquire_hand_read(id, self.state.store.now()).await?;
+        let stored = self.state.read_hand_records(id).await?;
+        let history = self.build_history(id, &stored.records, stored.idle, &Viewer::Public).await?;
         Ok((history, Box::pin(self.hand_actors(&stored.records)).await?))
     }
 
     /// Builds a hand's history from its records.
-    pub(super) async fn history_of(
+    pub(super) async fn build_history(
         &self,
         id: HandId,
         records: &[Sealed],
         idle: Duration,
         viewer: &Viewer,
     ) -> Result<HandHistory, DealerError> {
-        let (played, events) = of_records(id, records).map_err(|why| DealerError::bad_hand(id, &why))?;
-        let loaded = self.state.loaded_hand(played, idle);
-        let played = loaded.get();
+        let (played, events) = of_records(id, records).map_err(|why| DealerError::from_hand_error(id, &why))?;
+        let loaded = self.state.wrap_replayed_hand(played, idle);
+        let played = loaded.as_borrowed();
         delay::check_hand(&self.state, played, viewer).await?;
-        let hand = show::hand(&self.state, played, viewer).await?;
+        let hand = show::hand_view(&self.state, played, viewer).await?;
         let known = show::known_cards(played, viewer);
         Ok(HandHistory { hand, events, known, played: Hand::clone(&played), table_name: Arc::default() })
     }

@@ -24,7 +24,7 @@ const BATCH: u32 = 1000;
 /// The maximum number of batches that one call reads.
 const MAX_BATCHES: u32 = 50;
 /// The number of queued leaves appended to the log per batch.
-const APPEND: u32 = 10_000;
+const APPEND_BATCH: u32 = 10_000;
 /// The maximum number of attempts to drain the log's queue, and the delay while another dealer is draining it.
 const APPEND_TRIES: (u32, Duration) = (100, Duration::from_millis(20));
 
@@ -62,14 +62,14 @@ pub(crate) struct OpeningPage {
 }
 
 /// The range of records to search. Cursors are sequence numbers if `table` is set, and log indexes otherwise.
-struct Search {
+struct SearchRange {
     table: Option<TableId>,
     number: Option<u64>,
     cursors: Range<u64>,
 }
 
 /// A table record with its cursor and table ID. The record is `None` if it is missing.
-type Found = (u64, TableId, Option<Sealed>);
+type ScannedRecord = (u64, TableId, Option<Sealed>);
 
 impl Dealer {
     /// Returns a page of the deck openings before the cursor `before`, newest first.
@@ -82,9 +82,9 @@ impl Dealer {
         before: Option<u64>,
         limit: u32,
     ) -> Result<OpeningPage, DealerError> {
-        let (Search { table, number, cursors }, allows_quiet) = {
-            let _permit = self.state.permits.list().await?;
-            (self.search_for(filter, before).await?, self.state.allows_quiet_openings().await?)
+        let (SearchRange { table, number, cursors }, allows_quiet) = {
+            let _permit = self.state.permits.acquire_list().await?;
+            (self.search_range(filter, before).await?, self.state.allows_quiet_openings().await?)
         };
         let (mut openings, mut end) = (Vec::new(), cursors.end.min(before.unwrap_or(u64::MAX)));
         let mut damaged = BTreeSet::new();
@@ -93,20 +93,22 @@ impl Dealer {
                 break;
             }
             yield_now().await;
-            let _permit = self.state.permits.list().await?;
+            let _permit = self.state.permits.acquire_list().await?;
             let batch = cursors.start.max(end.saturating_sub(BATCH.into()))..end;
             end = batch.start;
             let records = match table {
-                Some(table) => self.records_of_table(table, batch).await?,
-                None => self.records_in_log(batch).await?,
+                Some(table) => self.scan_table_records(table, batch).await?,
+                None => self.scan_log_records(batch).await?,
             };
             for (cursor, table, record) in records.into_iter().rev() {
                 let is_wanted = |opening: &DeckOpening| number.is_none_or(|number| number == opening.number);
-                let Some((seq, record)) = record.and_then(|sealed| Some((sealed.seq, decoded(table, &sealed)?))) else {
+                let Some((seq, record)) =
+                    record.and_then(|sealed| Some((sealed.seq, decode_table_record(table, &sealed)?)))
+                else {
                     damaged.insert(table);
                     continue;
                 };
-                let Some(opening) = opening_in(table, seq, record).filter(is_wanted) else { continue };
+                let Some(opening) = extract_opening(table, seq, record).filter(is_wanted) else { continue };
                 if openings.len() >= limit as usize {
                     return Ok(OpeningPage { openings, next: Some(cursor + 1), allows_quiet, damaged });
                 }
@@ -116,14 +118,14 @@ impl Dealer {
         Ok(OpeningPage { openings, next: (end > cursors.start).then_some(end), allows_quiet, damaged })
     }
 
-    async fn search_for(&self, filter: OpeningFilter, before: Option<u64>) -> Result<Search, DealerError> {
+    async fn search_range(&self, filter: OpeningFilter, before: Option<u64>) -> Result<SearchRange, DealerError> {
         let store = &self.state.store;
         let (table, number, after) = match (filter.hand, filter.table) {
             (Some(id), _) => {
                 // Decode only the first record, so that openings can be found even for a damaged hand.
-                let records = self.state.stored_hand(id).await?.records;
+                let records = self.state.read_hand_records(id).await?.records;
                 let first = records.first().ok_or(DealerError::HandUnknown(id))?;
-                let (begun, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::bad_hand(id, &why))?;
+                let (begun, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::from_hand_error(id, &why))?;
                 (begun.start.table, Some(begun.hand.number()), begun.start.table_tip.seq)
             }
             (None, Some(table)) => (table, None, Seq(0)),
@@ -132,12 +134,12 @@ impl Dealer {
                     self.append_queued().await?;
                 }
                 let leaves = self.log().log_store()?.state().await?.leaves;
-                return Ok(Search { table: None, number: None, cursors: 0..leaves });
+                return Ok(SearchRange { table: None, number: None, cursors: 0..leaves });
             }
         };
         let last = store.position(table, None).await?.ok_or(DealerError::TableUnknown(table))?.table.seq;
-        let last = if filter.table.is_some_and(|asked| asked != table) { after } else { last };
-        Ok(Search { table: Some(table), number, cursors: after.next().0..last.next().0 })
+        let last = if filter.table.is_some_and(|requested| requested != table) { after } else { last };
+        Ok(SearchRange { table: Some(table), number, cursors: after.next().0..last.next().0 })
     }
 
     /// Appends all queued leaves to the log, so that an opening is listed as soon as it is committed.
@@ -147,23 +149,23 @@ impl Dealer {
             if !log.state().await?.has_queued {
                 return Ok(());
             }
-            match log.append(APPEND).await? {
+            match log.append(APPEND_BATCH).await? {
                 0 => sleep(pause).await,
-                moved if moved < APPEND.into() => return Ok(()),
+                moved if moved < APPEND_BATCH.into() => return Ok(()),
                 _ => {}
             }
         }
         Err(DealerError::Busy)
     }
 
-    async fn records_of_table(&self, table: TableId, seqs: Range<u64>) -> Result<Vec<Found>, DealerError> {
+    async fn scan_table_records(&self, table: TableId, seqs: Range<u64>) -> Result<Vec<ScannedRecord>, DealerError> {
         let count = u32::try_from(seqs.end - seqs.start).unwrap_or(BATCH);
         let stored = self.state.store.table_records(table, Seq(seqs.start - 1), count).await?;
         let mut records = stored.into_iter().map(|stored| stored.record).peekable();
         Ok(seqs.map(|seq| (seq, table, records.next_if(|record| record.seq.0 == seq))).collect())
     }
 
-    async fn records_in_log(&self, indexes: Range<u64>) -> Result<Vec<Found>, DealerError> {
+    async fn scan_log_records(&self, indexes: Range<u64>) -> Result<Vec<ScannedRecord>, DealerError> {
         let log = self.log().log_store()?;
         let (mut places, mut subjects) = (Vec::new(), Vec::new());
         for leaf in log.leaves(indexes).await? {
@@ -177,15 +179,15 @@ impl Dealer {
     }
 }
 
-fn decoded(table: TableId, sealed: &Sealed) -> Option<TableRecord> {
+fn decode_table_record(table: TableId, sealed: &Sealed) -> Option<TableRecord> {
     let seq = sealed.seq.0;
-    let unread =
+    let log_error =
         |error: &_| tracing::error!(%table, seq, %error, "skipping an unreadable record while listing openings");
-    TableRecord::decode(&sealed.bytes).inspect_err(unread).ok()
+    TableRecord::decode(&sealed.bytes).inspect_err(log_error).ok()
 }
 
 /// Extracts the deck opening from a record, if it has one. The hand ID is left unset.
-fn opening_in(table: TableId, seq: Seq, TableRecord { origin, event, .. }: TableRecord) -> Option<DeckOpening> {
+fn extract_opening(table: TableId, seq: Seq, TableRecord { origin, event, .. }: TableRecord) -> Option<DeckOpening> {
     let TableEvent::DeckOpened { hand, auditor, reason, quiet } = event else { return None };
     Some(DeckOpening { table, seq, number: hand, hand: None, auditor, reason, quiet, origin })
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{HandAt, LoadedHand};
+use crate::dealer::state::{BorrowedHand, LoadedHand};
 use crate::dealer::view::{delay, show};
 use crate::engine::{DeckBond, Seat, Viewer};
 use crate::fairness::{CardProof, HandRef};
@@ -32,21 +32,21 @@ impl Dealer {
     /// # Errors
     /// If there is no such hand, or its deck cannot be read.
     pub async fn card_proofs(&self, hand: HandId, viewer: &Viewer) -> Result<CardProofs, DealerError> {
-        let _permit = self.state.permits.hand(hand, self.state.store.now()).await?;
+        let _permit = self.state.permits.acquire_hand_read(hand, self.state.store.now()).await?;
         match self.state.snapshot_with_hand(hand).await?.as_ref().and_then(|cached| cached.latest()) {
-            Some(latest) => self.proofs_of(latest, viewer).await,
-            None => self.proofs_of(self.state.load_hand(hand).await?.get(), viewer).await,
+            Some(latest) => self.build_proofs(latest, viewer).await,
+            None => self.build_proofs(self.state.load_hand(hand).await?.as_borrowed(), viewer).await,
         }
     }
 
-    async fn proofs_of(&self, hand: HandAt<'_>, viewer: &Viewer) -> Result<CardProofs, DealerError> {
+    async fn build_proofs(&self, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<CardProofs, DealerError> {
         let (id, part) = (hand.log.id, delay::visible_part(&self.state, hand, viewer).await?);
         let released = part.map(|part| self.state.replay_hand(id, &part, Duration::ZERO)).transpose()?;
-        let hand = released.as_ref().map_or(hand, LoadedHand::get);
-        let mut records = self.state.stored_hand(id).await?.records;
+        let hand = released.as_ref().map_or(hand, LoadedHand::as_borrowed);
+        let mut records = self.state.read_hand_records(id).await?.records;
         // Ignore any records that were added after the visibility check.
         records.retain(|record| record.seq <= hand.log.tip.seq);
-        let public = HandCards::of(id, &records).map_err(|why| DealerError::bad_hand(id, &why))?;
+        let public = HandCards::of(id, &records).map_err(|why| DealerError::from_hand_error(id, &why))?;
         let deck = self.state.deck_of(hand).await?;
         let sealed = show::sealed_cards(&self.state, hand, viewer, &deck)?;
         let commitment = deck.commit(HandRef(id.0));

@@ -11,7 +11,7 @@ use crate::ledger::TableId;
 use crate::reports::quick_losses::QuickLosses;
 use crate::reports::suspicion::{Detector, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, Session, Snapshot};
-use crate::store::reports::{Books, damaged};
+use crate::store::reports::{Books, damaged_row_error};
 use crate::world::panics::catch;
 
 /// The parameters common to all reports.
@@ -45,7 +45,7 @@ impl ReportQuery {
     }
 
     /// Returns the rows of the requested page.
-    pub fn page_of<'a, T>(&self, rows: &'a mut [T]) -> &'a mut [T] {
+    pub fn page_rows<'a, T>(&self, rows: &'a mut [T]) -> &'a mut [T] {
         let range = self.range(rows.len());
         &mut rows[range]
     }
@@ -66,61 +66,61 @@ impl ReportQuery {
     }
 }
 
-pub(super) type Covered<T> = Result<(T, Coverage), DealerError>;
+pub(super) type WithCoverage<T> = Result<(T, Coverage), DealerError>;
 
 impl Dealer {
-    pub(crate) async fn rake_report(&self, query: &ReportQuery, by: &Grouping) -> Covered<RakeReport> {
+    pub(crate) async fn rake_report(&self, query: &ReportQuery, by: &Grouping) -> WithCoverage<RakeReport> {
         let snapshot = self.report_snapshot(query).await?;
-        let _permit = self.state.permits.report().await?;
+        let _permit = self.state.permits.acquire_report().await?;
         Ok((snapshot.rake(&query.currency, &query.period, by).await?, self.finish_report(snapshot).await?))
     }
 
     /// Returns a player's sessions. Hand totals are computed only for the sessions on the requested page.
-    pub(crate) async fn sessions(&self, query: &ReportQuery, player: &PlayerId) -> Covered<Vec<Session>> {
+    pub(crate) async fn sessions(&self, query: &ReportQuery, player: &PlayerId) -> WithCoverage<Vec<Session>> {
         let snapshot = self.report_snapshot(query).await?;
-        let _permit = self.state.permits.report().await?;
+        let _permit = self.state.permits.acquire_report().await?;
         let mut sessions = snapshot.sessions(&query.currency, player, &query.period).await?;
-        snapshot.add_hands(player, query.page_of(&mut sessions)).await?;
+        snapshot.add_hands(player, query.page_rows(&mut sessions)).await?;
         Ok((sessions, self.finish_report(snapshot).await?))
     }
 
-    pub(crate) async fn pair_report(&self, query: &ReportQuery, players: [&PlayerId; 2]) -> Covered<PairReport> {
+    pub(crate) async fn pair_report(&self, query: &ReportQuery, players: [&PlayerId; 2]) -> WithCoverage<PairReport> {
         let snapshot = self.report_snapshot(query).await?;
-        let _permit = self.state.permits.report().await?;
+        let _permit = self.state.permits.acquire_report().await?;
         Ok((snapshot.pair(&query.currency, players, &query.period).await?, self.finish_report(snapshot).await?))
     }
 
-    pub(crate) async fn suspicious_pairs(&self, query: &ReportQuery) -> Covered<Verdict> {
-        let _alone = self.state.permits.search().await?;
+    pub(crate) async fn suspicious_pairs(&self, query: &ReportQuery) -> WithCoverage<Verdict> {
+        let _search_permit = self.state.permits.acquire_search().await?;
         let snapshot = self.report_snapshot(query).await?;
         let (mut scan, mut detector) = (snapshot.scan(&query.currency, &query.period), Detector::default());
         loop {
             // Acquiring a permit for each read lets other calls interleave, and stops the search if its caller has
             // gone.
-            let _permit = self.state.permits.report().await?;
+            let _permit = self.state.permits.acquire_report().await?;
             let Some(hands) = scan.next().await? else { break };
             for (row, facts) in &hands {
-                detector.add(row.hand, facts);
+                detector.add_hand(row.hand, facts);
             }
         }
         let verdict = spawn_blocking(|| catch(|| detector.finish())).await.ok().flatten();
-        Ok((verdict.ok_or_else(damaged)?, self.finish_report(snapshot).await?))
+        Ok((verdict.ok_or_else(damaged_row_error)?, self.finish_report(snapshot).await?))
     }
 
-    pub(crate) async fn quick_losses(&self, query: &ReportQuery) -> Covered<QuickLosses> {
-        let _alone = self.state.permits.search().await?;
+    pub(crate) async fn quick_losses(&self, query: &ReportQuery) -> WithCoverage<QuickLosses> {
+        let _search_permit = self.state.permits.acquire_search().await?;
         let snapshot = self.report_snapshot(query).await?;
-        let _permit = self.state.permits.report().await?;
+        let _permit = self.state.permits.acquire_report().await?;
         Ok((snapshot.quick_losses(&query.currency, &query.period).await?, self.finish_report(snapshot).await?))
     }
 
     pub(crate) async fn books(&self, currency: &Currency) -> Result<Books, DealerError> {
-        let _permit = self.state.permits.report().await?;
+        let _permit = self.state.permits.acquire_report().await?;
         Ok(self.reports.store()?.books(currency).await?)
     }
 
     /// Waits until the reports include everything committed so far. Returns `false` if that fails or takes minutes.
-    pub(crate) async fn count_reports(&self) -> bool {
+    pub(crate) async fn wait_for_reports(&self) -> bool {
         const ATTEMPTS: u32 = 100;
         for _ in 0..ATTEMPTS {
             if self.reports.catch_up().await.is_some() {
@@ -131,7 +131,7 @@ impl Dealer {
     }
 
     pub(crate) async fn rebuild_reports(&self) -> Result<(), DealerError> {
-        let _permit = self.state.permits.report().await?;
+        let _permit = self.state.permits.acquire_report().await?;
         Ok(self.reports.rebuild().await?)
     }
 
@@ -147,7 +147,7 @@ impl Dealer {
             Some(page) => Some(page.coverage.entries),
             None => self.reports.catch_up().await,
         };
-        let _permit = self.state.permits.report().await?;
+        let _permit = self.state.permits.acquire_report().await?;
         let snapshot = self.reports.snapshot(wanted).await?;
         let Some(page) = query.page else { return Ok(snapshot) };
         snapshot.rewind(page.coverage).ok_or_else(|| {

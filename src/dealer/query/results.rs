@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::reports::{Covered, ReportQuery};
+use super::reports::{ReportQuery, WithCoverage};
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::engine::{Currency, TableEvent};
@@ -23,30 +23,30 @@ pub(crate) struct NamedResults {
 }
 
 impl Dealer {
-    pub(crate) async fn results(&self, query: &ReportQuery, table: Option<TableId>) -> Covered<NamedResults> {
+    pub(crate) async fn results(&self, query: &ReportQuery, table: Option<TableId>) -> WithCoverage<NamedResults> {
         let currency = self.currency_of_results(&query.currency, table).await?;
         let snapshot = self.report_snapshot(query).await?;
-        let _permit = self.state.permits.report().await?;
+        let _permit = self.state.permits.acquire_report().await?;
         let selection = snapshot.select(&currency, table, &query.period);
         let results = match query.page.and_then(|_| self.reports.results.get(&snapshot, &selection)) {
-            Some(kept) => kept,
+            Some(cached) => cached,
             None => Arc::new(snapshot.results(&selection).await?),
         };
         let page = query.range(results.rows.len());
         if page.end < results.rows.len() {
-            self.reports.results.keep(&snapshot, &selection, &results);
+            self.reports.results.insert(&snapshot, &selection, &results);
         }
         let players: Vec<&str> = results.rows[page].iter().map(|row| row.0.as_str()).collect();
         let names = self.player_names(&selection, &players).await?;
         Ok((NamedResults { currency, results, names }, self.finish_report(snapshot).await?))
     }
 
-    async fn currency_of_results(&self, asked: &Currency, table: Option<TableId>) -> Result<Currency, DealerError> {
-        let Some(table) = table else { return Ok(asked.clone()) };
-        let _permit = self.state.permits.read().await?;
-        let own = self.state.snapshot(table).await?.table.state().settings.currency.clone();
-        if asked.is_default() || *asked == own {
-            return Ok(own);
+    async fn currency_of_results(&self, requested: &Currency, table: Option<TableId>) -> Result<Currency, DealerError> {
+        let Some(table) = table else { return Ok(requested.clone()) };
+        let _permit = self.state.permits.acquire_read().await?;
+        let actual = self.state.snapshot(table).await?.table.state().settings.currency.clone();
+        if requested.is_default() || *requested == actual {
+            return Ok(actual);
         }
         let expected = "the currency of the table, or nothing".to_owned();
         Err(DealerError::Invalid(InvalidFields { fields: vec![("currency".to_owned(), expected)] }))
@@ -60,7 +60,7 @@ impl Dealer {
         let mut names = BTreeMap::new();
         for players in players.chunks(NAMES_PER_READ) {
             let store = self.reports.store()?;
-            for bytes in store.seatings(selection, players).await? {
+            for bytes in store.seat_taken_records(selection, players).await? {
                 match TableRecord::decode(&bytes).map(|record| record.event) {
                     Ok(TableEvent::SeatTaken { player, name: Some(name), .. }) => {
                         names.insert(player.to_string(), name.as_str().to_owned());

@@ -13,8 +13,9 @@ impl Dealer {
         number: i64,
         limit: u32,
     ) -> Result<(Vec<StaffRecord>, Option<i64>), DealerError> {
-        let _permit = self.state.permits.list().await?;
-        let mut records = self.state.staff()?.staff_records(StaffQuery::Before { number, subject }, limit + 1).await?;
+        let _permit = self.state.permits.acquire_list().await?;
+        let mut records =
+            self.state.staff_store()?.staff_records(StaffQuery::Before { number, subject }, limit + 1).await?;
         let next = records.get(limit as usize).map(|first| first.number + 1);
         records.truncate(limit as usize);
         Ok((records, next))
@@ -26,7 +27,7 @@ impl Dealer {
         if subject.is_empty() {
             return Ok(Vec::new());
         }
-        let _permit = self.state.permits.list().await?;
+        let _permit = self.state.permits.acquire_list().await?;
         Ok(self.state.open_cases(subject).await?)
     }
 

@@ -34,7 +34,7 @@ impl Dealer {
         from: Option<Seq>,
         limit: u32,
     ) -> Result<ChangePage, DealerError> {
-        let _permit = self.state.permits.list().await?;
+        let _permit = self.state.permits.acquire_list().await?;
         let last = self.state.store.position(table, None).await?.ok_or(DealerError::TableUnknown(table))?.table.seq;
         let (mut reader, mut page) = (TableReader::new(&*self.state.store), ChangePage::default());
         for number in (1..=from.unwrap_or(last).0.min(last.0)).rev().take(limit as usize) {

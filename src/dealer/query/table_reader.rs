@@ -10,7 +10,7 @@ use crate::store::{Store, StoreError};
 /// How many neighbouring records are read at once.
 const BLOCK: u32 = 32;
 /// The cache is cleared when it reaches this many records.
-const CACHED: usize = 256;
+const MAX_CACHED: usize = 256;
 
 pub(super) struct TableReader<'a> {
     store: &'a dyn Store,
@@ -51,7 +51,7 @@ impl<'a> TableReader<'a> {
         if rows.len() <= count as usize {
             self.ends.extend(rows.last().map(|last| (table, last.record.seq.0)));
         }
-        if self.cache.len() >= CACHED {
+        if self.cache.len() >= MAX_CACHED {
             self.cache.clear();
         }
         self.cache.extend((first..first.saturating_add(count.into())).map(|seq| ((table, seq), None)));

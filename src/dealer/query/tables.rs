@@ -23,10 +23,10 @@ impl Dealer {
     /// # Errors
     /// If the table is unknown or cannot be read.
     pub async fn table(&self, table: TableId, viewer: &Viewer) -> Result<TableAnswer, DealerError> {
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.acquire_read().await?;
         let cached = self.state.snapshot(table).await?;
         guests::check_table(&cached, viewer)?;
-        show::table(&self.state, &cached, viewer).await
+        show::table_view(&self.state, &cached, viewer).await
     }
 
     /// Returns a page of the lobby, newest table first.
@@ -53,11 +53,11 @@ impl Dealer {
         let (mut left, mut skipped) = (limit, 0);
         // The store already filters out other players' private tables using a column. Check again, because the record
         // is authoritative.
-        let is_visible = |table: &TableState| filter.viewer.as_ref().is_none_or(|player| table.admits(player));
+        let is_visible = |table: &TableState| filter.viewer.as_ref().is_none_or(|player| table.is_visible_to(player));
         while left > 0 && skipped < MAX_SKIPPED {
             let batch = left.saturating_add(skipped).min(BATCH);
             let rows = {
-                let _permit = self.state.permits.read().await?;
+                let _permit = self.state.permits.acquire_read().await?;
                 self.state.store.lobby(filter, lobby.next, batch).await?
             };
             // Decoding is slow, so let other calls run first.
@@ -70,12 +70,12 @@ impl Dealer {
                 lobby.next = Some((at, key));
                 let read = row.map_err(DealerError::from).and_then(|listed: ListedTable| {
                     let record = PlayedTable::read(key, &listed.record, listed.previous);
-                    let mut record = record.map_err(|why| DealerError::bad_table(key, &why))?;
-                    self.state.clocks.show_outage(&mut record.state, now);
+                    let mut record = record.map_err(|why| DealerError::from_table_error(key, &why))?;
+                    self.state.clocks.apply_uncopied_outage(&mut record.state, now);
                     Ok(record)
                 });
                 match read {
-                    Ok(record) if has_stakes(filter, &record.state, now) && is_visible(&record.state) => {
+                    Ok(record) if matches_stakes(filter, &record.state, now) && is_visible(&record.state) => {
                         lobby.tables.push((key, record.state));
                     }
                     Ok(_) => {
@@ -98,7 +98,7 @@ impl Dealer {
 }
 
 /// Returns whether the small bet of the table's next hand is within the filter's range.
-fn has_stakes(filter: &LobbyFilter, table: &TableState, now: Micros) -> bool {
+fn matches_stakes(filter: &LobbyFilter, table: &TableState, now: Micros) -> bool {
     let of_level = table.settings.tournament.as_ref().and_then(|it| it.next_stakes(now));
     let bet = of_level.unwrap_or(table.settings.hand.stakes).small_bet();
     filter.min_small_bet.is_none_or(|least| bet >= least) && filter.max_small_bet.is_none_or(|most| bet <= most)

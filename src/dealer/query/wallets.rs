@@ -15,7 +15,7 @@ impl Dealer {
     /// # Errors
     /// If the store fails.
     pub async fn wallet(&self, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.acquire_read().await?;
         Ok(self.state.store.wallet(player).await?.1.into())
     }
 
@@ -26,7 +26,7 @@ impl Dealer {
         after: Option<&PlayerId>,
         limit: u32,
     ) -> Result<(Vec<WalletAnswer>, Option<PlayerId>), DealerError> {
-        let _permit = self.state.permits.list().await?;
+        let _permit = self.state.permits.acquire_list().await?;
         let wallets = self.wallet_lists()?.list_wallets(filter, after, limit).await?;
         let next = last_of_full_page(&wallets, limit).map(|last| last.player.clone());
         Ok((wallets.into_iter().map(WalletAnswer::from).collect(), next))
@@ -42,7 +42,7 @@ impl Dealer {
         after: Option<Seq>,
         limit: u32,
     ) -> Result<TransferPage, DealerError> {
-        let _permit = self.state.permits.list().await?;
+        let _permit = self.state.permits.acquire_list().await?;
         let transfers = self.state.store.transfers(query, after, limit).await?;
         Ok(TransferPage { next: last_of_full_page(&transfers, limit).map(|last| query.of.position(last)), transfers })
     }
@@ -54,9 +54,9 @@ impl Dealer {
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<(Vec<StoredTransfer>, Option<TransferCursor>), DealerError> {
-        let _permit = self.state.permits.list().await?;
+        let _permit = self.state.permits.acquire_list().await?;
         let transfers = self.wallet_lists()?.transfers_of_owner(query, after, limit).await?;
-        let next = last_of_full_page(&transfers, limit).map(TransferCursor::of);
+        let next = last_of_full_page(&transfers, limit).map(TransferCursor::from_transfer);
         Ok((transfers, next))
     }
 

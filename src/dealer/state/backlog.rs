@@ -4,9 +4,9 @@
 use std::collections::VecDeque;
 
 use super::State;
-use super::table::{CachedTable, HandAt};
+use super::table::{BorrowedHand, CachedTable};
 use crate::dealer::error::DealerError;
-use crate::dealer::limits::lock;
+use crate::dealer::limits::lock_with_timeout;
 use crate::engine::{Chips, DealtIn, Micros, Now, PerSeat};
 use crate::record::{Seq, TableRecord};
 use crate::store::Epoch;
@@ -15,16 +15,16 @@ use crate::store::Epoch;
 pub(crate) const MAX_DELAY_MS: u32 = 60 * 60 * 1000;
 
 /// The number of table records to read per page.
-const PAGE: u64 = 100;
+const PAGE_SIZE: u64 = 100;
 
 /// Returns how much longer a record with timestamp `at` stays hidden, in microseconds.
-pub(crate) fn time_left(now: Now, at: Micros, delay_ms: u32) -> i64 {
+pub(crate) fn remaining_delay(now: Now, at: Micros, delay_ms: u32) -> i64 {
     let delay = i64::from(delay_ms) * 1000;
-    delay.saturating_sub(now.since(at)).clamp(0, delay)
+    delay.saturating_sub(now.elapsed_since(at)).clamp(0, delay)
 }
 
 /// The point from which a table's history is hidden from spectators.
-pub(crate) struct Hidden {
+pub(crate) struct HiddenHistory {
     /// The first hand that has a hidden record. All later hands are hidden entirely.
     pub hand: u64,
     /// The players' stacks before that hand.
@@ -35,36 +35,36 @@ pub(crate) struct Hidden {
 pub(crate) struct Backlog {
     /// The epoch in which the backlog was read. After a failover, different hands can have the same numbers.
     epoch: Epoch,
-    /// The longest delay that a hidden hand can have, according to the table records up to `read`. It bounds the search
-    /// for hidden hands.
-    longest_ms: u32,
-    read: Seq,
+    /// The longest delay that a hidden hand can have, according to the table records up to `read_up_to`. It bounds the
+    /// search for hidden hands.
+    max_delay_ms: u32,
+    read_up_to: Seq,
     /// Every hand up to this number is either in `hidden` or released.
-    known: u64,
+    known_up_to: u64,
     /// The hidden hands, oldest first and without gaps.
-    hidden: VecDeque<Summary>,
+    hidden: VecDeque<HandSummary>,
     /// The hand number and sequence number of the last record known to be released. This never decreases, even if the
     /// clock is set back.
     released: (u64, Seq),
 }
 
 #[derive(Debug)]
-struct Summary {
+struct HandSummary {
     number: u64,
     last: (Seq, Micros),
     delay_ms: u32,
     dealt_in: Vec<DealtIn>,
 }
 
-impl Summary {
-    fn of(hand: HandAt<'_>) -> Summary {
+impl HandSummary {
+    fn from_hand(hand: BorrowedHand<'_>) -> HandSummary {
         let opening = hand.opening();
         let (delay_ms, dealt_in) = (opening.settings.spectator_delay_ms, opening.dealt_in.clone());
-        Summary { number: hand.number(), last: (hand.log.tip.seq, hand.log.at), delay_ms, dealt_in }
+        HandSummary { number: hand.number(), last: (hand.log.tip.seq, hand.log.at), delay_ms, dealt_in }
     }
 
-    fn time_left(&self, now: Now) -> i64 {
-        time_left(now, self.last.1, self.delay_ms)
+    fn remaining_delay(&self, now: Now) -> i64 {
+        remaining_delay(now, self.last.1, self.delay_ms)
     }
 }
 
@@ -72,8 +72,8 @@ impl Backlog {
     /// Whether no hand up to this snapshot can have a delay. The snapshot itself supplies the settings of its last
     /// record.
     fn is_without_delay(&self, table: &CachedTable) -> bool {
-        let is_read = self.epoch == table.epoch && table.tip.seq <= self.read.next();
-        is_read && self.longest_ms == 0 && longest_ms(table) == 0
+        let is_read = self.epoch == table.epoch && table.tip.seq <= self.read_up_to.next();
+        is_read && self.max_delay_ms == 0 && current_max_delay_ms(table) == 0
     }
 
     /// Adds the hidden hands that precede this snapshot's latest hand, and drops the hands that have been released.
@@ -86,56 +86,56 @@ impl Backlog {
         let mut new = Vec::new();
         // A hand cannot end after the next one begins. Use that to correct timestamps from a clock that was ahead.
         let mut next_began = table.latest().map_or(Micros(i64::MAX), |latest| latest.log.began_at);
-        for number in (self.known + 1..=before_latest).rev().take_while(|_| self.longest_ms > 0) {
-            let hand = match state.load_hand_number(table.id, number).await {
+        for number in (self.known_up_to + 1..=before_latest).rev().take_while(|_| self.max_delay_ms > 0) {
+            let hand = match state.load_hand_by_number(table.id, number).await {
                 Err(DealerError::HandArchived { .. }) => break,
                 hand => hand?,
             };
-            let mut summary = Summary::of(hand.get());
+            let mut summary = HandSummary::from_hand(hand.as_borrowed());
             if now.is_in_future(summary.last.1) {
                 summary.last.1 = summary.last.1.min(next_began);
             }
-            if time_left(now, summary.last.1, self.longest_ms) == 0 {
+            if remaining_delay(now, summary.last.1, self.max_delay_ms) == 0 {
                 break;
             }
-            next_began = hand.get().log.began_at.min(summary.last.1);
+            next_began = hand.as_borrowed().log.began_at.min(summary.last.1);
             new.push(summary);
         }
         self.hidden.extend(new.into_iter().rev());
-        self.known = self.known.max(before_latest);
+        self.known_up_to = self.known_up_to.max(before_latest);
         while self.hidden.front().is_some_and(|first| self.is_released(first, now)) {
             self.hidden.pop_front();
         }
         Ok(())
     }
 
-    fn is_released(&self, hand: &Summary, now: Now) -> bool {
-        (hand.number, hand.last.0) <= self.released || hand.time_left(now) == 0
+    fn is_released(&self, hand: &HandSummary, now: Now) -> bool {
+        (hand.number, hand.last.0) <= self.released || hand.remaining_delay(now) == 0
     }
 
     /// Updates `longest_ms` by reading the table's records backwards, until they are too old to matter.
     async fn read_delays(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
-        self.longest_ms = self.longest_ms.max(longest_ms(table));
+        self.max_delay_ms = self.max_delay_ms.max(current_max_delay_ms(table));
         let mut last = table.tip.seq.0.saturating_sub(1);
-        while last > self.read.0 {
-            let after = last.saturating_sub(PAGE).max(self.read.0);
+        while last > self.read_up_to.0 {
+            let after = last.saturating_sub(PAGE_SIZE).max(self.read_up_to.0);
             let limit = u32::try_from(last - after).unwrap_or(u32::MAX);
             let mut is_old = false;
             for stored in state.store.table_records(table.id, Seq(after), limit).await? {
                 let record = TableRecord::decode(&stored.record.bytes).ok();
-                is_old |= record.as_ref().is_some_and(|it| time_left(now, it.origin.at, MAX_DELAY_MS) == 0);
+                is_old |= record.as_ref().is_some_and(|it| remaining_delay(now, it.origin.at, MAX_DELAY_MS) == 0);
                 let delay_ms = record.map_or(MAX_DELAY_MS, |it| it.state.settings.hand.spectator_delay_ms);
-                self.longest_ms = self.longest_ms.max(delay_ms);
+                self.max_delay_ms = self.max_delay_ms.max(delay_ms);
             }
             last = if is_old { 0 } else { after };
         }
-        self.read = self.read.max(table.tip.seq);
+        self.read_up_to = self.read_up_to.max(table.tip.seq);
         Ok(())
     }
 }
 
 /// Returns the spectator delay of the latest hand or of the next hand, whichever is longer.
-fn longest_ms(table: &CachedTable) -> u32 {
+fn current_max_delay_ms(table: &CachedTable) -> u32 {
     table.table.settings().spectator_delay_ms.max(table.table.hand().opening().settings.spectator_delay_ms)
 }
 
@@ -146,17 +146,17 @@ impl State {
         let Ok(mut backlog) = slot.backlog.try_lock() else { return false };
         let is_without_delay = backlog.is_without_delay(table);
         if is_without_delay {
-            backlog.read = backlog.read.max(table.tip.seq);
+            backlog.read_up_to = backlog.read_up_to.max(table.tip.seq);
         }
         is_without_delay
     }
 
     /// Returns the hidden part of this snapshot, or `None` if spectators may see all of it.
-    pub async fn hidden(&self, table: &CachedTable) -> Result<Option<Hidden>, DealerError> {
+    pub async fn hidden_history(&self, table: &CachedTable) -> Result<Option<HiddenHistory>, DealerError> {
         let Some(latest) = table.latest().filter(|_| !self.hides_nothing(table)) else { return Ok(None) };
         let slot = self.cache.slot(table.id);
-        let mut backlog = lock(&slot.backlog).await?;
-        let (now, latest) = (self.present(), Summary::of(latest));
+        let mut backlog = lock_with_timeout(&slot.backlog).await?;
+        let (now, latest) = (self.now_for_comparison(), HandSummary::from_hand(latest));
         backlog.update(self, table, now).await?;
         // The snapshot may be older than the backlog, so ignore any later hands.
         let earlier = backlog.hidden.partition_point(|hand| hand.number < latest.number);
@@ -164,7 +164,7 @@ impl State {
             backlog.released = backlog.released.max((latest.number, latest.last.0));
             return Ok(None);
         }
-        let mut hidden = Hidden { hand: latest.number, chips: table.table.chips().seats };
+        let mut hidden = HiddenHistory { hand: latest.number, chips: table.table.chips().seats };
         // Go from the newest hand to the oldest, and match players by ID, because they may have changed seats.
         for hand in backlog.hidden.range(..earlier).chain([&latest]).rev() {
             hidden.hand = hand.number;
@@ -178,16 +178,16 @@ impl State {
     }
 
     /// Returns the time until all hands before `hand` are released, in microseconds.
-    pub async fn hidden_before(&self, table: &CachedTable, hand: u64) -> Result<i64, DealerError> {
-        if self.hidden(table).await?.is_none_or(|hidden| hidden.hand >= hand) {
+    pub async fn remaining_delay_before(&self, table: &CachedTable, hand: u64) -> Result<i64, DealerError> {
+        if self.hidden_history(table).await?.is_none_or(|hidden| hidden.hand >= hand) {
             return Ok(0);
         }
         let slot = self.cache.slot(table.id);
-        let mut backlog = lock(&slot.backlog).await?;
-        let (now, latest) = (self.present(), table.latest().map(Summary::of));
+        let mut backlog = lock_with_timeout(&slot.backlog).await?;
+        let (now, latest) = (self.now_for_comparison(), table.latest().map(HandSummary::from_hand));
         // Update again, because the cache may have evicted the slot in the meantime.
         backlog.update(self, table, now).await?;
         let earlier = backlog.hidden.iter().chain(&latest).filter(|earlier| earlier.number < hand);
-        Ok(earlier.map(|earlier| earlier.time_left(now)).max().unwrap_or(0))
+        Ok(earlier.map(|earlier| earlier.remaining_delay(now)).max().unwrap_or(0))
     }
 }

@@ -21,7 +21,7 @@ const SLOT_BYTES: usize = 480;
 
 /// The maximum number of running or waiting commands at one table. Eight players and their platform never need this
 /// many. Without the limit, one flooded table could block all others.
-const MAX_COMMANDS: u32 = 64;
+const MAX_COMMANDS_PER_TABLE: u32 = 64;
 
 /// A table's locks and its cached snapshot.
 #[derive(Debug)]
@@ -59,7 +59,7 @@ pub(super) struct LastCheck {
 impl Default for Slot {
     fn default() -> Slot {
         Slot {
-            commands: Quota::new(Crowd::Table, MAX_COMMANDS),
+            commands: Quota::new(Crowd::Table, MAX_COMMANDS_PER_TABLE),
             writer: tokio::sync::Mutex::default(),
             checking: tokio::sync::Mutex::default(),
             reporting: tokio::sync::Mutex::default(),
@@ -81,12 +81,12 @@ impl Slot {
     /// the other, neither is current. In that case this drops the snapshot and returns `false`.
     pub fn publish(&self, after: Arc<CachedTable>) -> bool {
         let mut snapshot = self.snapshot.lock();
-        let (ours, known) = (TablePlace::of(&after), snapshot.latest.as_deref().map(TablePlace::of));
+        let (ours, known) = (TablePlace::at_end_of(&after), snapshot.latest.as_deref().map(TablePlace::at_end_of));
         let has_forked = known.is_some_and(|known| !known.covers(&ours) && !ours.covers(&known));
         if has_forked {
             (snapshot.latest, snapshot.generation) = (None, snapshot.generation + 1);
         } else {
-            snapshot.offer(after);
+            snapshot.replace_unless_older(after);
         }
         !has_forked
     }
@@ -108,14 +108,14 @@ impl Slot {
     pub(super) fn publish_loaded(&self, table: Arc<CachedTable>, generation: u64) {
         let mut snapshot = self.snapshot.lock();
         if snapshot.generation == generation {
-            snapshot.offer(table);
+            snapshot.replace_unless_older(table);
         }
     }
 
-    /// Drops the current snapshot, unless it is newer than `wrong`, which is known to differ from the store.
-    pub(super) fn discard(&self, wrong: &CachedTable) {
+    /// Drops the current snapshot, unless it is newer than `stale`, which is known to differ from the store.
+    pub(super) fn discard(&self, stale: &CachedTable) {
         let mut snapshot = self.snapshot.lock();
-        if snapshot.latest.as_ref().is_some_and(|latest| latest.version() <= wrong.version()) {
+        if snapshot.latest.as_ref().is_some_and(|latest| latest.version() <= stale.version()) {
             snapshot.latest = None;
         }
     }
@@ -134,7 +134,7 @@ impl Slot {
 }
 
 impl Snapshot {
-    fn offer(&mut self, table: Arc<CachedTable>) {
+    fn replace_unless_older(&mut self, table: Arc<CachedTable>) {
         if self.latest.as_ref().is_none_or(|latest| latest.version() <= table.version()) {
             self.latest = Some(table);
         }
@@ -188,7 +188,7 @@ impl TableCache {
         let bytes = SLOT_BYTES + size_of::<CachedTable>();
         entries.slots.put(table, Entry { slot: Arc::clone(&slot), bytes, hand: None });
         entries.bytes += bytes;
-        entries.shrink(self.budget);
+        entries.evict_to_budget(self.budget);
         slot
     }
 
@@ -198,11 +198,11 @@ impl TableCache {
     }
 
     /// Updates the recorded size of a table, and indexes its latest hand. Call this after each load and each new hand.
-    pub fn weigh(&self, table: &CachedTable) {
+    pub fn update_entry(&self, table: &CachedTable) {
         let mut entries = self.entries.lock();
         let entries = &mut *entries;
         let Some(entry) = entries.slots.peek_mut(&table.id) else { return };
-        let bytes = SLOT_BYTES + table.bytes();
+        let bytes = SLOT_BYTES + table.estimated_bytes();
         entries.bytes = entries.bytes - std::mem::replace(&mut entry.bytes, bytes) + bytes;
         let hand = table.latest.as_ref().map(|latest| latest.log.id);
         if let Some(earlier) = std::mem::replace(&mut entry.hand, hand) {
@@ -211,16 +211,16 @@ impl TableCache {
         if let Some(hand) = hand {
             entries.hands.insert(hand, (table.id, table.table.hand().number()));
         }
-        entries.shrink(self.budget);
+        entries.evict_to_budget(self.budget);
     }
 
     /// Returns the table and the number of a hand, if it is the latest hand of a cached table.
-    pub fn locate(&self, hand: HandId) -> Option<(TableId, u64)> {
+    pub fn locate_hand(&self, hand: HandId) -> Option<(TableId, u64)> {
         self.entries.lock().hands.get(&hand).copied()
     }
 
     /// Removes the slot of a table that does not exist, unless a task other than the caller still holds it.
-    pub fn forget(&self, table: TableId) {
+    pub fn remove_unknown_table(&self, table: TableId) {
         let mut entries = self.entries.lock();
         if entries.slots.peek(&table).is_some_and(|entry| Arc::strong_count(&entry.slot) <= 2)
             && let Some(entry) = entries.slots.pop(&table)
@@ -246,7 +246,7 @@ impl Entries {
 
     /// Evicts tables until the cache fits its budget. Slots in use are kept, because a second slot for the same table
     /// would miss the commits made through the first.
-    fn shrink(&mut self, budget: usize) {
+    fn evict_to_budget(&mut self, budget: usize) {
         for _ in 0..self.slots.len() {
             if self.bytes <= budget || self.slots.len() == 1 {
                 return;
@@ -266,7 +266,7 @@ mod tests {
     use super::*;
     use crate::engine::{Chips, Micros, Preset, Settings, Stakes, Table};
 
-    fn loaded() -> Arc<CachedTable> {
+    fn new_cached_table() -> Arc<CachedTable> {
         let chips = |units| Chips::new(units).expect("chips");
         let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
         let settings = Settings::new(stakes, Preset::Pokerstars.rules());
@@ -275,14 +275,14 @@ mod tests {
 
     /// A reader and a command load the table concurrently, and then the command's caller stops waiting.
     #[test]
-    fn no_copy_of_a_snapshot_outlives_a_commit_without_an_outcome() {
-        let (slot, by_command) = (Slot::default(), loaded());
+    fn invalidate_drops_snapshot_and_rejects_earlier_loads() {
+        let (slot, by_command) = (Slot::default(), new_cached_table());
         let generation = slot.generation();
         slot.publish_loaded(Arc::clone(&by_command), generation);
-        slot.publish_loaded(loaded(), generation);
+        slot.publish_loaded(new_cached_table(), generation);
         slot.invalidate(&by_command);
         assert!(slot.latest().is_none(), "the snapshot must be dropped, because the commit may have succeeded");
-        slot.publish_loaded(loaded(), generation);
+        slot.publish_loaded(new_cached_table(), generation);
         assert!(slot.latest().is_none(), "a load that began before the invalidation must not be cached");
     }
 }

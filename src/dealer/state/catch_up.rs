@@ -15,7 +15,7 @@ pub(crate) type CatchUpObserver = Box<dyn Fn(TableCopy) + Send + Sync>;
 impl State {
     /// Reads the table's position in the store. If the hand is open and the store supports it, also reads the hand's
     /// records after this snapshot.
-    pub(super) async fn progress(&self, cached: &CachedTable) -> Result<Option<Progress>, StoreError> {
+    pub(super) async fn read_progress(&self, cached: &CachedTable) -> Result<Option<Progress>, StoreError> {
         let open = cached.latest().filter(|latest| latest.is_open());
         if let Some((reads, hand)) = self.store.parts().catch_up.zip(open) {
             return reads.progress(cached.id, hand.log.id, hand.log.tip.seq).await;
@@ -41,7 +41,7 @@ impl State {
         if log.tip != progress.position.hand || !hand.is_open() {
             return None;
         }
-        let moved_at = self.moved_at(&log, progress.added.idle);
+        let moved_at = self.last_record_time(&log, progress.added.idle);
         let caught_up = CachedTable {
             table: Table::restore(table.state().clone(), *table.chips(), table.next_number() - 1, hand),
             latest: Some(CachedHand { log, moved_at, deck: latest.deck.clone() }),

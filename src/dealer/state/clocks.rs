@@ -20,9 +20,9 @@ impl ActiveClocks {
 
     /// Adds an outage that the table has not copied yet to its settings. A pause is not added, because it is shown only
     /// once the table has recorded it.
-    pub fn show_outage(&self, table: &mut TableState, now: Micros) {
+    pub fn apply_uncopied_outage(&self, table: &mut TableState, now: Micros) {
         let Some(clock) = table.clock_key().and_then(|key| Some(self.0.lock().get(&key)?.clock)) else { return };
-        let (copy, stops) = (table.settings.stops(), clock.beat(now).stops);
+        let (copy, stops) = (table.settings.stops(), clock.after_heartbeat(now).stops);
         if stops.version > copy.version && stops.pause_time.or(copy.pause_time).is_none() {
             table.settings = table.settings.with_stops(stops);
         }

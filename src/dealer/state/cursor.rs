@@ -20,7 +20,7 @@ pub struct TablePlace {
 
 impl TablePlace {
     /// Returns the cursor at the end of this snapshot.
-    pub(crate) fn of(cached: &CachedTable) -> TablePlace {
+    pub(crate) fn at_end_of(cached: &CachedTable) -> TablePlace {
         let latest = cached.latest.as_ref().map(|latest| &latest.log);
         TablePlace {
             table: cached.tip,
@@ -32,8 +32,8 @@ impl TablePlace {
 
     /// Returns the cursor that watchers see for this snapshot. It never points to a quiet record, so watchers do not
     /// notice one.
-    pub(crate) fn public(cached: &CachedTable) -> TablePlace {
-        TablePlace { table: cached.public_tip, ..TablePlace::of(cached) }
+    pub(crate) fn at_public_end_of(cached: &CachedTable) -> TablePlace {
+        TablePlace { table: cached.public_tip, ..TablePlace::at_end_of(cached) }
     }
 
     /// Whether this cursor is at or past `other`, in both the table's records and its hands.

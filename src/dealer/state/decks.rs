@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::State;
-use super::table::{CachedTable, HandAt};
+use super::table::{BorrowedHand, CachedTable};
 use crate::dealer::error::DealerError;
 use crate::engine::{Deck, DeckBond, DeckOrigin};
 use crate::fairness::{self, DeckSecret, HandRef, SaltedDeck, SaltsKey, Seed};
@@ -54,9 +54,10 @@ impl State {
         let scripted = match (&self.decks, &self.scripts) {
             (Decks::OsEntropy, None) => None,
             (Decks::OsEntropy, Some(scripts)) => scripts.next_deck(table)?,
-            (Decks::Scripted(decks), _) => {
-                Some(decks(table.id, hand).ok_or_else(|| unreadable(hand, "the script has no deck for this hand"))?)
-            }
+            (Decks::Scripted(decks), _) => Some(
+                decks(table.id, hand)
+                    .ok_or_else(|| deck_unreadable_error(hand, "the script has no deck for this hand"))?,
+            ),
         };
         Ok(match scripted {
             None => (DeckSecret::Seed(Seed::new(self.world.random::<32>()?)), DeckOrigin::OsEntropy),
@@ -76,7 +77,7 @@ impl State {
     }
 
     /// Returns the deck of a hand, loading it on first use.
-    pub async fn deck_of(&self, hand: HandAt<'_>) -> Result<SaltedDeck, DealerError> {
+    pub async fn deck_of(&self, hand: BorrowedHand<'_>) -> Result<SaltedDeck, DealerError> {
         if let Some(deck) = hand.deck.get() {
             return Ok(deck.clone());
         }
@@ -85,28 +86,28 @@ impl State {
     }
 
     /// Loads a hand's secret and its deck. Fails if the deck does not match the commitment in the hand's record.
-    pub async fn load_deck(&self, hand: HandAt<'_>) -> Result<(DeckSecret, SaltedDeck), DealerError> {
+    pub async fn load_deck(&self, hand: BorrowedHand<'_>) -> Result<(DeckSecret, SaltedDeck), DealerError> {
         let (id, number) = (hand.log.id, hand.number());
         let Some(stored) = self.store.deck(id).await? else {
-            return Err(match months::check_hand(&*self.store, id).await {
-                Err(StoreError::Corrupt(why)) => unreadable(number, &why),
-                _ => unreadable(number, "it is not in the database"),
+            return Err(match months::check_hand_month(&*self.store, id).await {
+                Err(StoreError::Corrupt(why)) => deck_unreadable_error(number, &why),
+                _ => deck_unreadable_error(number, "it is not in the database"),
             });
         };
         let secret = self.keys.open(id.0, number, &stored.sealed);
-        let secret = secret.map_err(|why| unreadable(number, &why.to_string()))?;
+        let secret = secret.map_err(|why| deck_unreadable_error(number, &why.to_string()))?;
         let deck = secret.dealt();
         if deck.commit(HandRef(id.0)).root().0 != hand.opening().bond.root {
-            return Err(unreadable(number, "it does not match the commitment in the record"));
+            return Err(deck_unreadable_error(number, "it does not match the commitment in the record"));
         }
         let is_scripted = hand.opening().bond.origin == DeckOrigin::Scripted;
         if matches!(secret, DeckSecret::Script { .. }) != is_scripted {
-            return Err(unreadable(number, "its origin (shuffled or scripted) does not match the record"));
+            return Err(deck_unreadable_error(number, "its origin (shuffled or scripted) does not match the record"));
         }
         Ok((secret, deck))
     }
 }
 
-fn unreadable(hand: u64, why: &str) -> DealerError {
+fn deck_unreadable_error(hand: u64, why: &str) -> DealerError {
     DealerError::DeckUnreadable { hand, why: why.to_owned() }
 }

@@ -7,7 +7,7 @@ use super::State;
 use super::cache::Slot;
 use super::table::{CachedHand, CachedTable, LoadedHand};
 use crate::dealer::error::DealerError;
-use crate::dealer::limits::lock;
+use crate::dealer::limits::lock_with_timeout;
 use crate::engine::{Hand, Table};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Micros, Sealed};
@@ -16,26 +16,26 @@ use crate::store::{LatestHand, StoredHand, StoredTable, months};
 use crate::telemetry;
 
 /// The maximum number of attempts to load a table that keeps changing between reads.
-const MAX_READS: u32 = 10;
+const MAX_LOAD_ATTEMPTS: u32 = 10;
 
 impl State {
     /// Returns the table as it is currently stored. Readers use this snapshot, and no rejection is based on an older
     /// one. It never waits for a command on the table, and no command waits for it.
     pub async fn snapshot(&self, table: TableId) -> Result<Arc<CachedTable>, DealerError> {
         telemetry::describe_call(|call| call.table = Some(table.0));
-        self.snapshot_in(table, &self.cache.slot(table)).await
+        self.snapshot_from_slot(table, &self.cache.slot(table)).await
     }
 
     /// Like `snapshot`, for a caller that already has the slot. Callers that arrive during a check share the next
     /// check.
-    pub async fn snapshot_in(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
+    pub async fn snapshot_from_slot(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
         if !self.store.is_shared()
             && let Some(latest) = slot.latest()
         {
             return Ok(latest);
         }
         let arrived = slot.checks_begun();
-        let mut last = lock(&slot.checking).await?;
+        let mut last = lock_with_timeout(&slot.checking).await?;
         if last.number > arrived {
             if let Some(outage) = &last.outage {
                 return Err((**outage).clone().into());
@@ -45,7 +45,7 @@ impl State {
             }
         }
         let number = slot.begin_check();
-        let checked = self.check(table, slot).await;
+        let checked = self.refresh_snapshot(table, slot).await;
         last.number = number;
         last.outage = match &checked {
             Err(DealerError::Store(error)) if error.is_outage() => Some(Box::new(error.clone())),
@@ -56,7 +56,7 @@ impl State {
 
     /// Returns the snapshot of a hand's table, if the hand is in the cache and is still that table's latest.
     pub async fn snapshot_with_hand(&self, hand: HandId) -> Result<Option<Arc<CachedTable>>, DealerError> {
-        let Some((table, _)) = self.cache.locate(hand) else { return Ok(None) };
+        let Some((table, _)) = self.cache.locate_hand(hand) else { return Ok(None) };
         let cached = self.snapshot(table).await?;
         let is_latest = cached.latest().is_some_and(|latest| latest.log.id == hand);
         Ok(is_latest.then_some(cached))
@@ -64,10 +64,10 @@ impl State {
 
     /// Compares the snapshot with the store, and refreshes it if another process has changed the table. After a
     /// failover the store may also be behind the snapshot, in which case the lost changes are discarded.
-    async fn check(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
+    async fn refresh_snapshot(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
         let generation = slot.generation();
-        let Some(cached) = slot.latest() else { return self.load_into(table, slot).await };
-        let progress = self.progress(&cached).await?;
+        let Some(cached) = slot.latest() else { return self.load_into_slot(table, slot).await };
+        let progress = self.read_progress(&cached).await?;
         if progress.as_ref().is_some_and(|progress| progress.position == cached.position()) {
             return Ok(cached);
         }
@@ -76,9 +76,9 @@ impl State {
         // not find the old one.
         slot.discard(&cached);
         if let Some(caught_up) = caught_up {
-            return Ok(self.publish(caught_up, slot, generation));
+            return Ok(self.cache_table(caught_up, slot, generation));
         }
-        let loaded = self.load_into(table, slot).await?;
+        let loaded = self.load_into_slot(table, slot).await?;
         // If another dealer has only continued the same hand, reuse the deck that is already loaded.
         if let (Some(old), Some(new)) = (&cached.latest, &loaded.latest)
             && old.log.id == new.log.id
@@ -90,20 +90,20 @@ impl State {
     }
 
     /// Loads a table from the store, and caches it.
-    pub async fn load_into(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
+    pub async fn load_into_slot(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
         let generation = slot.generation();
         let loaded = self.load_table(table).await;
         if matches!(loaded, Err(DealerError::TableUnknown(_))) {
-            self.cache.forget(table);
+            self.cache.remove_unknown_table(table);
         }
-        Ok(self.publish(loaded?, slot, generation))
+        Ok(self.cache_table(loaded?, slot, generation))
     }
 
     /// Caches a table. `generation` is the slot's generation from before the store was read.
-    fn publish(&self, table: CachedTable, slot: &Slot, generation: u64) -> Arc<CachedTable> {
+    fn cache_table(&self, table: CachedTable, slot: &Slot, generation: u64) -> Arc<CachedTable> {
         let cached = Arc::new(table);
         slot.publish_loaded(Arc::clone(&cached), generation);
-        self.cache.weigh(&cached);
+        self.cache.update_entry(&cached);
         cached
     }
 
@@ -112,7 +112,7 @@ impl State {
     /// and latest hand.
     async fn load_table(&self, table: TableId) -> Result<CachedTable, DealerError> {
         let mut suspected = None;
-        for _ in 0..MAX_READS {
+        for _ in 0..MAX_LOAD_ATTEMPTS {
             let stored = self.store.table(table).await?.ok_or(DealerError::TableUnknown(table))?;
             let read = (stored.epoch, stored.latest);
             if let Some((_, why)) = suspected.filter(|(before, _)| *before == read) {
@@ -122,7 +122,7 @@ impl State {
                 Some(latest) => self.store.hand(latest.id).await?,
                 None => StoredHand::default(),
             };
-            let why = match self.restore(&stored, &hand).await {
+            let why = match self.restore_table(&stored, &hand).await {
                 Ok(Some(cached)) => return Ok(cached),
                 Ok(None) => format!("the latest hand of table {table} has ended, but the table marks it as open"),
                 Err(DealerError::Corrupt(why)) => why,
@@ -134,11 +134,15 @@ impl State {
     }
 
     /// Builds a table from its rows. Returns `None` if its hand ended between the two reads.
-    pub async fn restore(&self, stored: &StoredTable, hand: &StoredHand) -> Result<Option<CachedTable>, DealerError> {
+    pub async fn restore_table(
+        &self,
+        stored: &StoredTable,
+        hand: &StoredHand,
+    ) -> Result<Option<CachedTable>, DealerError> {
         let table = stored.id;
         let damaged = |why: &str| DealerError::Corrupt(format!("table {table}: {why}"));
         let record = PlayedTable::read(table, &stored.record, stored.previous);
-        let record = record.map_err(|why| DealerError::bad_table(table, &why))?;
+        let record = record.map_err(|why| DealerError::from_table_error(table, &why))?;
         let players = record.state.seats.iter().map(|(_, occupant)| occupant.as_ref().map(|it| &it.player));
         if !players.eq(stored.players.iter().map(|(_, player)| player.as_ref())) {
             return Err(damaged("its stored players do not match its last record"));
@@ -156,7 +160,7 @@ impl State {
             _ => (Hand::default(), None),
         };
         let tip = stored.record.tip();
-        let public_tip = if record.event.is_quiet() { Box::pin(self.public_tip(table, tip)).await? } else { tip };
+        let public_tip = if record.event.is_quiet() { Box::pin(self.find_public_tip(table, tip)).await? } else { tip };
         Ok(Some(CachedTable {
             id: table,
             table: Table::restore(record.state, stored.chips, stored.hands, hand),
@@ -171,7 +175,7 @@ impl State {
     }
 
     /// Loads a hand by its table and number.
-    pub async fn load_hand_number(&self, table: TableId, number: u64) -> Result<LoadedHand, DealerError> {
+    pub async fn load_hand_by_number(&self, table: TableId, number: u64) -> Result<LoadedHand, DealerError> {
         let id = self.store.hand_id(table, number).await?.ok_or(DealerError::HandArchived { table, hand: number })?;
         let loaded = self.load_hand(id).await?;
         if (loaded.table, loaded.hand.number()) != (table, number) {
@@ -183,30 +187,31 @@ impl State {
     }
 
     /// Reads the records of a hand. The result has at least one record.
-    pub async fn stored_hand(&self, id: HandId) -> Result<StoredHand, DealerError> {
+    pub async fn read_hand_records(&self, id: HandId) -> Result<StoredHand, DealerError> {
         months::find_hand(&*self.store, id).await?.ok_or(DealerError::HandUnknown(id))
     }
 
     /// Loads a hand by its ID.
     pub async fn load_hand(&self, id: HandId) -> Result<LoadedHand, DealerError> {
-        let stored = self.stored_hand(id).await?;
+        let stored = self.read_hand_records(id).await?;
         self.replay_hand(id, &stored.records, stored.idle)
     }
 
     /// Builds a hand from records that were just read. `idle` is the age of the last one.
     pub fn replay_hand(&self, id: HandId, records: &[Sealed], idle: Duration) -> Result<LoadedHand, DealerError> {
-        let played = PlayedHand::replay(id, records).map_err(|why| DealerError::bad_hand(id, &why))?;
-        Ok(self.loaded_hand(played, idle))
+        let played = PlayedHand::replay(id, records).map_err(|why| DealerError::from_hand_error(id, &why))?;
+        Ok(self.wrap_replayed_hand(played, idle))
     }
 
     /// Wraps a hand that has already been replayed. `idle` is the age of its last record.
-    pub fn loaded_hand(&self, played: PlayedHand, idle: Duration) -> LoadedHand {
-        let cached = CachedHand { moved_at: self.moved_at(&played.log, idle), log: played.log, deck: OnceLock::new() };
+    pub fn wrap_replayed_hand(&self, played: PlayedHand, idle: Duration) -> LoadedHand {
+        let cached =
+            CachedHand { moved_at: self.last_record_time(&played.log, idle), log: played.log, deck: OnceLock::new() };
         LoadedHand { table: played.start.table, hand: played.hand, cached }
     }
 
     /// Returns the time of a hand's last record on this dealer's clock, given that it was stored `idle` ago.
-    pub(super) fn moved_at(&self, log: &HandLog, idle: Duration) -> Micros {
+    pub(super) fn last_record_time(&self, log: &HandLog, idle: Duration) -> Micros {
         let stored_at = Micros(self.now().0.saturating_sub(i64::try_from(idle.as_micros()).unwrap_or(i64::MAX)));
         // Never go below the recorded time, so that no timer fires early even if the clock jumped before the commit.
         stored_at.max(log.at)

@@ -6,34 +6,34 @@ mod catch_up;
 mod clocks;
 mod cursor;
 mod decks;
-mod due;
-mod fair_time;
 mod load;
 mod outages;
-mod past;
+mod past_table;
 mod records;
+mod schedule;
 mod scripts;
 mod table;
 mod time;
 mod timers;
+mod turn_fairness;
 mod upgrade;
 
 use std::sync::{Arc, OnceLock};
 
-pub(super) use backlog::{Hidden, MAX_DELAY_MS, time_left};
+pub(super) use backlog::{HiddenHistory, MAX_DELAY_MS, remaining_delay};
 pub use cache::CacheSize;
 pub(super) use cache::Slot;
 pub use catch_up::TableCopy;
 pub use cursor::TablePlace;
 pub(super) use decks::NextDeck;
 pub use decks::{Decks, ScriptedDecks};
-pub(super) use due::Task;
-pub(super) use fair_time::{Chance, MAX_LAG, MAX_STALL, Queued};
 pub(super) use outages::Outages;
+pub(super) use schedule::Task;
 pub(crate) use scripts::Script;
 pub(super) use scripts::Scripts;
-pub(super) use table::{CachedHand, CachedTable, HandAt, LoadedHand};
+pub(super) use table::{BorrowedHand, CachedHand, CachedTable, LoadedHand};
 pub(super) use timers::Timer;
+pub(super) use turn_fairness::{MAX_LAG, MAX_STALL, QueueWait, TurnFairness};
 
 use super::limits::{Limits, Permits};
 use crate::fairness::SealingKeys;
@@ -56,7 +56,7 @@ pub(super) struct State {
     /// A hook that only the simulation test sets.
     pub catch_up_observer: OnceLock<catch_up::CatchUpObserver>,
     decks: Decks,
-    readings: time::Readings,
+    clock_readings: time::ClockReadings,
     upgrade: upgrade::Upgrade,
 }
 
@@ -74,12 +74,12 @@ impl State {
             scripts: None,
             catch_up_observer: OnceLock::new(),
             decks,
-            readings: time::Readings::default(),
+            clock_readings: time::ClockReadings::default(),
             upgrade: upgrade::Upgrade::default(),
         }
     }
 
-    pub fn staff(&self) -> Result<&dyn StaffStore, StoreError> {
+    pub fn staff_store(&self) -> Result<&dyn StaffStore, StoreError> {
         self.store
             .parts()
             .staff
@@ -88,8 +88,8 @@ impl State {
 
     /// Returns the newest record of each of a player's open cases, newest first.
     pub async fn open_cases(&self, player: &str) -> Result<Vec<StaffRecord>, StoreError> {
-        let mut cases = self.staff()?.staff_records(StaffQuery::Cases(player), u32::MAX).await?;
-        cases.retain(|case| case.request.kind.suspends());
+        let mut cases = self.staff_store()?.staff_records(StaffQuery::Cases(player), u32::MAX).await?;
+        cases.retain(|case| case.request.kind.is_suspension());
         Ok(cases)
     }
 }

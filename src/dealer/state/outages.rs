@@ -6,14 +6,14 @@ use lru::LruCache;
 use parking_lot::Mutex;
 
 use super::State;
-use super::fair_time::{Chance, Facts, MAX_LAG, Queued, chance};
 use super::table::CachedTable;
+use super::turn_fairness::{FairnessInputs, MAX_LAG, QueueWait, TurnFairness, assess_fairness};
 use crate::dealer::error::DealerError;
 use crate::engine::{Hand, PlayerId};
 use crate::ledger::TableId;
 use crate::record::Micros;
 
-const MAX_HINDRANCES: usize = 100_000;
+const MAX_TRACKED_DELAYS: usize = 100_000;
 
 #[derive(Debug)]
 pub(crate) struct Outages {
@@ -21,13 +21,13 @@ pub(crate) struct Outages {
     last_tick: AtomicI64,
     /// When each player was last delayed, because the dealer was too busy to accept their action or slow to start their
     /// turn.
-    hindrances: Mutex<LruCache<(TableId, PlayerId), Micros>>,
+    delays: Mutex<LruCache<(TableId, PlayerId), Micros>>,
 }
 
 impl Default for Outages {
     fn default() -> Outages {
-        let hindrances = Mutex::new(LruCache::unbounded());
-        Outages { latest: AtomicI64::new(i64::MIN), last_tick: AtomicI64::new(i64::MIN), hindrances }
+        let delays = Mutex::new(LruCache::unbounded());
+        Outages { latest: AtomicI64::new(i64::MIN), last_tick: AtomicI64::new(i64::MIN), delays }
     }
 }
 
@@ -39,17 +39,17 @@ impl Outages {
         self.latest.fetch_max(now.0, Ordering::Relaxed);
     }
 
-    pub fn record_hindrance(&self, table: TableId, player: &PlayerId, at: Micros) {
-        let mut hindrances = self.hindrances.lock();
-        hindrances.put((table, player.clone()), at);
-        if hindrances.len() > MAX_HINDRANCES {
-            hindrances.pop_lru();
+    pub fn record_delay(&self, table: TableId, player: &PlayerId, at: Micros) {
+        let mut delays = self.delays.lock();
+        delays.put((table, player.clone()), at);
+        if delays.len() > MAX_TRACKED_DELAYS {
+            delays.pop_lru();
         }
     }
 
-    fn last_hindrance(&self, table: TableId, hand: &Hand) -> Option<Micros> {
+    fn last_delay(&self, table: TableId, hand: &Hand) -> Option<Micros> {
         let player = hand.player_id(hand.waits_for()?)?;
-        self.hindrances.lock().peek(&(table, player.clone())).copied()
+        self.delays.lock().peek(&(table, player.clone())).copied()
     }
 
     /// Records an outage if the last tick is too far from `now`. That means that the process was paused or has just
@@ -71,14 +71,14 @@ impl State {
     }
 
     /// Decides whether the player to act has had a fair chance up to `now`. A turn without a clock is always fair.
-    pub fn chance(&self, table: &CachedTable, now: Micros, queued: Queued) -> Chance {
-        let (Some(hand), Some(clock)) = (table.latest(), table.turn_clock(now)) else { return Chance::Fair };
-        chance(&Facts {
+    pub fn turn_fairness(&self, table: &CachedTable, now: Micros, queued: QueueWait) -> TurnFairness {
+        let (Some(hand), Some(clock)) = (table.latest(), table.turn_clock(now)) else { return TurnFairness::Fair };
+        assess_fairness(&FairnessInputs {
             turn_began: hand.moved_at,
             deadline: clock.deadline,
             was_restarted: hand.log.acted < hand.log.tip.seq,
             last_outage: Micros(self.outages.latest.load(Ordering::Relaxed)),
-            last_hindrance: self.outages.last_hindrance(table.id, &hand).unwrap_or(Micros(i64::MIN)),
+            last_delay: self.outages.last_delay(table.id, &hand).unwrap_or(Micros(i64::MIN)),
             database_started: Micros(table.epoch.0),
             queued,
             now,

@@ -11,7 +11,7 @@ use crate::record::{HandStart, Micros, Sealed, TableRecord, Tip};
 use crate::replay::{PlayedHand, PlayedTable, Wrong};
 
 /// The number of table records to read per page.
-const PAGE: u32 = 500;
+const PAGE_SIZE: u32 = 500;
 
 /// A hand, with its events after a cursor.
 pub(crate) struct HandTail {
@@ -36,13 +36,13 @@ impl State {
         let id = id.ok_or(DealerError::HandArchived { table, hand: number })?;
         let records = self.store.hand(id).await?.records;
         let first = records.first().ok_or(DealerError::HandArchived { table, hand: number })?;
-        let (played, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::bad_hand(id, &why))?;
+        let (played, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::from_hand_error(id, &why))?;
         Ok(Some((id, played.start)))
     }
 
     /// Reads the table events between `after` and `until`, and returns them with the last of those records that is not
     /// quiet. Stops before the first record whose timestamp fails `wanted`.
-    pub async fn table_events(
+    pub async fn read_table_events(
         &self,
         table: TableId,
         after: Tip,
@@ -53,7 +53,7 @@ impl State {
         let mut before = None;
         // A page that has only quiet records does not advance the cursor, so read the next page too.
         while tip == after && read.seq < until {
-            let page = self.store.table_records(table, read.seq, PAGE).await?;
+            let page = self.store.table_records(table, read.seq, PAGE_SIZE).await?;
             if page.is_empty() {
                 break;
             }
@@ -68,7 +68,7 @@ impl State {
                 }
                 if before.is_none() && matches!(record.event, TableEvent::SeatLeft { .. }) {
                     // Load the previous state, because only that has the name of the player who left.
-                    before = self.state_at(table, read.seq).await?;
+                    before = self.read_table_state_at(table, read.seq).await?;
                 }
                 read = stored.record.tip();
                 if !record.event.is_quiet() {
@@ -82,14 +82,14 @@ impl State {
     }
 
     /// Reads the seats and settings of a table as of record `seq`.
-    async fn state_at(&self, table: TableId, seq: Seq) -> Result<Option<TableState>, DealerError> {
+    async fn read_table_state_at(&self, table: TableId, seq: Seq) -> Result<Option<TableState>, DealerError> {
         let page = self.store.table_records(table, Seq(seq.0.saturating_sub(1)), 1).await?;
         Ok(page.first().map(|stored| TableRecord::decode(&stored.record.bytes)).transpose()?.map(|record| record.state))
     }
 
     /// Finds the table's last record at or before `tip` that is not quiet.
-    pub async fn public_tip(&self, table: TableId, tip: Tip) -> Result<Tip, DealerError> {
-        let is_quiet = |sealed: &Sealed| TableRecord::decode(&sealed.bytes).is_ok_and(|it| it.event.is_quiet());
+    pub async fn find_public_tip(&self, table: TableId, tip: Tip) -> Result<Tip, DealerError> {
+        let is_quiet = |sealed: &Sealed| TableRecord::decode(&sealed.bytes).is_ok_and(|record| record.event.is_quiet());
         // Quiet records are rare, so the first page is short.
         let (mut last, mut limit) = (tip.seq, 4);
         while last > Seq(0) {
@@ -99,7 +99,7 @@ impl State {
             if let Some(public) = newest_first.find(|sealed| sealed.seq <= last && !is_quiet(sealed)) {
                 return Ok(public.tip());
             }
-            (last, limit) = (after, PAGE);
+            (last, limit) = (after, PAGE_SIZE);
         }
         Ok(tip)
     }
@@ -107,20 +107,20 @@ impl State {
     /// Loads the hand at cursor `from`, with its events from there to `end`. A resume token can be forged, so this
     /// checks that the hand belongs to that table and position. Otherwise a player seated at one table could see the
     /// hands of all others without their `spectator_delay`.
-    pub async fn hand_from(
+    pub async fn load_hand_tail_at_cursor(
         &self,
         table: TableId,
         from: &TablePlace,
         end: &TablePlace,
     ) -> Result<HandTail, DealerError> {
-        let tail = self.hand_tail(from.hand.ok_or(DealerError::PlaceUnknown)?, from.hand_tip, end).await?;
-        let hand = tail.hand.get();
+        let tail = self.load_hand_tail(from.hand.ok_or(DealerError::PlaceUnknown)?, from.hand_tip, end).await?;
+        let hand = tail.hand.as_borrowed();
         if hand.table == table && hand.number() == from.hands { Ok(tail) } else { Err(DealerError::PlaceUnknown) }
     }
 
     /// Loads a hand, with its events after the record `after`. Records beyond `end` are omitted.
-    pub async fn hand_tail(&self, id: HandId, after: Tip, end: &TablePlace) -> Result<HandTail, DealerError> {
-        let unreadable = |why: Wrong| DealerError::bad_hand(id, &why);
+    pub async fn load_hand_tail(&self, id: HandId, after: Tip, end: &TablePlace) -> Result<HandTail, DealerError> {
+        let unreadable = |why: Wrong| DealerError::from_hand_error(id, &why);
         let damaged = |why| DealerError::Corrupt(format!("hand {id}: {why}"));
         let stored = self.store.hand(id).await?;
         let last = if end.hand == Some(id) { end.hand_tip.seq } else { Seq(u64::MAX) };
@@ -144,6 +144,6 @@ impl State {
             return Err(DealerError::PlaceUnknown);
         }
         let tip = played.log.tip;
-        Ok(HandTail { hand: self.loaded_hand(played, stored.idle), tip, events })
+        Ok(HandTail { hand: self.wrap_replayed_hand(played, stored.idle), tip, events })
     }
 }

@@ -29,12 +29,15 @@ impl Scripts {
         check_no_cut(&cached.table)?;
         let seat_count = cached.table.state().settings.seat_count;
         if let Some(seat) = script.seats.iter().find(|seat| seat.number() > seat_count) {
-            return Err(invalid("seats", format!("seats from 1 to {seat_count} at this table, not seat {seat}")));
+            return Err(invalid_field_error(
+                "seats",
+                format!("seats from 1 to {seat_count} at this table, not seat {seat}"),
+            ));
         }
         let mut scripts = self.0.lock();
         if scripts.len() >= MAX_SCRIPTS && !scripts.contains_key(&(cached.id, hand)) {
             let expected = format!("at most {MAX_SCRIPTS} pending scripted hands: deal some, or close their tables");
-            return Err(invalid("hand_number", expected));
+            return Err(invalid_field_error("hand_number", expected));
         }
         scripts.insert((cached.id, hand), script);
         Ok(())
@@ -48,7 +51,7 @@ impl Scripts {
         check_no_cut(&cached.table)?;
         let ready = cached.table.ready_seats();
         if ready != script.seats {
-            let [wanted, ready] = [script.seats, ready].map(|seats| seats.in_words().unwrap_or_default());
+            let [wanted, ready] = [script.seats, ready].map(|seats| seats.describe().unwrap_or_default());
             return Err(DealerError::ScriptMismatch(format!(
                 "the script of hand {hand} is for {wanted}, but {ready} would be dealt in: change the seats or the \
                  script"
@@ -72,7 +75,7 @@ fn check_no_cut(table: &Table) -> Result<(), DealerError> {
     Err(DealerError::ScriptMismatch(message.to_owned()))
 }
 
-fn invalid(field: &str, expected: String) -> DealerError {
+fn invalid_field_error(field: &str, expected: String) -> DealerError {
     DealerError::Invalid(InvalidFields { fields: vec![(field.to_owned(), expected)] })
 }
 
@@ -81,7 +84,7 @@ mod tests {
     use super::*;
     use crate::engine::{Chips, Hand, Micros, Preset, Settings, Stakes, TableChips, TableState};
 
-    fn table(id: u8, hands: u64, closed: bool) -> CachedTable {
+    fn new_cached_table(id: u8, hands: u64, closed: bool) -> CachedTable {
         let chips = |units| Chips::new(units).expect("chips");
         let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
         let state = TableState::new(Settings::new(stakes, Preset::Pokerstars.rules()).into(), Micros(0));
@@ -90,15 +93,15 @@ mod tests {
     }
 
     #[test]
-    fn only_scripts_that_can_still_be_dealt_count_towards_the_limit() {
+    fn pruned_scripts_do_not_count_towards_limit() {
         let (scripts, deck) = (Scripts::default(), Deck::starting_with(&[]).expect("a deck"));
         let script = Script { seats: SeatSet::EMPTY, deck };
-        let accepts = |id, hand| scripts.set(&table(id, 0, false), hand, script.clone()).is_ok();
+        let accepts = |id, hand| scripts.set(&new_cached_table(id, 0, false), hand, script.clone()).is_ok();
         assert!((1..).take(MAX_SCRIPTS).all(|hand| accepts(1, hand)));
         assert!(accepts(1, 1) && !accepts(2, 1), "at the limit, only a replacement is accepted");
-        scripts.prune(&table(1, 1, false));
+        scripts.prune(&new_cached_table(1, 1, false));
         assert!(accepts(2, 1) && !accepts(2, 2), "a deal makes room for one more script");
-        scripts.prune(&table(1, 1, true));
+        scripts.prune(&new_cached_table(1, 1, true));
         assert_eq!(scripts.0.lock().len(), 1);
     }
 }

@@ -59,8 +59,13 @@ impl CachedHand {
         CachedHand { log: HandLog::new(id), moved_at: Micros(0), deck: deck.into() }
     }
 
-    fn at<'a>(&'a self, table: TableId, hand: &'a Hand, latest_of: Option<&'a CachedTable>) -> HandAt<'a> {
-        HandAt { table, hand, log: &self.log, moved_at: self.moved_at, deck: &self.deck, latest_of }
+    fn borrow_with<'a>(
+        &'a self,
+        table: TableId,
+        hand: &'a Hand,
+        latest_of: Option<&'a CachedTable>,
+    ) -> BorrowedHand<'a> {
+        BorrowedHand { table, hand, log: &self.log, moved_at: self.moved_at, deck: &self.deck, latest_of }
     }
 }
 
@@ -72,14 +77,14 @@ pub(crate) struct LoadedHand {
 }
 
 impl LoadedHand {
-    pub fn get(&self) -> HandAt<'_> {
-        self.cached.at(self.table, &self.hand, None)
+    pub fn as_borrowed(&self) -> BorrowedHand<'_> {
+        self.cached.borrow_with(self.table, &self.hand, None)
     }
 }
 
 /// A borrowed hand: the latest one of a [`CachedTable`], or a [`LoadedHand`].
 #[derive(Clone, Copy)]
-pub(crate) struct HandAt<'a> {
+pub(crate) struct BorrowedHand<'a> {
     pub table: TableId,
     hand: &'a Hand,
     pub log: &'a HandLog,
@@ -89,7 +94,7 @@ pub(crate) struct HandAt<'a> {
     pub latest_of: Option<&'a CachedTable>,
 }
 
-impl Deref for HandAt<'_> {
+impl Deref for BorrowedHand<'_> {
     type Target = Hand;
 
     fn deref(&self) -> &Hand {
@@ -97,7 +102,7 @@ impl Deref for HandAt<'_> {
     }
 }
 
-impl HandAt<'_> {
+impl BorrowedHand<'_> {
     /// Returns when the dealer will settle the hand automatically, unless a caller settles it first.
     pub fn settles_at(&self) -> Option<Micros> {
         let wait = i64::from(self.opening().settings.settle_after_ms) * 1000;
@@ -142,8 +147,8 @@ impl CachedTable {
     }
 
     /// The latest hand.
-    pub fn latest(&self) -> Option<HandAt<'_>> {
-        Some(self.latest.as_ref()?.at(self.id, self.table.hand(), Some(self)))
+    pub fn latest(&self) -> Option<BorrowedHand<'_>> {
+        Some(self.latest.as_ref()?.borrow_with(self.id, self.table.hand(), Some(self)))
     }
 
     /// Returns the position that the store must report if this copy is current.
@@ -160,7 +165,7 @@ impl CachedTable {
     }
 
     /// Estimates the memory that the table uses. The result is inexact, because player names can be shared.
-    pub fn bytes(&self) -> usize {
+    pub fn estimated_bytes(&self) -> usize {
         let hand = self.table.hand();
         let key = |key: Option<&CardKey>| key.map_or(0, |key| size_of_val(key.bytes()) + 16);
         let name = |occupant: &Occupant| occupant.player.as_str().len() + 32 + key(occupant.card_key.as_ref());

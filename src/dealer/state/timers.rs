@@ -7,8 +7,8 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::cursor::TablePlace;
-use super::fair_time::{MAX_LAG, MAX_STALL, Queued};
 use super::table::CachedTable;
+use super::turn_fairness::{MAX_LAG, MAX_STALL, QueueWait};
 use crate::ledger::TableId;
 use crate::record::Micros;
 
@@ -28,7 +28,7 @@ pub(crate) struct Timer {
     /// The time of the last poll of the queue before this timer was set. It can be later than `at`.
     set_at: Micros,
     /// The period that the timer spent waiting in the queue. Only `take_due` sets this.
-    pub queued: Queued,
+    pub queued: QueueWait,
 }
 
 /// The timers of all tables whose latest change was made by this dealer.
@@ -61,13 +61,13 @@ impl Queue {
     fn set(&mut self, table: TableId, at: Micros, cursor: Option<TablePlace>, failures: u32) -> bool {
         // If the deadline is unchanged, keep `set_at`. Otherwise any table change would restart a late player's clock.
         let set_at = self.remove(table).filter(|old| old.at == at).map_or(self.polled_at, |old| old.set_at);
-        self.by_table.insert(table, Timer { at, cursor, failures, set_at, queued: Queued::default() });
+        self.by_table.insert(table, Timer { at, cursor, failures, set_at, queued: QueueWait::default() });
         self.by_time.insert((at, table));
         self.by_time.first() == Some(&(at, table))
     }
 
-    fn queued(&self, timer: &Timer) -> Queued {
-        Queued { from: timer.at.max(timer.set_at).max(self.moving_since), until: self.polled_at }
+    fn queue_wait(&self, timer: &Timer) -> QueueWait {
+        QueueWait { from: timer.at.max(timer.set_at).max(self.moving_since), until: self.polled_at }
     }
 
     /// Detects a long pause since the last poll, and makes all timers due if the clock was set back. Small backward
@@ -87,11 +87,11 @@ impl Queue {
 
 impl Timers {
     /// Sets or removes the timer of a table after a commit.
-    pub fn renew(&self, before: &CachedTable, after: &CachedTable) {
-        match after.duty() {
-            Some(duty) => self.set(after.id, duty.at, Some(TablePlace::of(after))),
+    pub fn update_after_commit(&self, before: &CachedTable, after: &CachedTable) {
+        match after.next_task() {
+            Some(scheduled) => self.set(after.id, scheduled.at, Some(TablePlace::at_end_of(after))),
             // Most tables have no timer, and need no lock here.
-            None if before.duty().is_none() => {}
+            None if before.next_task().is_none() => {}
             None => drop(self.queue.lock().remove(after.id)),
         }
     }
@@ -120,7 +120,7 @@ impl Timers {
     }
 
     /// Schedules a retry, unless the table already has a new timer. Transient failures do not increase the backoff.
-    pub fn retry(&self, table: TableId, now: Micros, failed: Timer, is_transient: bool) {
+    pub fn schedule_retry(&self, table: TableId, now: Micros, failed: Timer, is_transient: bool) {
         let mut queue = self.queue.lock();
         if !queue.by_table.contains_key(&table) {
             let failures = if is_transient { 0 } else { failed.failures + 1 };
@@ -136,8 +136,8 @@ impl Timers {
     }
 
     /// Whether the table has a timer that applies to this snapshot.
-    pub fn covers(&self, table: &CachedTable) -> bool {
-        let is_current = |cursor| cursor == TablePlace::of(table);
+    pub fn has_timer_for(&self, table: &CachedTable) -> bool {
+        let is_current = |cursor| cursor == TablePlace::at_end_of(table);
         self.queue.lock().by_table.get(&table.id).is_some_and(|timer| timer.cursor.is_none_or(is_current))
     }
 
@@ -148,13 +148,13 @@ impl Timers {
         queue.poll(now);
         let &(_, table) = queue.by_time.first().filter(|(at, _)| *at <= now)?;
         let timer = queue.remove(table)?;
-        Some((table, Timer { queued: queue.queued(&timer), ..timer }))
+        Some((table, Timer { queued: queue.queue_wait(&timer), ..timer }))
     }
 
     /// Returns the period that this table's timer has spent waiting in the queue so far.
-    pub fn queued(&self, table: TableId) -> Queued {
+    pub fn queue_wait(&self, table: TableId) -> QueueWait {
         let queue = self.queue.lock();
-        queue.by_table.get(&table).map(|timer| queue.queued(timer)).unwrap_or_default()
+        queue.by_table.get(&table).map(|timer| queue.queue_wait(timer)).unwrap_or_default()
     }
 
     /// Returns each table whose timer was set for a known state, with the cursor of that state.
@@ -173,7 +173,7 @@ impl Timers {
     }
 
     /// Returns the due time of the earliest timer.
-    pub fn first(&self) -> Option<Micros> {
+    pub fn earliest_due_time(&self) -> Option<Micros> {
         self.queue.lock().by_time.first().map(|(at, _)| *at)
     }
 }
@@ -183,7 +183,7 @@ impl Timers {
     /// Starts following the table's hand if it is open, and otherwise stops following the table.
     pub fn follow(&self, table: &CachedTable) {
         if table.latest().is_some_and(|hand| hand.is_open()) {
-            self.queue.lock().followed.insert(table.id, TablePlace::of(table));
+            self.queue.lock().followed.insert(table.id, TablePlace::at_end_of(table));
         } else {
             self.unfollow(table.id);
         }
@@ -198,8 +198,8 @@ impl Timers {
     }
 
     /// Sets the timer of a followed table whose position has advanced from `seen`.
-    pub fn catch_up(&self, seen: TablePlace, current: &CachedTable) {
-        let (table, cursor, mut queue) = (current.id, TablePlace::of(current), self.queue.lock());
+    pub fn update_followed(&self, seen: TablePlace, current: &CachedTable) {
+        let (table, cursor, mut queue) = (current.id, TablePlace::at_end_of(current), self.queue.lock());
         // This dealer committed a change in the meantime, and that commit set a more recent timer.
         if queue.followed.get(&table) != Some(&seen) {
             return;
@@ -209,10 +209,10 @@ impl Timers {
         } else {
             queue.followed.remove(&table);
         }
-        let Some(duty) = current.duty_of_follower() else { return };
+        let Some(scheduled) = current.next_follower_task() else { return };
         match queue.by_table.get(&table).copied().filter(|timer| timer.cursor.is_none()) {
-            Some(check) => queue.set(table, duty.at.min(check.at), None, check.failures),
-            None => queue.set(table, duty.at, Some(cursor), 0),
+            Some(check) => queue.set(table, scheduled.at.min(check.at), None, check.failures),
+            None => queue.set(table, scheduled.at, Some(cursor), 0),
         };
         self.wake.notify_one();
     }

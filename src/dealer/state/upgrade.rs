@@ -7,7 +7,7 @@ use super::State;
 use crate::dealer::error::DealerError;
 use crate::engine::RULES_REVISION;
 use crate::record::{FORMAT, Record, Sealed, Stream, Tip};
-use crate::store::staff::SCHEMA_OF_CASES;
+use crate::store::staff::FIRST_SCHEMA_WITH_CASES;
 
 /// The first schema whose dealers support revision 2 of the rules.
 const SCHEMA_OF_REVISION_2: i64 = 2;
@@ -33,33 +33,33 @@ pub(super) struct Upgrade {
 impl State {
     /// Returns the revision of the rules that is in force.
     pub async fn rules_revision(&self) -> Result<u32, DealerError> {
-        Ok(if self.all_dealers_know(SCHEMA_OF_REVISION_2).await? { RULES_REVISION } else { 1 })
+        Ok(if self.all_dealers_support(SCHEMA_OF_REVISION_2).await? { RULES_REVISION } else { 1 })
     }
 
     /// Whether decks can be opened quietly. An older dealer cannot read such a record.
     pub async fn allows_quiet_openings(&self) -> Result<bool, DealerError> {
-        self.all_dealers_know(SCHEMA_OF_QUIET_OPENINGS).await
+        self.all_dealers_support(SCHEMA_OF_QUIET_OPENINGS).await
     }
 
     pub async fn allows_report_generations(&self) -> Result<bool, DealerError> {
-        self.all_dealers_know(SCHEMA_OF_REPORT_GENERATIONS).await
+        self.all_dealers_support(SCHEMA_OF_REPORT_GENERATIONS).await
     }
 
     pub async fn allows_staff_records(&self) -> Result<bool, DealerError> {
-        self.all_dealers_know(SCHEMA_OF_STAFF).await
+        self.all_dealers_support(SCHEMA_OF_STAFF).await
     }
 
     /// Whether suspensions can have separate cases. An older dealer would end all of a player's cases with one
     /// reinstatement.
     pub async fn allows_cases(&self) -> Result<bool, DealerError> {
-        self.all_dealers_know(SCHEMA_OF_CASES).await
+        self.all_dealers_support(FIRST_SCHEMA_WITH_CASES).await
     }
 
     /// Appends a record to its stream's hash chain, or rejects it while any dealer may be too old to read it. Every
     /// record must pass through here before its commit, which `tests/tidy` enforces.
     pub async fn chain(&self, stream: &Stream, tip: Tip, record: &impl Record) -> Result<Sealed, DealerError> {
         let format = record.format();
-        if !self.all_dealers_know(SCHEMA_OF_FORMAT[format.number as usize - 1]).await? {
+        if !self.all_dealers_support(SCHEMA_OF_FORMAT[format.number as usize - 1]).await? {
             return Err(DealerError::UpgradeNotFinished(format.feature));
         }
         Ok(Sealed::next(stream, tip, record.to_bytes()))
@@ -67,7 +67,7 @@ impl State {
 
     /// Whether all dealers support `schema`. Until they do, each call queries the store, so that `migrate --finish`
     /// takes effect on every dealer immediately.
-    async fn all_dealers_know(&self, schema: i64) -> Result<bool, DealerError> {
+    async fn all_dealers_support(&self, schema: i64) -> Result<bool, DealerError> {
         let oldest = &self.upgrade.oldest_dealer;
         if oldest.load(Ordering::Relaxed) < schema {
             oldest.fetch_max(self.store.oldest_dealer().await?, Ordering::Relaxed);

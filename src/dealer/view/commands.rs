@@ -8,11 +8,11 @@ use crate::ledger::{HandId, TableId};
 
 /// Selects the viewers whose commands are rejected.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Refuse {
+pub(crate) enum AccessCheck {
     /// Rejects players who have no access to a private table.
-    Strangers,
+    GuestList,
     /// Rejects players without access, and also players for whom `spectator_delay` would hide the response.
-    StrangersAndDelayed,
+    GuestListAndDelay,
 }
 
 /// Checks that the viewer may send a command to a table or to one of its hands. Does not read the store if the cached
@@ -24,25 +24,25 @@ pub(crate) async fn check_command(
     table: TableId,
     hand: Option<HandId>,
     viewer: &Viewer,
-    refuse: Refuse,
+    check: AccessCheck,
 ) -> Result<(), DealerError> {
     if *viewer == Viewer::Public {
         return Ok(());
     }
     let known = state.cache.slot(table).latest();
-    let may_wait = refuse == Refuse::StrangersAndDelayed
-        && known.as_ref().is_none_or(|known| delay::waits_in_calls(known, viewer));
-    if known.is_some_and(|known| !may_wait && !guests::is_stranger(&known, viewer)) {
+    let may_wait = check == AccessCheck::GuestListAndDelay
+        && known.as_ref().is_none_or(|known| delay::applies_to_calls(known, viewer));
+    if known.is_some_and(|known| !may_wait && !guests::is_excluded(&known, viewer)) {
         return Ok(());
     }
     // Box this rare path, so that it does not enlarge the future of every command.
     Box::pin(async {
         let table = state.snapshot(table).await?;
-        if may_wait && delay::hides_answer(state, &table, viewer).await? {
+        if may_wait && delay::hides_response(state, &table, viewer).await? {
             return Err(DealerError::HandUnknown(hand.unwrap_or_default()));
         }
-        match hand.filter(|_| guests::is_stranger(&table, viewer)) {
-            Some(hand) => guests::check_hand(&table, state.load_hand(hand).await?.get(), viewer),
+        match hand.filter(|_| guests::is_excluded(&table, viewer)) {
+            Some(hand) => guests::check_hand(&table, state.load_hand(hand).await?.as_borrowed(), viewer),
             None => guests::check_table(&table, viewer),
         }
     })

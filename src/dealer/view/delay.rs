@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use super::guests;
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, HandAt, Hidden, LoadedHand, MAX_DELAY_MS, State, TablePlace, time_left};
+use crate::dealer::state::{
+    BorrowedHand, CachedTable, HiddenHistory, LoadedHand, MAX_DELAY_MS, State, TablePlace, remaining_delay,
+};
 use crate::engine::{Chips, PerSeat, Viewer};
 use crate::ledger::HandId;
 use crate::record::{HandRecord, Sealed, Seq, Tip};
@@ -38,28 +40,28 @@ pub(crate) fn is_spectator(cached: &CachedTable, viewer: &Viewer) -> bool {
 
 /// Returns whether the delay applies to this viewer's calls. The platform runs the table, so only its streams are
 /// delayed.
-pub(crate) fn waits_in_calls(table: &CachedTable, viewer: &Viewer) -> bool {
+pub(crate) fn applies_to_calls(table: &CachedTable, viewer: &Viewer) -> bool {
     matches!(viewer, Viewer::Player(_)) && is_spectator(table, viewer)
 }
 
 /// Returns the spectator delay of `hand`, or the delay in the table's settings if there is no hand.
-pub(crate) fn delay_ms(table: &CachedTable, hand: Option<&HandAt<'_>>) -> u32 {
+pub(crate) fn delay_ms(table: &CachedTable, hand: Option<&BorrowedHand<'_>>) -> u32 {
     hand.map_or(table.table.settings(), |hand| &hand.opening().settings).spectator_delay_ms
 }
 
 /// Returns the records of a hand, up to `last`, whose delay has passed. Assumes that all earlier hands are released.
-pub(crate) fn released(
+pub(crate) fn released_records(
     state: &State,
     id: HandId,
     mut records: Vec<Sealed>,
     last: Seq,
 ) -> Result<Vec<Sealed>, DealerError> {
     let first = records.first().ok_or(DealerError::HandUnknown(id))?;
-    let (played, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::bad_hand(id, &why))?;
-    let (now, delay_ms) = (state.present(), played.hand.opening().settings.spectator_delay_ms);
+    let (played, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::from_hand_error(id, &why))?;
+    let (now, delay_ms) = (state.now_for_comparison(), played.hand.opening().settings.spectator_delay_ms);
     let is_released = |sealed: &&Sealed| {
         let record = HandRecord::decode(&sealed.bytes);
-        sealed.seq <= last && record.is_ok_and(|record| time_left(now, record.origin.at, delay_ms) == 0)
+        sealed.seq <= last && record.is_ok_and(|record| remaining_delay(now, record.origin.at, delay_ms) == 0)
     };
     records.truncate(records.iter().take_while(is_released).count());
     Ok(records)
@@ -69,16 +71,16 @@ pub(crate) fn released(
 pub(crate) async fn released_part(
     state: &State,
     table: &CachedTable,
-    hand: HandAt<'_>,
+    hand: BorrowedHand<'_>,
 ) -> Result<Option<Vec<Sealed>>, DealerError> {
-    let Some(hidden) = state.hidden(table).await?.filter(|hidden| hidden.hand <= hand.number()) else {
+    let Some(hidden) = state.hidden_history(table).await?.filter(|hidden| hidden.hand <= hand.number()) else {
         return Ok(None);
     };
     if hidden.hand < hand.number() {
         return Ok(Some(Vec::new()));
     }
     let (id, last) = (hand.log.id, hand.log.tip.seq);
-    let records = released(state, id, state.store.hand(id).await?.records, last)?;
+    let records = released_records(state, id, state.store.hand(id).await?.records, last)?;
     Ok(Some(records).filter(|records| records.last().is_none_or(|record| record.seq < last)))
 }
 
@@ -88,7 +90,7 @@ pub(crate) async fn released_part(
 /// [`DealerError::HandUnknown`] if the viewer may see no records, which includes having no access to a private table.
 pub(crate) async fn visible_part(
     state: &State,
-    hand: HandAt<'_>,
+    hand: BorrowedHand<'_>,
     viewer: &Viewer,
 ) -> Result<Option<Vec<Sealed>>, DealerError> {
     if guests::is_exempt(hand, viewer) {
@@ -97,7 +99,7 @@ pub(crate) async fn visible_part(
     let table = state.snapshot(hand.table).await?;
     guests::check_hand(&table, hand, viewer)?;
     let longest_ms = hand.opening().settings.spectator_delay_ms.max(MAX_DELAY_MS);
-    if !is_spectator(&table, viewer) || time_left(state.present(), hand.log.at, longest_ms) == 0 {
+    if !is_spectator(&table, viewer) || remaining_delay(state.now_for_comparison(), hand.log.at, longest_ms) == 0 {
         return Ok(None);
     }
     let part = released_part(state, &table, hand).await?;
@@ -105,28 +107,28 @@ pub(crate) async fn visible_part(
 }
 
 /// Checks that the viewer may see the whole hand, and reports the hand as unknown otherwise.
-pub(crate) async fn check_hand(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Result<(), DealerError> {
+pub(crate) async fn check_hand(state: &State, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<(), DealerError> {
     visible_part(state, hand, viewer).await?.map_or(Ok(()), |_| Err(DealerError::HandUnknown(hand.log.id)))
 }
 
 /// Returns whether the spectator delay would hide the response to a hand command from this viewer.
-pub(super) async fn hides_answer(state: &State, table: &CachedTable, viewer: &Viewer) -> Result<bool, DealerError> {
+pub(super) async fn hides_response(state: &State, table: &CachedTable, viewer: &Viewer) -> Result<bool, DealerError> {
     let has_delay = delay_ms(table, table.latest().filter(|latest| latest.is_open()).as_ref()) > 0;
-    Ok(waits_in_calls(table, viewer) && (has_delay || state.hidden(table).await?.is_some()))
+    Ok(applies_to_calls(table, viewer) && (has_delay || state.hidden_history(table).await?.is_some()))
 }
 
 /// Returns the cursor just before the first record that is hidden from spectators, or `None` if nothing is hidden.
 pub(crate) async fn first_hidden(state: &State, table: &CachedTable) -> Result<Option<TablePlace>, DealerError> {
     let Some(VisiblePast { last, hands, began_with, .. }) = visible_past(state, table).await? else { return Ok(None) };
     let is_latest = began_with.seq >= table.public_tip.seq;
-    let table = if is_latest { table.public_tip } else { state.public_tip(table.id, began_with).await? };
-    let (hand, tip) = last.map(|last| (last.get().log.id, last.get().log.tip)).unzip();
+    let table = if is_latest { table.public_tip } else { state.find_public_tip(table.id, began_with).await? };
+    let (hand, tip) = last.map(|last| (last.as_borrowed().log.id, last.as_borrowed().log.tip)).unzip();
     Ok(Some(TablePlace { table, hands, hand, hand_tip: tip.unwrap_or_default() }))
 }
 
 /// Returns the table state that spectators may see, or `None` if nothing is hidden from them. Reads at most two hands.
 pub(super) async fn visible_past(state: &State, table: &CachedTable) -> Result<Option<VisiblePast>, DealerError> {
-    let Some(Hidden { hand: number, mut chips }) = state.hidden(table).await? else { return Ok(None) };
+    let Some(HiddenHistory { hand: number, mut chips }) = state.hidden_history(table).await? else { return Ok(None) };
     let missing = || DealerError::HandArchived { table: table.id, hand: number };
     let (id, last) = match table.latest().filter(|latest| latest.number() == number) {
         Some(latest) => (latest.log.id, latest.log.tip.seq),
@@ -135,22 +137,22 @@ pub(super) async fn visible_past(state: &State, table: &CachedTable) -> Result<O
     let records = state.store.hand(id).await?.records;
     let first = HandRecord::decode(&records.first().ok_or_else(missing)?.bytes)?;
     let began_with = first.start.map_or(table.tip, |start| start.table_tip);
-    let records = released(state, id, records, last)?;
+    let records = released_records(state, id, records, last)?;
     if records.is_empty() {
-        let last = match state.load_hand_number(table.id, number - 1).await {
+        let last = match state.load_hand_by_number(table.id, number - 1).await {
             Err(DealerError::HandArchived { .. }) => None,
             last => Some(last?),
         };
         return Ok(Some(VisiblePast { chips, last, hands: number - 1, began_with }));
     }
     let begun = state.replay_hand(id, &records, Duration::ZERO)?;
-    set_stacks(&mut chips, table, begun.get());
+    set_stacks(&mut chips, table, begun.as_borrowed());
     Ok(Some(VisiblePast { chips, last: Some(begun), hands: number, began_with }))
 }
 
 /// Sets each player's entry in `chips` to their stack in `hand`. Players are matched by ID, because they may have
 /// changed seats since.
-pub(super) fn set_stacks(chips: &mut PerSeat<Chips>, table: &CachedTable, hand: HandAt<'_>) {
+pub(super) fn set_stacks(chips: &mut PerSeat<Chips>, table: &CachedTable, hand: BorrowedHand<'_>) {
     let in_play = hand.players().map(|(seat, player)| (seat, player.stack));
     for (seat, stack) in if hand.is_open() { in_play.collect() } else { hand.stacks() } {
         if let Some(seat) = hand.player_id(seat).and_then(|id| table.table.seat_of(id)) {

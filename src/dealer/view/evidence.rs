@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use super::answer::OpenedHand;
+use super::response::OpenedHand;
 use super::{delay, show};
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{HandAt, State};
+use crate::dealer::state::{BorrowedHand, State};
 use crate::engine::{Rejection, Sight, Viewer};
 use crate::evidence::{Evidence, Leaf, Subject};
 use crate::fairness::{CardProof, DeckSecret, HandRef, Node, OpenedDeck, OpenedFrom, PATH_NODES, Root};
@@ -26,23 +26,23 @@ pub(crate) struct HandEvidence {
 
 impl HandEvidence {
     /// Collects the evidence of a hand for a viewer. All checks that can reject the request happen here.
-    pub(in crate::dealer) async fn of(
+    pub(in crate::dealer) async fn collect(
         state: &State,
         log: &Log,
         id: HandId,
         viewer: &Viewer,
     ) -> Result<HandEvidence, DealerError> {
-        let _permit = state.permits.list().await?;
-        let records = state.stored_hand(id).await?.records;
+        let _permit = state.permits.acquire_list().await?;
+        let records = state.read_hand_records(id).await?.records;
         check_viewer(state, id, &records, viewer).await?;
         let loaded = state.replay_hand(id, &records, Duration::ZERO)?;
-        let hand = loaded.get();
+        let hand = loaded.as_borrowed();
         let (table, number) = (hand.table, hand.number());
         let subject = Subject::Hand { table, number, hand: id };
         if hand.is_open() {
             // If the hand is in the log, reload it before reporting a mismatch, because it may have just ended.
             let is_logged = !log.log_store()?.find(&subject).await?.is_empty();
-            if is_logged && state.load_hand(id).await?.get().is_open() {
+            if is_logged && state.load_hand(id).await?.as_borrowed().is_open() {
                 return Err(LogError::Differs(subject).into());
             }
             return Err(DealerError::Rejected {
@@ -53,7 +53,7 @@ impl HandEvidence {
         }
         // The replay computed this hash from the record bytes, so the proof covers exactly the records in the file.
         let ended = log.prove(&Leaf { subject, hash: hand.log.tip.hash }).await?.to_string();
-        let Hidden { cards, sealed_cards, sealed_paths } = hidden_cards(state, hand, viewer).await?;
+        let HiddenCards { cards, sealed_cards, sealed_paths } = hidden_cards(state, hand, viewer).await?;
         let player = if let Viewer::Player(player) = viewer { Some(player.clone()) } else { None };
         let records = records.into_iter().map(|record| record.bytes).collect();
         let evidence = Evidence { hand: id, player, records, ended, cards, sealed_cards, sealed_paths, deck: None };
@@ -88,24 +88,24 @@ async fn check_viewer(state: &State, id: HandId, records: &[Sealed], viewer: &Vi
     let first = records.get(..1).ok_or(DealerError::HandUnknown(id))?;
     let Viewer::Player(player) = viewer else { return Ok(()) };
     let begun = state.replay_hand(id, first, Duration::ZERO)?;
-    if begun.get().seat_of(player).is_some() {
+    if begun.as_borrowed().seat_of(player).is_some() {
         return Ok(());
     }
     // A spectator must not learn of a hand before its delay has passed.
-    delay::check_hand(state, begun.get(), viewer).await?;
+    delay::check_hand(state, begun.as_borrowed(), viewer).await?;
     Err(DealerError::NotInHand)
 }
 
 /// The down cards that a viewer may see but that were never shown publicly.
 #[derive(Default)]
-struct Hidden {
+struct HiddenCards {
     cards: Vec<CardProof>,
     sealed_cards: Option<Vec<u8>>,
     /// The Merkle paths of the sealed cards. A path reveals nothing about its card.
     sealed_paths: Vec<[Node; PATH_NODES]>,
 }
 
-async fn hidden_cards(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Result<Hidden, DealerError> {
+async fn hidden_cards(state: &State, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<HiddenCards, DealerError> {
     let (mut clear, mut sealed) = (Vec::new(), Vec::new());
     for (seat, player) in hand.players() {
         match hand.sight(viewer, seat) {
@@ -115,18 +115,18 @@ async fn hidden_cards(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Resul
         }
     }
     if clear.is_empty() && sealed.is_empty() {
-        return Ok(Hidden::default());
+        return Ok(HiddenCards::default());
     }
     let deck = match state.deck_of(hand).await {
         // Down cards are public only at tables that open their decks. There, the settlement record already contains the
         // deck, provided that the settling dealer had the key.
-        Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => return Ok(Hidden::default()),
+        Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => return Ok(HiddenCards::default()),
         deck => deck?,
     };
     clear.sort_unstable();
     let commitment = deck.commit(HandRef(hand.log.id.0));
     let proof = |position| commitment.card_proof(position).ok();
-    Ok(Hidden {
+    Ok(HiddenCards {
         cards: clear.into_iter().filter_map(proof).collect(),
         sealed_cards: show::sealed_cards(state, hand, viewer, &deck)?.map(|(_, text)| text),
         sealed_paths: sealed.into_iter().filter_map(proof).map(|proof| proof.path).collect(),

@@ -5,33 +5,33 @@
 //! The current guest list applies, even to past hands.
 
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, HandAt};
+use crate::dealer::state::{BorrowedHand, CachedTable};
 use crate::engine::Viewer;
 use crate::store::StoreError;
 
-pub(super) fn is_stranger(table: &CachedTable, viewer: &Viewer) -> bool {
-    matches!(viewer, Viewer::Player(player) if !table.table.state().admits(player))
+pub(super) fn is_excluded(table: &CachedTable, viewer: &Viewer) -> bool {
+    matches!(viewer, Viewer::Player(player) if !table.table.state().is_visible_to(player))
 }
 
 pub(crate) fn check_table(table: &CachedTable, viewer: &Viewer) -> Result<(), DealerError> {
-    if is_stranger(table, viewer) { Err(DealerError::TableUnknown(table.id)) } else { Ok(()) }
+    if is_excluded(table, viewer) { Err(DealerError::TableUnknown(table.id)) } else { Ok(()) }
 }
 
 /// Returns whether the viewer may see this hand regardless of the table's guest list.
-pub(crate) fn is_exempt(hand: HandAt<'_>, viewer: &Viewer) -> bool {
+pub(crate) fn is_exempt(hand: BorrowedHand<'_>, viewer: &Viewer) -> bool {
     !matches!(viewer, Viewer::Player(player) if hand.seat_of(player).is_none())
 }
 
 /// Checks that the viewer has access to a hand. The error mentions only the hand, because the table's ID is also
 /// secret.
-pub(crate) fn check_hand(table: &CachedTable, hand: HandAt<'_>, viewer: &Viewer) -> Result<(), DealerError> {
-    let is_hidden = is_stranger(table, viewer) && !is_exempt(hand, viewer);
+pub(crate) fn check_hand(table: &CachedTable, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<(), DealerError> {
+    let is_hidden = is_excluded(table, viewer) && !is_exempt(hand, viewer);
     if is_hidden { Err(DealerError::HandUnknown(hand.log.id)) } else { Ok(()) }
 }
 
 /// Returns whether the error is a rejection that reveals something about a table. Failures do not count, because they
 /// must be reported as they are.
-pub(crate) const fn tells_of_table(error: &DealerError) -> bool {
+pub(crate) const fn reveals_table(error: &DealerError) -> bool {
     use DealerError::{BalanceTooLow, ChipLimit, HandChanged, NotInHand, Rejected, RequestIdReused, Store};
     matches!(
         error,

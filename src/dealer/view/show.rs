@@ -3,16 +3,20 @@
 
 use zeroize::Zeroizing;
 
-use super::answer::{HandAnswer, OpenedHand, TableAnswer};
 use super::delay;
+use super::response::{HandAnswer, OpenedHand, TableAnswer};
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, HandAt, LoadedHand, State};
+use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State};
 use crate::engine::{PerSeat, Seat, Sight, Viewer};
 use crate::fairness::{HandRef, SaltedDeck, hand_over};
 use crate::history::KnownCards;
 
 /// Returns a hand as this viewer may see it. The caller must already have checked `spectator_delay`.
-pub(crate) async fn hand(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Result<HandAnswer, DealerError> {
+pub(crate) async fn hand_view(
+    state: &State,
+    hand: BorrowedHand<'_>,
+    viewer: &Viewer,
+) -> Result<HandAnswer, DealerError> {
     let needs_deck =
         hand.players().any(|(seat, _)| matches!(hand.sight(viewer, seat), Sight::Clear | Sight::Sealed(_)));
     let deck = match needs_deck.then_some(state.deck_of(hand)) {
@@ -28,18 +32,18 @@ pub(crate) async fn hand(state: &State, hand: HandAt<'_>, viewer: &Viewer) -> Re
         None => None,
     };
     let clock = hand.latest_of.and_then(|table| state.turn_clock(table));
-    Ok(HandAnswer { clock, sealed, ..HandAnswer::of(hand, viewer, deck.as_ref().map(|salted| &salted.deck)) })
+    Ok(HandAnswer { clock, sealed, ..HandAnswer::for_viewer(hand, viewer, deck.as_ref().map(|salted| &salted.deck)) })
 }
 
 /// Returns the down cards that the viewer may see. Call [`hand`] first, which loads the deck if necessary.
-pub(crate) fn known_cards(hand: HandAt<'_>, viewer: &Viewer) -> KnownCards {
+pub(crate) fn known_cards(hand: BorrowedHand<'_>, viewer: &Viewer) -> KnownCards {
     KnownCards::of(&hand, viewer, hand.deck.get().map(|salted| &salted.deck))
 }
 
 /// Returns the viewer's seat and their down cards sealed to their card key, or `None` if they have no sealed cards.
 pub(crate) fn sealed_cards(
     state: &State,
-    hand: HandAt<'_>,
+    hand: BorrowedHand<'_>,
     viewer: &Viewer,
     deck: &SaltedDeck,
 ) -> Result<Option<(Seat, Vec<u8>)>, DealerError> {
@@ -63,12 +67,12 @@ pub(crate) async fn opened_hand(state: &State, table: &CachedTable, number: u64)
     let hand = if let Some(latest) = table.latest().filter(|latest| latest.number() == number) {
         latest
     } else {
-        earlier = state.load_hand_number(table.id, number).await?;
-        earlier.get()
+        earlier = state.load_hand_by_number(table.id, number).await?;
+        earlier.as_borrowed()
     };
     let (secret, SaltedDeck { deck, .. }) = state.load_deck(hand).await?;
     Ok(OpenedHand {
-        hand: HandAnswer::of(hand, &Viewer::Auditor, Some(&deck)),
+        hand: HandAnswer::for_viewer(hand, &Viewer::Auditor, Some(&deck)),
         bond: hand.opening().bond,
         deck,
         secret,
@@ -77,19 +81,23 @@ pub(crate) async fn opened_hand(state: &State, table: &CachedTable, number: u64)
 }
 
 /// Returns a table as this viewer may see it: delayed for a player who is spectating, and live for everyone else.
-pub(crate) async fn table(state: &State, table: &CachedTable, viewer: &Viewer) -> Result<TableAnswer, DealerError> {
-    if !delay::waits_in_calls(table, viewer) {
-        return table_with(state, table, table.latest(), viewer).await;
+pub(crate) async fn table_view(
+    state: &State,
+    table: &CachedTable,
+    viewer: &Viewer,
+) -> Result<TableAnswer, DealerError> {
+    if !delay::applies_to_calls(table, viewer) {
+        return table_with_hand(state, table, table.latest(), viewer).await;
     }
-    let mut answer = Box::pin(delayed_table(state, table, viewer)).await?;
+    let mut response = Box::pin(delayed_table(state, table, viewer)).await?;
     // Chips added during a hand are shown only after it ends. Otherwise they would disappear at each hidden action.
-    let is_shown = |latest: &HandAt<'_>| answer.hand.as_ref().is_some_and(|shown| shown.tip == latest.log.tip);
+    let is_shown = |latest: &BorrowedHand<'_>| response.hand.as_ref().is_some_and(|shown| shown.tip == latest.log.tip);
     if let Some(open) = table.latest().filter(|latest| latest.is_open() && is_shown(latest))
         && delay::delay_ms(table, Some(&open)) > 0
     {
-        delay::set_stacks(&mut answer.chips, table, open);
+        delay::set_stacks(&mut response.chips, table, open);
     }
-    Ok(answer)
+    Ok(response)
 }
 
 /// Returns the state of a table that has been released to spectators.
@@ -102,27 +110,27 @@ pub(crate) async fn delayed_table(
     viewer: &Viewer,
 ) -> Result<TableAnswer, DealerError> {
     let Some(past) = delay::visible_past(state, table).await? else {
-        let mut answer = table_with(state, table, table.latest(), viewer).await?;
+        let mut response = table_with_hand(state, table, table.latest(), viewer).await?;
         let open = table.latest().filter(|latest| latest.is_open());
         if delay::delay_ms(table, None).max(delay::delay_ms(table, open.as_ref())) > 0 {
-            answer.pledges = PerSeat::default();
+            response.pledges = PerSeat::default();
         }
-        return Ok(answer);
+        return Ok(response);
     };
-    let answer = table_with(state, table, past.last.as_ref().map(LoadedHand::get), viewer).await?;
-    Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, pledges: PerSeat::default(), ..answer })
+    let response = table_with_hand(state, table, past.last.as_ref().map(LoadedHand::as_borrowed), viewer).await?;
+    Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, pledges: PerSeat::default(), ..response })
 }
 
 /// Returns a view of the table that contains the hand `shown`. The caller must already have checked `spectator_delay`.
-pub(crate) async fn table_with(
+pub(crate) async fn table_with_hand(
     state: &State,
     table: &CachedTable,
-    shown: Option<HandAt<'_>>,
+    shown: Option<BorrowedHand<'_>>,
     viewer: &Viewer,
 ) -> Result<TableAnswer, DealerError> {
     let shown = match shown {
-        Some(shown) => Some(hand(state, shown, viewer).await?),
+        Some(shown) => Some(hand_view(state, shown, viewer).await?),
         None => None,
     };
-    Ok(TableAnswer::of(state, table, shown))
+    Ok(TableAnswer::from_cached(state, table, shown))
 }

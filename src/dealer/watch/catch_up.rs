@@ -7,18 +7,18 @@ use tokio::time::sleep;
 
 use super::missed::next_change;
 use crate::dealer::Dealer;
-use crate::dealer::error::{DealerError, isolated};
+use crate::dealer::error::{DealerError, catch_panic};
 use crate::ledger::TableId;
 use crate::store::SeenTable;
 
 /// The maximum number of tables per poll. A larger query would delay players' commits.
 const BATCH: usize = 50;
 /// The maximum delay between two polls.
-const PAUSE: Duration = Duration::from_millis(250);
+const MAX_POLL_DELAY: Duration = Duration::from_millis(250);
 /// The approximate polling interval for each watched table when other dealers cannot announce their commits.
-const FAST_ROUND: Duration = Duration::from_millis(500);
+const FAST_POLL: Duration = Duration::from_millis(500);
 /// The polling interval when other dealers announce their commits. Polling then only covers the few lost announcements.
-const SLOW_ROUND: Duration = Duration::from_secs(5);
+const SLOW_POLL: Duration = Duration::from_secs(5);
 
 impl Dealer {
     /// Publishes other dealers' changes to this dealer's watchers. Must run for as long as the dealer is serving.
@@ -44,17 +44,17 @@ impl Dealer {
         while self.state.store.is_shared() {
             let watched = self.hub.watched_tables();
             if watched.is_empty() {
-                sleep(PAUSE).await;
+                sleep(MAX_POLL_DELAY).await;
             }
             let batches = u32::try_from(watched.len().div_ceil(BATCH)).unwrap_or(u32::MAX);
             for batch in watched.chunks(BATCH) {
-                let round = if self.state.store.gets_announcements() { SLOW_ROUND } else { FAST_ROUND };
-                tokio::join!(self.poll(batch), sleep(PAUSE.min(round / batches)));
+                let round = if self.state.store.gets_announcements() { SLOW_POLL } else { FAST_POLL };
+                tokio::join!(self.poll_batch(batch), sleep(MAX_POLL_DELAY.min(round / batches)));
             }
         }
     }
 
-    async fn poll(&self, tables: &[TableId]) {
+    async fn poll_batch(&self, tables: &[TableId]) {
         let seen = |&table: &TableId| {
             let channel = self.hub.channel(table)?;
             let cursor = channel.cursor();
@@ -87,11 +87,11 @@ impl Dealer {
             *channel.caught_up.lock() = goal.tip.seq;
             Ok::<(), DealerError>(())
         };
-        match isolated(read).await {
+        match catch_panic(read).await {
             Ok(()) => {}
             Err(error) if error.is_outage() => {
                 tracing::debug!(%table, %error, "cannot read a watched table's changes, retrying");
-                sleep(FAST_ROUND).await;
+                sleep(FAST_POLL).await;
                 self.hub.schedule_catch_up(table);
             }
             Err(error) => {

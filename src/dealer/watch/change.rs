@@ -6,7 +6,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, HandAt, LoadedHand, State, TablePlace, time_left};
+use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePlace, remaining_delay};
 use crate::dealer::view::{TableAnswer, delay, show};
 use crate::engine::{Hand, Micros, TableState, Viewer};
 use crate::history::{GameEvent, KnownCards, of_hand, of_table_after};
@@ -56,28 +56,28 @@ impl Change {
     }
 
     /// Builds the change for a commit. Returns `None` if the commit's records cannot be decoded.
-    pub fn of_commit(before: &CachedTable, after: &Arc<CachedTable>, commit: &Commit) -> Option<Change> {
-        let (from, to) = (TablePlace::public(before), TablePlace::public(after));
+    pub fn from_commit(before: &CachedTable, after: &Arc<CachedTable>, commit: &Commit) -> Option<Change> {
+        let (from, to) = (TablePlace::at_public_end_of(before), TablePlace::at_public_end_of(after));
         let hand = if from.hands == to.hands { before.table.hand().clone() } else { Hand::default() };
-        let events = decode(before.table.state(), hand, commit)
+        let events = decode_events(before.table.state(), hand, commit)
             .inspect_err(|error| tracing::error!(table = %after.id, %error, "a commit cannot be sent to watchers"));
         Some(Change::new(from, to, Arc::clone(after), None, events.ok()?))
     }
 
     /// Returns an empty change positioned at the end of this one.
-    pub(super) fn end(&self) -> Change {
-        self.rest(self.to, Vec::new())
+    pub(super) fn empty_at_end(&self) -> Change {
+        self.remainder(self.to, Vec::new())
     }
 
     /// Returns the remainder of this change starting at `from`. `events` must be the events of that remainder.
-    pub(super) fn rest(&self, from: TablePlace, events: Vec<GameEvent>) -> Change {
+    pub(super) fn remainder(&self, from: TablePlace, events: Vec<GameEvent>) -> Change {
         Change { earlier: self.earlier.clone(), ..Change::new(from, self.to, Arc::clone(&self.table), None, events) }
     }
 
     /// Returns the hand that the events belong to, or `None` before the table's first hand.
-    pub(super) fn hand(&self) -> Option<HandAt<'_>> {
+    pub(super) fn hand(&self) -> Option<BorrowedHand<'_>> {
         let latest = || self.table.latest().filter(|latest| self.to.hand == Some(latest.log.id));
-        self.earlier.as_deref().map(LoadedHand::get).or_else(latest)
+        self.earlier.as_deref().map(LoadedHand::as_borrowed).or_else(latest)
     }
 
     pub(super) fn delay_ms(&self) -> u32 {
@@ -85,8 +85,8 @@ impl Change {
     }
 
     /// Returns how much longer the first event is hidden from spectators.
-    pub(super) fn time_to_first(&self, state: &State) -> Option<Duration> {
-        let left = time_left(state.present(), self.events.first()?.at, self.delay_ms());
+    pub(super) fn time_to_first_event(&self, state: &State) -> Option<Duration> {
+        let left = remaining_delay(state.now_for_comparison(), self.events.first()?.at, self.delay_ms());
         Some(Duration::from_micros(left.unsigned_abs()))
     }
 
@@ -96,8 +96,8 @@ impl Change {
         if delay_ms == 0 {
             return Duration::ZERO;
         }
-        let (now, times) = (state.present(), self.events.iter().map(|event| event.at));
-        let left = times.chain(hand.map(|hand| hand.log.at)).map(|at| time_left(now, at, delay_ms)).max();
+        let (now, times) = (state.now_for_comparison(), self.events.iter().map(|event| event.at));
+        let left = times.chain(hand.map(|hand| hand.log.at)).map(|at| remaining_delay(now, at, delay_ms)).max();
         Duration::from_micros(left.unwrap_or(0).unsigned_abs())
     }
 
@@ -117,7 +117,7 @@ impl Change {
 
     /// Builds the update that this viewer may see. `is_released` means that the viewer has since taken a seat, so the
     /// spectator delay does not apply to this change.
-    pub(super) async fn update(
+    pub(super) async fn build_update(
         &self,
         state: &State,
         viewer: &Viewer,
@@ -128,14 +128,15 @@ impl Change {
         let is_released = is_released && *viewer != Viewer::Public;
         let table = if delay::is_spectator(&self.table, viewer) && !is_released {
             // The table can be ahead of the events. Earlier hands may then have to be read, which needs a permit.
-            let _permit = if state.hides_nothing(&self.table) { None } else { Some(state.permits.read().await?) };
+            let _permit =
+                if state.hides_nothing(&self.table) { None } else { Some(state.permits.acquire_read().await?) };
             show::delayed_table(state, &self.table, viewer).await?
         } else {
-            show::table_with(state, &self.table, self.table.latest(), viewer).await?
+            show::table_with_hand(state, &self.table, self.table.latest(), viewer).await?
         };
         if let Some(earlier) = &self.earlier {
             // Called only to load the hand's deck, in case the viewer may see some of its cards.
-            show::hand(state, earlier.get(), viewer).await?;
+            show::hand_view(state, earlier.as_borrowed(), viewer).await?;
         }
         let known = self.hand().map(|hand| show::known_cards(hand, viewer)).unwrap_or_default();
         Ok(TableUpdate { table, events: self.events.clone(), known, place: self.to, message: OnceLock::new() })
@@ -145,18 +146,18 @@ impl Change {
     /// rest.
     pub(super) async fn public_update(&self, state: &State) -> Result<Arc<TableUpdate>, DealerError> {
         let now = state.now();
-        let is_fresh = |made: &Micros| (0..MAX_SHARED_AGE).contains(&now.0.saturating_sub(made.0));
-        if let Some((_, update)) = self.shared.lock().as_ref().filter(|(made, _)| is_fresh(made)) {
+        let is_fresh = |created: &Micros| (0..MAX_SHARED_AGE).contains(&now.0.saturating_sub(created.0));
+        if let Some((_, update)) = self.shared.lock().as_ref().filter(|(created, _)| is_fresh(created)) {
             return Ok(Arc::clone(update));
         }
-        let update = Arc::new(Box::pin(self.update(state, &Viewer::Public, false)).await?);
+        let update = Arc::new(Box::pin(self.build_update(state, &Viewer::Public, false)).await?);
         *self.shared.lock() = Some((now, Arc::clone(&update)));
         Ok(update)
     }
 }
 
 /// Decodes the events of a commit. `table` and `hand` are the states before the commit.
-fn decode(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<Vec<GameEvent>, DealerError> {
+fn decode_events(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<Vec<GameEvent>, DealerError> {
     let (mut events, mut latest) = (Vec::new(), None);
     for (stream, sealed) in commit.records() {
         match stream {

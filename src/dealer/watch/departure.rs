@@ -21,16 +21,16 @@ pub(super) async fn table_at_departure(
     player: &PlayerId,
     from: TablePlace,
 ) -> Result<Option<Arc<CachedTable>>, DealerError> {
-    let present = TablePlace::public(now);
+    let present = TablePlace::at_public_end_of(now);
     if from.table.seq >= present.table.seq || !present.covers(&from) {
         return Ok(None);
     }
-    let Some((tip, record)) = departure(state, now, player, from.table).await? else { return Ok(None) };
+    let Some((tip, record)) = find_departure(state, now, player, from.table).await? else { return Ok(None) };
     // Start one hand back, to also verify that the cursor's hand was not dealt after the departure.
     let hands = from.hands.saturating_sub(from.hand.is_some().into());
     let mut end = TablePlace { table: tip, hands, ..TablePlace::default() };
     loop {
-        let _permit = state.permits.read().await?;
+        let _permit = state.permits.acquire_read().await?;
         match state.hand_after(now.id, &end, &present).await? {
             // Reject a cursor that would replay hands dealt before its own table record.
             Some((_, start)) if end.hands >= from.hands && start.table_tip.seq < from.table.seq => return Ok(None),
@@ -39,10 +39,10 @@ pub(super) async fn table_at_departure(
         }
     }
     let latest = match end.hand {
-        Some(id) => Some(hand_until(state, id, player, record.origin.at).await?),
+        Some(id) => Some(load_hand_at_departure(state, id, player, record.origin.at).await?),
         None => None,
     };
-    end.hand_tip = latest.as_ref().map(|hand| hand.get().log.tip).unwrap_or_default();
+    end.hand_tip = latest.as_ref().map(|hand| hand.as_borrowed().log.tip).unwrap_or_default();
     if end == present {
         return Ok(Some(Arc::clone(now)));
     }
@@ -50,19 +50,19 @@ pub(super) async fn table_at_departure(
     if end.hands < from.hands || (end.hand.is_none() && end.hands > 0) {
         return Ok(None);
     }
-    Ok(Some(Arc::new(state.past_table(now, (tip, record), end.hands, latest).await?)))
+    Ok(Some(Arc::new(state.rebuild_past_table(now, (tip, record), end.hands, latest).await?)))
 }
 
 /// Finds the first record after `tip` at which the player loses access. Returns it only if it records the player
 /// leaving their seat.
-async fn departure(
+async fn find_departure(
     state: &State,
     now: &CachedTable,
     player: &PlayerId,
     mut tip: Tip,
 ) -> Result<Option<(Tip, TableRecord)>, DealerError> {
     while tip.seq < now.public_tip.seq {
-        let _permit = state.permits.read().await?;
+        let _permit = state.permits.acquire_read().await?;
         let page = state.store.table_records(now.id, tip.seq, PAGE).await?;
         if page.is_empty() {
             break;
@@ -70,7 +70,7 @@ async fn departure(
         for stored in page {
             let Ok(record) = PlayedTable::read(now.id, &stored.record, tip) else { return Ok(None) };
             tip = stored.record.tip();
-            if !record.state.admits(player) {
+            if !record.state.is_visible_to(player) {
                 let has_left = matches!(&record.event, TableEvent::SeatLeft { player: leaver, .. } if leaver == player);
                 return Ok(has_left.then_some((tip, record)));
             }
@@ -80,11 +80,16 @@ async fn departure(
 }
 
 /// Loads a hand as it was when the player left. If the player was dealt in, the hand had already ended.
-async fn hand_until(state: &State, id: HandId, player: &PlayerId, left_at: Micros) -> Result<LoadedHand, DealerError> {
-    let _permit = state.permits.read().await?;
-    let mut records = state.stored_hand(id).await?.records;
+async fn load_hand_at_departure(
+    state: &State,
+    id: HandId,
+    player: &PlayerId,
+    left_at: Micros,
+) -> Result<LoadedHand, DealerError> {
+    let _permit = state.permits.acquire_read().await?;
+    let mut records = state.read_hand_records(id).await?.records;
     let whole = state.replay_hand(id, &records, Duration::ZERO)?;
-    if whole.get().seat_of(player).is_some() {
+    if whole.as_borrowed().seat_of(player).is_some() {
         return Ok(whole);
     }
     let is_earlier = |sealed: &&Sealed| {

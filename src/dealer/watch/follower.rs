@@ -12,7 +12,7 @@ use super::departure::table_at_departure;
 use super::hub::Hub;
 use super::missed::{next_change, split_released};
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, HandAt, LoadedHand, State, TablePlace};
+use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePlace};
 use crate::dealer::view::delay::is_spectator;
 use crate::dealer::view::guests;
 use crate::engine::Viewer;
@@ -32,7 +32,7 @@ const SPLIT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The subject of a stream, which determines the result for a viewer who has no access to a private table.
 #[derive(Clone, Copy)]
-enum Subject {
+enum StreamSubject {
     Table,
     Hand(HandId),
     /// A hand that the viewer may see regardless of the guest list.
@@ -41,12 +41,12 @@ enum Subject {
     LeftTable,
 }
 
-impl Subject {
+impl StreamSubject {
     fn check(self, table: &CachedTable, viewer: &Viewer) -> Result<(), DealerError> {
         match self {
-            Subject::Table => guests::check_table(table, viewer),
-            Subject::Hand(hand) => guests::check_table(table, viewer).map_err(|_| DealerError::HandUnknown(hand)),
-            Subject::OwnHand | Subject::LeftTable => Ok(()),
+            StreamSubject::Table => guests::check_table(table, viewer),
+            StreamSubject::Hand(hand) => guests::check_table(table, viewer).map_err(|_| DealerError::HandUnknown(hand)),
+            StreamSubject::OwnHand | StreamSubject::LeftTable => Ok(()),
         }
     }
 }
@@ -75,7 +75,7 @@ pub(super) struct Follower {
     /// The end of the last change received.
     pub cursor: TablePlace,
     table: TableId,
-    subject: Subject,
+    subject: StreamSubject,
     receiver: Receiver<Arc<Change>>,
     /// The snapshot up to which changes must be read from the store.
     goal: Option<Arc<CachedTable>>,
@@ -93,24 +93,24 @@ impl Follower {
         state: &Arc<State>,
         hub: &Hub,
         table: TableId,
-        hand: Option<HandAt<'_>>,
+        hand: Option<BorrowedHand<'_>>,
         viewer: &Viewer,
     ) -> Result<(Follower, Arc<CachedTable>), DealerError> {
-        let _permit = state.permits.read().await?;
+        let _permit = state.permits.acquire_read().await?;
         let before = state.snapshot(table).await?;
-        let receiver = hub.subscribe(table, TablePlace::public(&before));
+        let receiver = hub.subscribe(table, TablePlace::at_public_end_of(&before));
         // Take a second snapshot. It covers everything before the subscription, and the channel delivers the rest.
         let now = state.snapshot(table).await?;
         let subject = match hand {
-            None => Subject::Table,
-            Some(hand) if guests::is_exempt(hand, viewer) => Subject::OwnHand,
-            Some(hand) => Subject::Hand(hand.log.id),
+            None => StreamSubject::Table,
+            Some(hand) if guests::is_exempt(hand, viewer) => StreamSubject::OwnHand,
+            Some(hand) => StreamSubject::Hand(hand.log.id),
         };
         let follower = Follower {
             state: Arc::clone(state),
             viewer: viewer.clone(),
             is_released: false,
-            cursor: TablePlace::public(&now),
+            cursor: TablePlace::at_public_end_of(&now),
             table,
             subject,
             receiver,
@@ -125,17 +125,17 @@ impl Follower {
     /// Moves the follower to `cursor`. Changes between that cursor and the snapshot `now` are read from the store.
     pub fn seek(&mut self, cursor: TablePlace, now: &Arc<CachedTable>) {
         self.cursor = cursor;
-        self.goal = (cursor != TablePlace::public(now)).then(|| Arc::clone(now));
+        self.goal = (cursor != TablePlace::at_public_end_of(now)).then(|| Arc::clone(now));
     }
 
     /// Checks that the viewer has access to the table, and returns `newest`. If the viewer lost access by leaving their
     /// seat, ends the stream at that point instead of failing, and returns the table as it was then.
     pub async fn check_access(&mut self, newest: Arc<CachedTable>) -> Result<Arc<CachedTable>, DealerError> {
         let Err(refusal) = self.subject.check(&newest, &self.viewer) else { return Ok(newest) };
-        let (Subject::Table, Viewer::Player(player)) = (self.subject, &self.viewer) else { return Err(refusal) };
+        let (StreamSubject::Table, Viewer::Player(player)) = (self.subject, &self.viewer) else { return Err(refusal) };
         let mut sent = self.pending.front().map_or(self.cursor, |first| first.from);
         let last = Box::pin(table_at_departure(&self.state, &newest, player, sent)).await?.ok_or(refusal)?;
-        let end = TablePlace::public(&last);
+        let end = TablePlace::at_public_end_of(&last);
         if !end.covers(&sent) {
             // An action committed by another dealer may already have been sent, even though its timestamp is later than
             // the departure.
@@ -144,7 +144,7 @@ impl Follower {
         // Pending changes can hold a later table state, so discard them and read them again.
         self.pending.clear();
         self.seek(sent, &last);
-        self.subject = Subject::LeftTable;
+        self.subject = StreamSubject::LeftTable;
         Ok(last)
     }
 
@@ -152,8 +152,8 @@ impl Follower {
     /// stacks in a hand reveal how earlier hands ended.
     pub async fn hold_until_hand(&mut self, now: &CachedTable, hand: u64) -> Result<(), DealerError> {
         if is_spectator(now, &self.viewer) && !self.state.hides_nothing(now) {
-            let _permit = self.state.permits.read().await?;
-            let left = self.state.hidden_before(now, hand).await?;
+            let _permit = self.state.permits.acquire_read().await?;
+            let left = self.state.remaining_delay_before(now, hand).await?;
             self.hold = (Stopwatch::start(), Duration::from_micros(left.unsigned_abs()));
         }
         Ok(())
@@ -181,7 +181,7 @@ impl Follower {
                     return Ok(self.pending.pop_front());
                 }
                 Step::ReadMissed => Box::pin(self.read_missed()).await?,
-                Step::Split => Box::pin(self.split_first()).await?,
+                Step::Split => Box::pin(self.split_first_change()).await?,
                 Step::Wait(limit) => {
                     let until_heartbeat = HEARTBEAT.saturating_sub(silent.elapsed());
                     if until_heartbeat.is_zero() {
@@ -202,7 +202,7 @@ impl Follower {
         if let Some(closed) = newest.filter(|newest| self.subject.check(newest, &self.viewer).is_err()) {
             return Step::CheckAccess(Arc::clone(closed));
         }
-        let has_left = matches!(self.subject, Subject::LeftTable);
+        let has_left = matches!(self.subject, StreamSubject::LeftTable);
         if has_left && newest.is_none() {
             return Step::End;
         }
@@ -246,15 +246,15 @@ impl Follower {
     /// Returns the time until part of the first pending change can be shown, or `None` if the whole change is released
     /// soon afterwards.
     fn time_to_split(&self, time_to_all: Duration, held: Duration) -> Option<Duration> {
-        let time_to_first = self.pending.front()?.time_to_first(&self.state)?.max(held);
+        let time_to_first = self.pending.front()?.time_to_first_event(&self.state)?.max(held);
         let pause = self.last_split.map_or(Duration::ZERO, |last| SPLIT_INTERVAL.saturating_sub(last.elapsed()));
         (time_to_all > time_to_first + SPLIT_INTERVAL).then(|| time_to_first.max(pause))
     }
 
-    async fn split_first(&mut self) -> Result<(), DealerError> {
+    async fn split_first_change(&mut self) -> Result<(), DealerError> {
         let Some(first) = self.pending.front() else { return Ok(()) };
         let parts = {
-            let _permit = self.state.permits.read().await?;
+            let _permit = self.state.permits.acquire_read().await?;
             split_released(&self.state, first).await?
         };
         self.last_split = Some(Stopwatch::start());
@@ -269,7 +269,7 @@ impl Follower {
     async fn read_missed(&mut self) -> Result<(), DealerError> {
         let Some(goal) = &self.goal else { return Ok(()) };
         let next = {
-            let _permit = self.state.permits.read().await?;
+            let _permit = self.state.permits.acquire_read().await?;
             next_change(&self.state, self.cursor, goal).await?
         };
         match next {

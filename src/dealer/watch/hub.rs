@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn channels_without_watchers_do_not_pile_up() {
+    fn channels_without_watchers_are_dropped() {
         let hub = Hub::default();
         let _stays = hub.subscribe(TableId([255; 16]), TablePlace::default());
         for number in 0..100 {
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_watcher_hears_that_its_channel_is_closed() {
+    fn closing_channel_notifies_watcher() {
         let (hub, table) = (Hub::default(), TableId([1; 16]));
         let mut watcher = hub.subscribe(table, TablePlace::default());
         assert!(matches!(watcher.try_recv(), Err(TryRecvError::Empty)));

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::change::Change;
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, State, TablePlace, time_left};
+use crate::dealer::state::{CachedTable, State, TablePlace, remaining_delay};
 use crate::dealer::view::delay;
 use crate::history::GameEvent;
 use crate::record::Tip;
@@ -19,7 +19,7 @@ pub(super) async fn next_change(
     from: TablePlace,
     goal: &Arc<CachedTable>,
 ) -> Result<Option<Change>, DealerError> {
-    let (table, end) = (goal.id, TablePlace::public(goal));
+    let (table, end) = (goal.id, TablePlace::at_public_end_of(goal));
     if from == end {
         return Ok(None);
     }
@@ -30,23 +30,23 @@ pub(super) async fn next_change(
     // First, return the rest of the cursor's hand, with all table records up to the start of the next hand.
     let next = state.hand_after(table, &from, &end).await?;
     let until = next.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
-    let (tip, table_events) = state.table_events(table, from.table, until, |_| true).await?;
-    let tail = if from.hand.is_some() { Some(state.hand_from(table, &from, &end).await?) } else { None };
+    let (tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
+    let tail = if from.hand.is_some() { Some(state.load_hand_tail_at_cursor(table, &from, &end).await?) } else { None };
     let to = TablePlace { table: tip, hand_tip: tail.as_ref().map_or(from.hand_tip, |tail| tail.tip), ..from };
     if to != from {
         let (hand_events, earlier) = tail.map_or((Vec::new(), None), |tail| (tail.events, Some(tail.hand)));
         let earlier = earlier.filter(|_| from.hand != end.hand);
-        return Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, merged(hand_events, table_events))));
+        return Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, merge_by_time(hand_events, table_events))));
     }
     // Otherwise, return the next hand, with the table events that happened during it.
     let Some((hand, _)) = next else { return Err(DealerError::PlaceUnknown) };
-    let tail = state.hand_tail(hand, Tip::default(), &end).await?;
+    let tail = state.load_hand_tail(hand, Tip::default(), &end).await?;
     let to = TablePlace { hands: from.hands + 1, hand: Some(hand), hand_tip: tail.tip, ..from };
     let after = state.hand_after(table, &to, &end).await?;
     let until = after.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
-    let (tip, table_events) = state.table_events(table, from.table, until, |_| true).await?;
+    let (tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
     let earlier = (Some(hand) != end.hand).then_some(tail.hand);
-    let (to, events) = (TablePlace { table: tip, ..to }, merged(tail.events, table_events));
+    let (to, events) = (TablePlace { table: tip, ..to }, merge_by_time(tail.events, table_events));
     Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, events)))
 }
 
@@ -56,15 +56,15 @@ pub(super) async fn next_change(
 /// record is released.
 pub(super) async fn split_released(state: &State, whole: &Change) -> Result<Option<[Change; 2]>, DealerError> {
     let (from, table, delay_ms) = (whole.from, &whole.table, whole.delay_ms());
-    let is_released = |at| time_left(state.present(), at, delay_ms) == 0;
-    let (tip, table_events) = state.table_events(table.id, from.table, whole.to.table.seq, is_released).await?;
+    let is_released = |at| remaining_delay(state.now_for_comparison(), at, delay_ms) == 0;
+    let (tip, table_events) = state.read_table_events(table.id, from.table, whole.to.table.seq, is_released).await?;
     let (mut split, mut hand, mut hand_events) = (TablePlace { table: tip, ..from }, None, Vec::new());
     if let Some(id) = whole.to.hand {
         let after = if from.hand == Some(id) { from.hand_tip } else { Tip::default() };
-        let released = delay::released(state, id, state.store.hand(id).await?.records, whole.to.hand_tip.seq)?;
+        let released = delay::released_records(state, id, state.store.hand(id).await?.records, whole.to.hand_tip.seq)?;
         let Some(last) = released.last().filter(|last| last.seq >= after.seq) else { return Ok(None) };
         split = TablePlace { table: tip, hand_tip: last.tip(), ..whole.to };
-        let tail = state.hand_tail(id, after, &split).await?;
+        let tail = state.load_hand_tail(id, after, &split).await?;
         (hand, hand_events) = (Some(tail.hand), tail.events);
     }
     if split == from || split == whole.to {
@@ -72,12 +72,12 @@ pub(super) async fn split_released(state: &State, whole: &Change) -> Result<Opti
     }
     let mut taken = [hand_events.iter().peekable(), table_events.iter().peekable()];
     let mut is_taken = |event: &GameEvent| taken.iter_mut().any(|events| events.next_if_eq(&event).is_some());
-    let rest = whole.rest(split, whole.events.iter().filter(|event| !is_taken(event)).cloned().collect());
-    Ok(Some([Change::new(from, split, Arc::clone(table), hand, merged(hand_events, table_events)), rest]))
+    let rest = whole.remainder(split, whole.events.iter().filter(|event| !is_taken(event)).cloned().collect());
+    Ok(Some([Change::new(from, split, Arc::clone(table), hand, merge_by_time(hand_events, table_events)), rest]))
 }
 
 /// Merges a hand's events with its table's events by timestamp, preserving the order within each list.
-fn merged(hand: Vec<GameEvent>, table: Vec<GameEvent>) -> Vec<GameEvent> {
+fn merge_by_time(hand: Vec<GameEvent>, table: Vec<GameEvent>) -> Vec<GameEvent> {
     let mut all = Vec::with_capacity(hand.len() + table.len());
     let (mut hand, mut table) = (hand.into_iter().peekable(), table.into_iter().peekable());
     while let (Some(first), Some(second)) = (hand.peek(), table.peek()) {

@@ -8,7 +8,7 @@ use super::change::{Change, TableUpdate};
 use super::follower::Follower;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, HandAt, TablePlace};
+use crate::dealer::state::{BorrowedHand, CachedTable, TablePlace};
 use crate::dealer::view::{HandAnswer, delay, show};
 use crate::engine::Viewer;
 use crate::history::{GameEvent, KnownCards};
@@ -47,7 +47,7 @@ pub struct HandWatch {
     waiting: Option<Box<HandAnswer>>,
     /// Whether the stream begins with a heartbeat that shows `waiting`.
     shows_start: bool,
-    is_over: bool,
+    is_finished: bool,
 }
 
 impl Dealer {
@@ -66,14 +66,14 @@ impl Dealer {
         follower.seek(from.unwrap_or(follower.cursor), &now);
         let now = follower.check_access(now).await?;
         let hidden = if from.is_none() && delay::is_spectator(&now, viewer) && !self.state.hides_nothing(&now) {
-            let _permit = self.state.permits.read().await?;
+            let _permit = self.state.permits.acquire_read().await?;
             Box::pin(delay::first_hidden(&self.state, &now)).await?
         } else {
             None
         };
         if let Some(cursor) = hidden {
             follower.seek(cursor, &now);
-        } else if follower.cursor == TablePlace::public(&now) {
+        } else if follower.cursor == TablePlace::at_public_end_of(&now) {
             follower.begin_with(Arc::clone(&now), None);
         }
         if let Some(from) = from {
@@ -98,13 +98,15 @@ impl Dealer {
         from: Option<Tip>,
     ) -> Result<HandWatch, DealerError> {
         let loaded = {
-            let _permit = self.state.permits.read().await?;
+            let _permit = self.state.permits.acquire_read().await?;
             self.state.load_hand(hand).await?
         };
-        let (table, number, tip) = (loaded.get().table, loaded.get().number(), loaded.get().log.tip);
-        let (mut follower, now) = Follower::start(&self.state, &self.hub, table, Some(loaded.get()), viewer).await?;
+        let (table, number, tip) =
+            (loaded.as_borrowed().table, loaded.as_borrowed().number(), loaded.as_borrowed().log.tip);
+        let (mut follower, now) =
+            Follower::start(&self.state, &self.hub, table, Some(loaded.as_borrowed()), viewer).await?;
         let now = follower.check_access(now).await?;
-        let waiting = Box::pin(self.while_hidden(&now, loaded.get(), viewer, from)).await?;
+        let waiting = Box::pin(self.released_hand_view(&now, loaded.as_borrowed(), viewer, from)).await?;
         let sent = from.or(waiting.as_ref().map(|shown| shown.tip)).unwrap_or(tip);
         follower.seek(TablePlace { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &now);
         Box::pin(follower.hold_until_hand(&now, number)).await?;
@@ -114,28 +116,36 @@ impl Dealer {
             follower.begin_with(now, (!is_latest).then_some(loaded));
         }
         let shows_start = waiting.as_ref().is_some_and(|shown| from.is_none() && shown.tip != Tip::default());
-        Ok(HandWatch { follower, hand, sent, last: None, waiting: waiting.map(Box::new), shows_start, is_over: false })
+        Ok(HandWatch {
+            follower,
+            hand,
+            sent,
+            last: None,
+            waiting: waiting.map(Box::new),
+            shows_start,
+            is_finished: false,
+        })
     }
 
     /// Returns the released part of a hand, up to the cursor `from`, or `None` if this viewer may see the whole hand.
-    async fn while_hidden(
+    async fn released_hand_view(
         &self,
         table: &CachedTable,
-        hand: HandAt<'_>,
+        hand: BorrowedHand<'_>,
         viewer: &Viewer,
         from: Option<Tip>,
     ) -> Result<Option<HandAnswer>, DealerError> {
         if !delay::is_spectator(table, viewer) || self.state.hides_nothing(table) {
             return Ok(None);
         }
-        let _permit = self.state.permits.read().await?;
+        let _permit = self.state.permits.acquire_read().await?;
         let Some(mut part) = delay::released_part(&self.state, table, hand).await? else { return Ok(None) };
         part.retain(|record| from.is_none_or(|from| record.seq <= from.seq));
         if part.is_empty() {
             return Ok(Some(HandAnswer::unopened(hand)));
         }
         let released = self.state.replay_hand(hand.log.id, &part, Duration::ZERO)?;
-        show::hand(&self.state, released.get(), viewer).await.map(Some)
+        show::hand_view(&self.state, released.as_borrowed(), viewer).await.map(Some)
     }
 }
 
@@ -152,9 +162,9 @@ impl TableWatch {
         let update = if change.from != change.to && change.is_public_for(viewer) {
             change.public_update(state).await?
         } else {
-            Arc::new(Box::pin(change.update(state, viewer, *is_released)).await?)
+            Arc::new(Box::pin(change.build_update(state, viewer, *is_released)).await?)
         };
-        self.last = change.end();
+        self.last = change.empty_at_end();
         Ok(update)
     }
 }
@@ -166,7 +176,7 @@ impl HandWatch {
     /// # Errors
     /// If the stream cannot continue.
     pub async fn next(&mut self) -> Result<Option<HandUpdate>, DealerError> {
-        while !self.is_over {
+        while !self.is_finished {
             let next = if mem::take(&mut self.shows_start) { None } else { self.follower.next().await? };
             let (change, events) = match (next, &self.last) {
                 (Some(change), Some(_)) if change.to.hand_tip == self.sent => continue,
@@ -182,9 +192,9 @@ impl HandWatch {
             };
             let Some(shown) = change.hand().filter(|hand| hand.log.id == self.hand) else { break };
             let Follower { state, viewer, .. } = &self.follower;
-            let hand = show::hand(state, shown, viewer).await?;
+            let hand = show::hand_view(state, shown, viewer).await?;
             let known = show::known_cards(shown, viewer);
-            self.is_over = hand.ended_at.is_some();
+            self.is_finished = hand.ended_at.is_some();
             self.sent = hand.tip;
             self.last = Some(change);
             return Ok(Some(HandUpdate { hand, events, known }));

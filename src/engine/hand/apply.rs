@@ -52,26 +52,26 @@ impl Hand {
     /// # Errors
     /// Fails if the event could not have happened. The hand may then be partly updated and must be discarded.
     pub fn apply(&mut self, event: &Event) -> Result<(), Impossible> {
-        if let Some(applied) = self.apply_to_clock(event) {
+        if let Some(applied) = self.apply_clock_event(event) {
             return applied;
         }
         let acting = self.waits_for();
-        self.change(event)?;
+        self.apply_play_event(event)?;
         for (position, _) in event.revealed() {
             self.revealed |= 1 << position;
         }
         if let Some(seat) = acting.filter(|_| self.outcome.is_none()) {
             self.end_turn(seat);
         }
-        self.due = self.go_on();
+        self.due = self.advance();
         Ok(())
     }
 
-    fn change(&mut self, event: &Event) -> Result<(), Impossible> {
+    fn apply_play_event(&mut self, event: &Event) -> Result<(), Impossible> {
         let not_due = Impossible::NotDue { event: event.name(), due: self.due };
         let wrong = Impossible::Wrong { event: event.name(), due: self.due };
         match event {
-            Event::HandOpened(opening) if self.due == Due::Opening => self.open(opening)?,
+            Event::HandOpened(opening) if self.due == Due::Opening => self.apply_opening(opening)?,
             Event::CutMade { seat, cut, next_pledge } if self.awaited_pledge(*seat).is_ok() => {
                 self.add_cut(*seat, *cut, next_pledge.as_ref());
             }
@@ -83,14 +83,14 @@ impl Hand {
             }
             Event::ExcessReturned { seat, amount } => {
                 let due = self.due == Due::Return(*seat, *amount);
-                self.player_mut(*seat).filter(|_| due).ok_or(not_due)?.take_back(*amount);
+                self.player_mut(*seat).filter(|_| due).ok_or(not_due)?.return_uncalled(*amount);
             }
             Event::CardDealt { seat, position, card } if self.due == Due::Card(*seat) => {
-                self.take_card(*seat, *position, *card, wrong)?;
+                self.apply_dealt_card(*seat, *position, *card, wrong)?;
             }
             Event::CommonCardDealt { position, card } if self.due == Due::CommonCard => {
-                self.next_position(*position, wrong)?;
-                self.see(*card)?;
+                self.consume_position(*position, wrong)?;
+                self.mark_seen(*card)?;
                 self.common = Some(*card);
             }
             Event::Folded { seat }
@@ -102,19 +102,19 @@ impl Hand {
             | Event::Raised { seat, .. }
                 if self.due == Due::Bet(*seat) =>
             {
-                self.act(*seat, event).ok_or(wrong)?;
+                self.apply_betting_action(*seat, event).ok_or(wrong)?;
             }
             Event::ShowOffered { seat } if self.due == Due::Reveal(*seat) => {
                 self.player_mut(*seat).ok_or(not_due)?.showing = Showing::Offered;
             }
-            Event::HandShown { seat, cards } if self.due.shows() == Some(*seat) => {
-                self.show(*seat, cards, wrong)?;
+            Event::HandShown { seat, cards } if self.due.showing_seat() == Some(*seat) => {
+                self.apply_shown_cards(*seat, cards, wrong)?;
             }
             Event::HandMucked { seat } if self.due == Due::Choice(*seat) => {
                 self.player_mut(*seat).ok_or(not_due)?.showing = Showing::Mucked;
             }
             Event::PotAwarded(award) if self.due == Due::Award(award.pot) => {
-                if self.award(award.pot).as_ref() != Some(award) {
+                if self.compute_award(award.pot).as_ref() != Some(award) {
                     return Err(wrong);
                 }
                 self.awards.push(award.clone());
@@ -134,11 +134,11 @@ impl Hand {
         Ok(())
     }
 
-    fn open(&mut self, opening: &Arc<Opening>) -> Result<(), Impossible> {
+    fn apply_opening(&mut self, opening: &Arc<Opening>) -> Result<(), Impossible> {
         let count = opening.dealt_in.len();
         for dealt in &opening.dealt_in {
-            let again = opening.dealt_in.iter().filter(|other| other.player == dealt.player).count() > 1;
-            if again || dealt.stack.is_zero() || self.players[dealt.seat].is_some() {
+            let is_duplicate = opening.dealt_in.iter().filter(|other| other.player == dealt.player).count() > 1;
+            if is_duplicate || dealt.stack.is_zero() || self.players[dealt.seat].is_some() {
                 return Err(Impossible::Opening(count));
             }
             self.players[dealt.seat] = Some(Player::dealt_in(dealt));
@@ -173,21 +173,21 @@ impl Hand {
     }
 
     /// Checks that `position` is the deck position of the next card (R3, R47), and counts the card as dealt.
-    fn next_position(&mut self, position: u8, wrong: Impossible) -> Result<(), Impossible> {
-        if Some(position) != self.due_position() || usize::from(position) >= Card::COUNT {
+    fn consume_position(&mut self, position: u8, wrong: Impossible) -> Result<(), Impossible> {
+        if Some(position) != self.next_card_position() || usize::from(position) >= Card::COUNT {
             return Err(wrong);
         }
-        self.dealt += 1;
+        self.cards_dealt += 1;
         Ok(())
     }
 
-    fn see(&mut self, card: Card) -> Result<(), Impossible> {
+    fn mark_seen(&mut self, card: Card) -> Result<(), Impossible> {
         if self.seen.insert(card) { Ok(()) } else { Err(Impossible::CardTwice) }
     }
 
     /// Whether the seat's next card is dealt face up, because it is an up card or the player's hand is tabled (R9, R24,
     /// R41).
-    pub(super) fn next_is_open(&self, seat: Seat) -> bool {
+    pub(super) fn is_next_card_face_up(&self, seat: Seat) -> bool {
         let Some(player) = self.player(seat) else { return false };
         match self.street {
             Street::Third => player.down.len() == 2,
@@ -196,13 +196,19 @@ impl Hand {
         }
     }
 
-    fn take_card(&mut self, seat: Seat, position: u8, card: Option<Card>, wrong: Impossible) -> Result<(), Impossible> {
-        if self.next_is_open(seat) != card.is_some() {
+    fn apply_dealt_card(
+        &mut self,
+        seat: Seat,
+        position: u8,
+        card: Option<Card>,
+        wrong: Impossible,
+    ) -> Result<(), Impossible> {
+        if self.is_next_card_face_up(seat) != card.is_some() {
             return Err(wrong);
         }
-        self.next_position(position, wrong)?;
+        self.consume_position(position, wrong)?;
         if let Some(card) = card {
-            self.see(card)?;
+            self.mark_seen(card)?;
         }
         let street = self.street;
         let player = self.player_mut(seat).ok_or(wrong)?;
@@ -215,27 +221,27 @@ impl Hand {
     }
 
     /// Applies a betting action. Returns `None` unless the event exactly matches one of the legal offers.
-    fn act(&mut self, seat: Seat, event: &Event) -> Option<()> {
-        let (action, to, all_in) = claimed(event)?;
+    fn apply_betting_action(&mut self, seat: Seat, event: &Event) -> Option<()> {
+        let (action, to, all_in) = action_from_event(event)?;
         self.legal().offer(action).filter(|offer| offer.to == to && offer.all_in == all_in)?;
         self.first_to_bet = None;
         self.last_to_bet = Some(seat);
         match action {
             Action::Fold => self.player_mut(seat)?.folded = true,
             Action::Check => self.mark_acted(seat),
-            _ => self.enter_wager(seat, action, to),
+            _ => self.record_wager(seat, action, to),
         }
         Some(())
     }
 
-    fn show(&mut self, seat: Seat, cards: &[(u8, Card)], wrong: Impossible) -> Result<(), Impossible> {
+    fn apply_shown_cards(&mut self, seat: Seat, cards: &[(u8, Card)], wrong: Impossible) -> Result<(), Impossible> {
         let due = self.due;
         let player = self.player(seat).ok_or(wrong)?;
         if !player.down.iter().eq(cards.iter().map(|&(position, _)| position)) {
             return Err(wrong);
         }
         for &(_, card) in cards {
-            self.see(card)?;
+            self.mark_seen(card)?;
         }
         let player = self.player_mut(seat).ok_or(wrong)?;
         player.showing = Showing::Shown;
@@ -254,7 +260,7 @@ impl Hand {
 }
 
 /// Extracts the action, the round total and the all-in flag from a betting event.
-fn claimed(event: &Event) -> Option<(Action, Chips, bool)> {
+fn action_from_event(event: &Event) -> Option<(Action, Chips, bool)> {
     match *event {
         Event::Folded { .. } => Some((Action::Fold, Chips::ZERO, false)),
         Event::Checked { .. } => Some((Action::Check, Chips::ZERO, false)),
@@ -268,7 +274,7 @@ fn claimed(event: &Event) -> Option<(Action, Chips, bool)> {
 }
 
 /// Returns the event for an accepted offer, or `None` for a showdown choice, because showing needs the deck.
-pub(super) fn taken(seat: Seat, offer: Offer) -> Option<Event> {
+pub(super) fn event_for_offer(seat: Seat, offer: Offer) -> Option<Event> {
     let Offer { action, to, all_in } = offer;
     match action {
         Action::Fold => Some(Event::Folded { seat }),

@@ -52,7 +52,7 @@ impl Legal {
         }
     }
 
-    fn add_free(&mut self, action: Action) {
+    fn add_without_chips(&mut self, action: Action) {
         self.add(action, Chips::ZERO, false);
     }
 }
@@ -72,18 +72,18 @@ impl Hand {
     }
 
     /// Returns the round total that the player must reach to call.
-    fn price(&self, seat: Seat) -> Chips {
+    fn call_amount(&self, seat: Seat) -> Chips {
         let Some(post) = self.round.short_post else { return self.round.highest };
         // R14: the last player with chips calls only the short bring-in, unless a live opponent has put in more.
-        let sole = self.able() == SeatSet::from_iter([seat]);
+        let is_last_with_chips = self.able() == SeatSet::from_iter([seat]);
         let contested = self.players().any(|(other, player)| other != seat && !player.folded && player.wager > post);
-        if sole && !contested { post } else { self.round.highest }
+        if is_last_with_chips && !contested { post } else { self.round.highest }
     }
 
     /// Returns the next player clockwise after `from` who has a decision to make (R20, R22).
     pub(super) fn next_to_bet(&self, from: Seat) -> Option<Seat> {
         let able = self.able();
-        let owes = |seat: Seat| self.players[seat].is_some_and(|player| player.wager < self.price(seat));
+        let owes = |seat: Seat| self.players[seat].is_some_and(|player| player.wager < self.call_amount(seat));
         let undecided = |seat: Seat| self.players[seat].is_some_and(|player| !player.acted);
         from.clockwise()
             .filter(|&seat| able.contains(seat))
@@ -97,8 +97,8 @@ impl Hand {
             Due::Bet(seat) => self.legal_bets(seat),
             Due::Choice(seat) => {
                 let mut legal = Legal { seat: Some(seat), ..Legal::default() };
-                legal.add_free(Action::Show);
-                legal.add_free(Action::Muck);
+                legal.add_without_chips(Action::Show);
+                legal.add_without_chips(Action::Muck);
                 legal
             }
             _ => Legal::default(),
@@ -108,62 +108,62 @@ impl Hand {
     fn legal_bets(&self, seat: Seat) -> Legal {
         let mut legal = Legal { seat: Some(seat), ..Legal::default() };
         let Some(player) = self.player(seat) else { return legal };
-        let everything = player.wager + player.stack;
+        let all_in_total = player.wager + player.stack;
         if !self.round.opened {
-            return self.legal_openings(legal, everything);
+            return self.legal_openings(legal, all_in_total);
         }
-        let price = self.price(seat);
+        let price = self.call_amount(seat);
         if player.wager < price {
-            legal.add_free(Action::Fold);
-            legal.add(Action::Call, price.min(everything), everything <= price);
+            legal.add_without_chips(Action::Fold);
+            legal.add(Action::Call, price.min(all_in_total), all_in_total <= price);
         } else {
             if self.rules().fold_without_bet {
-                legal.add_free(Action::Fold);
+                legal.add_without_chips(Action::Fold);
             }
-            legal.add_free(Action::Check);
+            legal.add_without_chips(Action::Check);
         }
-        if self.increase_barred(seat).is_none() {
+        if self.raise_restriction(seat).is_none() {
             let bet = self.street_bet();
-            let to = (self.round.full_level + bet).min(everything);
-            legal.add(self.round.name(to, bet, self.street), to, to == everything);
+            let to = (self.round.full_level + bet).min(all_in_total);
+            legal.add(self.round.classify_raise(to, bet, self.street), to, to == all_in_total);
         }
         legal
     }
 
     /// Returns the opener's choices on third street (R12). Completing raises the wager to the small bet.
-    fn legal_openings(&self, mut legal: Legal, everything: Chips) -> Legal {
+    fn legal_openings(&self, mut legal: Legal, all_in_total: Chips) -> Legal {
         if self.rules().bring_in_may_fold {
-            legal.add_free(Action::Fold);
+            legal.add_without_chips(Action::Fold);
         }
         let (bring_in, small_bet) = (self.stakes().bring_in(), self.stakes().small_bet());
-        legal.add(Action::BringIn, bring_in.min(everything), everything <= bring_in);
-        if everything > bring_in {
-            legal.add(Action::Complete, small_bet.min(everything), everything <= small_bet);
+        legal.add(Action::BringIn, bring_in.min(all_in_total), all_in_total <= bring_in);
+        if all_in_total > bring_in {
+            legal.add(Action::Complete, small_bet.min(all_in_total), all_in_total <= small_bet);
         }
         legal
     }
 
     /// Returns the reason why the player may not bet or raise, or `None` if they may.
-    pub(super) fn increase_barred(&self, seat: Seat) -> Option<Barred> {
+    pub(super) fn raise_restriction(&self, seat: Seat) -> Option<RaiseRestriction> {
         let player = self.player(seat)?;
         if self.able().iter().all(|other| other == seat) {
             // R22: there is no opponent left to bet against.
-            return Some(Barred::OpponentsAllIn);
+            return Some(RaiseRestriction::OpponentsAllIn);
         }
         if self.round.is_capped(self.rules().max_raises) {
             // R17: the round is capped.
-            return Some(Barred::Cap);
+            return Some(RaiseRestriction::Cap);
         }
-        if player.closed && self.round.highest.less(player.wager).double() < self.street_bet() {
+        if player.betting_closed && self.round.highest.less(player.wager).double() < self.street_bet() {
             // R19: a short all-in does not reopen the betting.
-            return Some(Barred::NotReopened);
+            return Some(RaiseRestriction::NotReopened);
         }
         // A player with no more chips than the price can only call all-in (R18).
-        (player.wager + player.stack <= self.round.highest).then_some(Barred::Stack)
+        (player.wager + player.stack <= self.round.highest).then_some(RaiseRestriction::ShortStack)
     }
 
     /// Records a wager and updates the round. `to` must be the amount of a legal offer.
-    pub(super) fn enter_wager(&mut self, seat: Seat, action: Action, to: Chips) {
+    pub(super) fn record_wager(&mut self, seat: Seat, action: Action, to: Chips) {
         let bet = self.street_bet();
         if let Some(player) = self.player_mut(seat) {
             player.wager_to(to);
@@ -178,14 +178,14 @@ impl Hand {
                 self.round.highest = bring_in;
                 self.round.short_post = (to < bring_in).then_some(to);
             }
-            Action::Complete | Action::Bet | Action::Raise => self.enter_increase(seat, to, bet),
+            Action::Complete | Action::Bet | Action::Raise => self.record_raise(seat, to, bet),
             _ => {}
         }
     }
 
-    fn enter_increase(&mut self, seat: Seat, to: Chips, bet: Chips) {
-        let full_by_itself = to.less(self.round.last_increase).double() >= bet;
-        if self.round.is_full(to, bet) {
+    fn record_raise(&mut self, seat: Seat, to: Chips, bet: Chips) {
+        let reopens_betting = to.less(self.round.last_increase).double() >= bet;
+        if self.round.is_full_raise(to, bet) {
             self.round.full_level = to;
             self.round.levels += 1;
         }
@@ -193,15 +193,15 @@ impl Hand {
         self.round.last_increase = to;
         self.round.opened = true;
         self.round.short_post = None;
-        self.aggressions += 1;
-        let mark = Some((self.street, self.aggressions));
+        self.raise_count += 1;
+        let mark = Some((self.street, self.raise_count));
         if let Some(player) = self.player_mut(seat) {
             player.aggression = mark;
         }
-        if full_by_itself {
+        if reopens_betting {
             for (other, player) in self.players.iter_mut() {
                 if let Some(player) = player.as_mut().filter(|_| other != seat) {
-                    player.closed = false;
+                    player.betting_closed = false;
                 }
             }
         }
@@ -210,14 +210,14 @@ impl Hand {
     pub(super) fn mark_acted(&mut self, seat: Seat) {
         if let Some(player) = self.player_mut(seat) {
             player.acted = true;
-            player.closed = true;
+            player.betting_closed = true;
         }
     }
 }
 
 /// The reason why a player may not bet or raise.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Barred {
+pub enum RaiseRestriction {
     /// All remaining opponents are all-in (R22).
     OpponentsAllIn,
     /// The round has reached the cap on raises (R17).
@@ -225,5 +225,5 @@ pub enum Barred {
     /// There has been no full bet or raise since the player acted (R19).
     NotReopened,
     /// The player has no more chips than a call costs (R18).
-    Stack,
+    ShortStack,
 }

@@ -8,12 +8,12 @@ use crate::engine::values::seat::Seat;
 use crate::engine::values::time::TimeUsed;
 
 /// The number of consecutive missed turns after which a player counts as absent.
-const ABSENT: u8 = 2;
+const MISSED_TURN_LIMIT: u8 = 2;
 
 impl Hand {
     /// Whether the player at `seat` has missed enough consecutive turns to count as absent.
     pub(crate) fn has_missed_turns(&self, seat: Seat) -> bool {
-        self.time_used(seat).missed_turns >= ABSENT
+        self.time_used(seat).missed_turns >= MISSED_TURN_LIMIT
     }
 
     /// Returns the action that the dealer takes for a player who times out: the first of check, bring-in, muck and fold
@@ -37,7 +37,7 @@ impl Hand {
     }
 
     /// Applies a clock event, which leaves the turn with the same player. Returns `None` for any other kind of event.
-    pub(super) fn apply_to_clock(&mut self, event: &Event) -> Option<Result<(), Impossible>> {
+    pub(super) fn apply_clock_event(&mut self, event: &Event) -> Option<Result<(), Impossible>> {
         let (Event::TimedOut { seat, .. } | Event::TimeBankUsed { seat, .. } | Event::ClockRestarted { seat }) = event
         else {
             return None;

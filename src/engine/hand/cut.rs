@@ -60,7 +60,7 @@ impl Hand {
     }
 
     /// Returns the next step of the cut, or `None` if the deck is already cut or no player has a pledge.
-    pub(super) fn next_in_cut(&self) -> Option<Due> {
+    pub(super) fn next_cut_step(&self) -> Option<Due> {
         self.pledges().next().filter(|_| self.positions().is_none())?;
         Some(if self.missing_cuts().is_empty() { Due::DeckCut } else { Due::Cuts })
     }
@@ -71,15 +71,15 @@ impl Hand {
 
     pub(super) fn cut_deck(&mut self, positions: &Positions) -> Option<()> {
         let cuts = Arc::make_mut(self.cuts.get_or_insert_default());
-        positions.has_each_once().then(|| cuts.positions = Some(positions.clone()))
+        positions.is_permutation().then(|| cuts.positions = Some(positions.clone()))
     }
 
     /// Returns the deck position of the next card.
     ///
     /// After a cut, the position does not depend on any player's actions (R47). Otherwise players controlled by the
     /// house, which knows the deck, could choose everyone else's later cards by timing their folds.
-    pub(super) fn due_position(&self) -> Option<u8> {
-        let Some(positions) = self.positions() else { return Some(self.dealt) };
+    pub(super) fn next_card_position(&self) -> Option<u8> {
+        let Some(positions) = self.positions() else { return Some(self.cards_dealt) };
         let (index, (_, player)) = self.players().enumerate().find(|(_, (seat, _))| self.due == Due::Card(*seat))?;
         let held = player.down.len() + player.up.len();
         positions.order().get(held * self.opening().dealt_in.len() + index).copied()

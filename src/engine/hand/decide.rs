@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::apply::{Impossible, taken};
-use super::betting::{Barred, Legal, Offer};
+use super::apply::{Impossible, event_for_offer};
+use super::betting::{Legal, Offer, RaiseRestriction};
 use super::event::{Action, Command, Event};
 use super::rejection::Rejection;
 use super::{Due, Hand, Outcome};
@@ -31,7 +31,7 @@ pub enum Refused {
 /// # Errors
 /// Returns a [`Rejection`] if the rules do not allow the command.
 pub fn decide(hand: &Hand, deck: &Deck, command: &Command) -> Result<Vec<Event>, Refused> {
-    run(hand, Some(deck), command)
+    run_command(hand, Some(deck), command)
 }
 
 /// Like [`decide`], but only for settling and voiding. These read no cards, so a hand can be ended even if its deck is
@@ -40,11 +40,11 @@ pub fn decide(hand: &Hand, deck: &Deck, command: &Command) -> Result<Vec<Event>,
 /// # Errors
 /// Fails like [`decide`], and with [`Impossible`] if the command needs a card.
 pub fn decide_without_deck(hand: &Hand, command: &Command) -> Result<Vec<Event>, Refused> {
-    run(hand, None, command)
+    run_command(hand, None, command)
 }
 
-fn run(hand: &Hand, deck: Option<&Deck>, command: &Command) -> Result<Vec<Event>, Refused> {
-    let mut play = Play { hand: hand.clone(), deck, events: Vec::new() };
+fn run_command(hand: &Hand, deck: Option<&Deck>, command: &Command) -> Result<Vec<Event>, Refused> {
+    let mut play = HandDraft { hand: hand.clone(), deck, events: Vec::new() };
     match command {
         Command::Deal(opening) => play.emit(Event::HandOpened(Arc::clone(opening)))?,
         Command::Act { seat, action, to } => play.act(*seat, *action, *to)?,
@@ -67,7 +67,7 @@ fn run(hand: &Hand, deck: Option<&Deck>, command: &Command) -> Result<Vec<Event>
         Command::Settle => play.settle()?,
         Command::Void { reason } => play.void(reason)?,
     }
-    play.deal_on()?;
+    play.advance()?;
     Ok(play.events)
 }
 
@@ -89,13 +89,13 @@ impl Hand {
 
 /// A working copy of a hand, and the events applied to it. The copy changes only through [`Hand::apply`], so replay
 /// cannot differ from play.
-struct Play<'a> {
+struct HandDraft<'a> {
     hand: Hand,
     deck: Option<&'a Deck>,
     events: Vec<Event>,
 }
 
-impl Play<'_> {
+impl HandDraft<'_> {
     fn emit(&mut self, event: Event) -> Result<(), Impossible> {
         self.hand.apply(&event)?;
         self.events.push(event);
@@ -111,29 +111,29 @@ impl Play<'_> {
             return Err(Rejection::OutOfTurn { expected }.into());
         }
         let legal = self.hand.legal();
-        let offer = legal.offer(action).ok_or_else(|| self.not_legal(seat, action, legal))?;
+        let offer = legal.offer(action).ok_or_else(|| self.illegal_action_rejection(seat, action, legal))?;
         if let Some(given) = to.filter(|&given| given != offer.to) {
             return Err(Rejection::WrongAmount { action, given, right: offer.to, legal }.into());
         }
-        self.take(seat, offer)
+        self.perform_offer(seat, offer)
     }
 
-    fn not_legal(&self, seat: Seat, action: Action, legal: Legal) -> Rejection {
+    fn illegal_action_rejection(&self, seat: Seat, action: Action, legal: Legal) -> Rejection {
         let increase = matches!(action, Action::Complete | Action::Bet | Action::Raise);
         let bets = matches!(self.hand.due(), Due::Bet(_)) && self.hand.round.opened;
-        match self.hand.increase_barred(seat).filter(|_| increase && bets) {
-            Some(Barred::OpponentsAllIn) => Rejection::OpponentsAllIn { legal },
-            Some(Barred::Cap) => Rejection::CapReached { max_raises: self.hand.rules().max_raises, legal },
-            Some(Barred::NotReopened) => Rejection::NotReopened { legal },
-            Some(Barred::Stack) | None => Rejection::ActionNotLegal { action, legal },
+        match self.hand.raise_restriction(seat).filter(|_| increase && bets) {
+            Some(RaiseRestriction::OpponentsAllIn) => Rejection::OpponentsAllIn { legal },
+            Some(RaiseRestriction::Cap) => Rejection::CapReached { max_raises: self.hand.rules().max_raises, legal },
+            Some(RaiseRestriction::NotReopened) => Rejection::NotReopened { legal },
+            Some(RaiseRestriction::ShortStack) | None => Rejection::ActionNotLegal { action, legal },
         }
     }
 
-    fn take(&mut self, seat: Seat, offer: Offer) -> Result<(), Refused> {
+    fn perform_offer(&mut self, seat: Seat, offer: Offer) -> Result<(), Refused> {
         let event = match offer.action {
-            Action::Show => self.shown(seat)?,
+            Action::Show => self.show_event(seat)?,
             Action::Muck => Event::HandMucked { seat },
-            _ => match taken(seat, offer) {
+            _ => match event_for_offer(seat, offer) {
                 Some(event) => event,
                 None => return Ok(()),
             },
@@ -144,7 +144,7 @@ impl Play<'_> {
     fn time_out(&mut self) -> Result<(), Refused> {
         let seat = self.hand.to_act()?;
         self.emit(Event::TimedOut { seat, away: false })?;
-        self.hand.action_on_time_out().map_or(Ok(()), |offer| self.take(seat, offer))
+        self.hand.action_on_time_out().map_or(Ok(()), |offer| self.perform_offer(seat, offer))
     }
 
     fn settle(&mut self) -> Result<(), Refused> {
@@ -154,11 +154,11 @@ impl Play<'_> {
             (Some(Outcome::Voided(_)), _) => Err(Rejection::HandVoided { hand }.into()),
             (None, Some(waits_for)) => Err(Rejection::StillPlaying { waits_for }.into()),
             (None, None) if self.hand.due() == Due::Cuts => Err(Rejection::StillCutting { hand }.into()),
-            (None, None) => self.pay(),
+            (None, None) => self.emit_settlement(),
         }
     }
 
-    fn pay(&mut self) -> Result<(), Refused> {
+    fn emit_settlement(&mut self) -> Result<(), Refused> {
         let (stacks, rake) = (self.hand.stacks(), self.hand.rake_taken());
         Ok(self.emit(Event::HandSettled { stacks, rake })?)
     }
@@ -173,37 +173,37 @@ impl Play<'_> {
     }
 
     /// Takes the dealer's steps, such as dealing cards and awarding pots, until the hand needs another command.
-    fn deal_on(&mut self) -> Result<(), Refused> {
-        while let Some(event) = self.dealers_next()? {
+    fn advance(&mut self) -> Result<(), Refused> {
+        while let Some(event) = self.next_dealer_event()? {
             self.emit(event)?;
         }
         Ok(())
     }
 
-    fn shown(&self, seat: Seat) -> Result<Event, Impossible> {
+    fn show_event(&self, seat: Seat) -> Result<Event, Impossible> {
         let deck = self.deck.ok_or(Impossible::Wrong { event: "HandShown", due: self.hand.due() })?;
         Ok(Event::HandShown { seat, cards: self.hand.down_cards(seat, deck) })
     }
 
-    fn dealers_next(&self) -> Result<Option<Event>, Impossible> {
+    fn next_dealer_event(&self) -> Result<Option<Event>, Impossible> {
         let hand = &self.hand;
         let broken = |event| Impossible::Wrong { event, due: hand.due() };
-        let position = || hand.due_position().ok_or(broken("CardDealt"));
-        let card = || self.deck.and_then(|deck| deck.card(hand.due_position()?)).ok_or(broken("CardDealt"));
+        let position = || hand.next_card_position().ok_or(broken("CardDealt"));
+        let card = || self.deck.and_then(|deck| deck.card(hand.next_card_position()?)).ok_or(broken("CardDealt"));
         Ok(Some(match hand.due() {
             Due::Ante(seat) => Event::AntePosted { seat, amount: hand.ante_of(seat).ok_or(broken("AntePosted"))? },
             Due::Return(seat, amount) => Event::ExcessReturned { seat, amount },
             Due::Card(seat) => {
-                let card = if hand.next_is_open(seat) { Some(card()?) } else { None };
+                let card = if hand.is_next_card_face_up(seat) { Some(card()?) } else { None };
                 Event::CardDealt { seat, position: position()?, card }
             }
             Due::CommonCard => Event::CommonCardDealt { position: position()?, card: card()? },
-            Due::Table(seat) => self.shown(seat)?,
+            Due::Table(seat) => self.show_event(seat)?,
             Due::Reveal(seat) => {
-                let cards = hand.cards_from(seat, self.deck.ok_or(broken("HandShown"))?);
-                if hand.must_show(seat, Low::of(cards)) { self.shown(seat)? } else { Event::ShowOffered { seat } }
+                let cards = hand.all_cards(seat, self.deck.ok_or(broken("HandShown"))?);
+                if hand.must_show(seat, Low::of(cards)) { self.show_event(seat)? } else { Event::ShowOffered { seat } }
             }
-            Due::Award(pot) => Event::PotAwarded(hand.award(pot).ok_or(broken("PotAwarded"))?),
+            Due::Award(pot) => Event::PotAwarded(hand.compute_award(pot).ok_or(broken("PotAwarded"))?),
             Due::Settlement if hand.opening().settings.settle_after_ms == 0 => {
                 Event::HandSettled { stacks: hand.stacks(), rake: hand.rake_taken() }
             }

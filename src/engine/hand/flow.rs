@@ -13,11 +13,11 @@ use crate::engine::values::seat::Seat;
 
 impl Hand {
     /// Advances through the stages until one needs an event, and returns the step that is due.
-    pub(super) fn go_on(&mut self) -> Due {
+    pub(super) fn advance(&mut self) -> Due {
         loop {
             let due = match self.stage {
                 Stage::Unopened => Some(Due::Opening),
-                Stage::Cut => self.next_in_cut(),
+                Stage::Cut => self.next_cut_step(),
                 Stage::Antes => self.next_ante(),
                 Stage::Returning => pots::unmatched(&self.wagers()).map(|(seat, excess)| Due::Return(seat, excess)),
                 Stage::Cards => self.next_card(),
@@ -41,20 +41,20 @@ impl Hand {
             Stage::Unopened => Stage::Cut,
             Stage::Cut => Stage::Antes,
             Stage::Antes | Stage::Betting => Stage::Returning,
-            Stage::Returning => self.after_returning(),
+            Stage::Returning => self.stage_after_returns(),
             Stage::Cards => {
                 self.begin_round();
                 Stage::Betting
             }
-            Stage::Tabling => self.next_street(),
+            Stage::Tabling => self.begin_next_street(),
             Stage::Showdown => Stage::Awards,
             Stage::Awards | Stage::Closed => Stage::Closed,
         };
     }
 
     /// Chooses the stage that follows the antes or a betting round, once uncalled chips have been returned.
-    fn after_returning(&mut self) -> Stage {
-        if self.dealt == 0 {
+    fn stage_after_returns(&mut self) -> Stage {
+        if self.cards_dealt == 0 {
             // R8: the returned chips were unmatched antes, so third street has yet to be dealt.
             return Stage::Cards;
         }
@@ -65,19 +65,19 @@ impl Hand {
         if self.street == Street::Seventh {
             return Stage::Showdown;
         }
-        if self.able().len() <= 1 && self.tables_all_in_hands() {
+        if self.able().len() <= 1 && self.must_show_all_hands() {
             // R41: turn the hands face up before dealing the remaining cards.
             return Stage::Tabling;
         }
-        self.next_street()
+        self.begin_next_street()
     }
 
     /// Whether all hands must be shown, because a live player is all-in and the house rules require it (R41).
-    pub(super) fn tables_all_in_hands(&self) -> bool {
+    pub(super) fn must_show_all_hands(&self) -> bool {
         self.rules().open_all_in_hands && self.players().any(|(_, player)| player.is_all_in())
     }
 
-    fn next_street(&mut self) -> Stage {
+    fn begin_next_street(&mut self) -> Stage {
         match self.street.next() {
             Some(street) => {
                 self.street = street;
@@ -116,7 +116,7 @@ impl Hand {
     /// Whether seventh street needs a common card, because it begins with fewer cards left than live players (R27).
     fn needs_common_card(&self) -> bool {
         let begun = self.players().any(|(_, player)| player.down.len() == 3);
-        !begun && Card::COUNT - usize::from(self.dealt) < self.live().len() as usize
+        !begun && Card::COUNT - usize::from(self.cards_dealt) < self.live().len() as usize
     }
 
     fn begin_round(&mut self) {
@@ -124,7 +124,7 @@ impl Hand {
             if let Some(player) = player {
                 player.wager = Chips::ZERO;
                 player.acted = false;
-                player.closed = false;
+                player.betting_closed = false;
             }
         }
         self.round = Round::begin(self);

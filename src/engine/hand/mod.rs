@@ -21,7 +21,7 @@ use super::rules::HouseRules;
 use super::rules::stakes::Stakes;
 use super::values::card::{Card, CardSet};
 use super::values::chips::Chips;
-use super::values::held::Held;
+use super::values::inline_list::InlineList;
 use super::values::player_id::PlayerId;
 use super::values::seat::{PerSeat, Seat, SeatSet};
 use event::{Award, Street};
@@ -46,7 +46,7 @@ pub struct Hand {
     due: Due,
     /// The number of cards dealt. Without a cut, this is also the position of the next card, because none are burned
     /// (R3).
-    dealt: u8,
+    cards_dealt: u8,
     common: Option<Card>,
     /// A bitmask of the deck positions of all cards that have been face up.
     revealed: u64,
@@ -55,9 +55,9 @@ pub struct Hand {
     /// The seat that posted the bring-in (R29).
     opener: Option<Seat>,
     /// The number of bets and raises so far (R29).
-    aggressions: u32,
+    raise_count: u32,
     /// The seats that have shown their cards, in the order in which they showed.
-    shown: Held<Seat, 8>,
+    shown: InlineList<Seat, 8>,
     pub(super) awards: Vec<Award>,
     outcome: Option<Outcome>,
     /// Whether the player to act has timed out, so that the next action is the dealer's on their behalf.
@@ -138,7 +138,7 @@ impl Due {
     }
 
     /// Returns the seat whose cards may be shown in this step.
-    const fn shows(self) -> Option<Seat> {
+    const fn showing_seat(self) -> Option<Seat> {
         match self {
             Due::Table(seat) | Due::Reveal(seat) | Due::Choice(seat) => Some(seat),
             _ => None,
@@ -270,7 +270,7 @@ impl Hand {
     }
 
     /// Returns each seat's total contribution to the pots, excluding returned chips.
-    pub(super) fn put_in(&self) -> PerSeat<Chips> {
+    pub(super) fn contributions(&self) -> PerSeat<Chips> {
         PerSeat::from_fn(|seat| self.players[seat].map_or(Chips::ZERO, |player| player.put_in))
     }
 
@@ -281,7 +281,7 @@ impl Hand {
 
     /// Returns the pots, main pot first, excluding the wagers of a round that is still in progress.
     pub fn pots(&self) -> Vec<Pot> {
-        let mut put_in = self.put_in();
+        let mut put_in = self.contributions();
         if matches!(self.stage, Stage::Antes | Stage::Betting) {
             for (seat, amount) in put_in.iter_mut() {
                 *amount -= self.wagers()[seat];
@@ -292,7 +292,7 @@ impl Hand {
 
     /// Returns each player's share of the rake, for use in reports (R37).
     pub fn rake_parts(&self) -> PerSeat<Chips> {
-        let pots = pots::parts(&self.put_in(), self.live());
+        let pots = pots::parts(&self.contributions(), self.live());
         let mut all = PerSeat::default();
         for award in &self.awards {
             let Some(pot) = pots.get(usize::from(award.pot)) else { continue };
@@ -321,7 +321,9 @@ impl Hand {
     /// Returns the rake on the current pot, which is final once the betting has ended (R37).
     pub fn rake(&self) -> Chips {
         let rake = self.rules().rake;
-        rake.map_or(Chips::ZERO, |rake| rake.on(self.total_pot(), self.opening().dealt_in.len(), self.ended_on_third()))
+        rake.map_or(Chips::ZERO, |rake| {
+            rake.amount_for_pot(self.total_pot(), self.opening().dealt_in.len(), self.ended_on_third())
+        })
     }
 
     /// Returns each player's stack, including the awards so far, in seat order. After the last award these are the

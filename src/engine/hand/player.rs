@@ -4,7 +4,7 @@ use super::event::Street;
 use super::opening::DealtIn;
 use crate::engine::values::card::Card;
 use crate::engine::values::chips::Chips;
-use crate::engine::values::held::Held;
+use crate::engine::values::inline_list::InlineList;
 use crate::engine::values::time::TimeUsed;
 
 /// A player who was dealt in.
@@ -26,13 +26,13 @@ pub struct Player {
     /// Whether the player has acted in the current round.
     pub(super) acted: bool,
     /// Whether the betting is closed to the player: they have acted, and there has been no full raise since (R19).
-    pub(in crate::engine) closed: bool,
+    pub(in crate::engine) betting_closed: bool,
     /// The deck positions of the down cards, in the order dealt.
-    pub(in crate::engine) down: Held<u8, 3>,
+    pub(in crate::engine) down: InlineList<u8, 3>,
     /// The up cards, starting with the door card.
-    pub(super) up: Held<Card, 4>,
+    pub(super) up: InlineList<Card, 4>,
     /// The down cards, once they are shown.
-    pub(super) shown: Held<Card, 3>,
+    pub(super) shown: InlineList<Card, 3>,
     /// The player's status in the showdown.
     pub(in crate::engine) showing: Showing,
     /// The street of the player's last bet or raise, and its ordinal among all bets and raises of the hand.
@@ -99,7 +99,7 @@ impl Player {
     }
 
     /// Returns uncalled chips to the player's stack.
-    pub(super) fn take_back(&mut self, amount: Chips) {
+    pub(super) fn return_uncalled(&mut self, amount: Chips) {
         self.stack += amount;
         self.wager -= amount;
         self.put_in -= amount;

@@ -52,7 +52,7 @@ pub enum Rejection {
     #[error("the player has no seat at this table")]
     NotSeated,
     /// The buy-in is outside the table's limits.
-    #[error("a stack of {chips} is outside this table's buy-in limits: {}", buy_in(*min, *max))]
+    #[error("a stack of {chips} is outside this table's buy-in limits: {}", buy_in_hint(*min, *max))]
     BuyInOutOfRange {
         /// The stack that the player would have after the buy-in.
         chips: Chips,
@@ -257,7 +257,7 @@ pub enum Rejection {
     NoSelfService,
 }
 
-fn buy_in(min: Chips, max: Option<Chips>) -> String {
+fn buy_in_hint(min: Chips, max: Option<Chips>) -> String {
     match max {
         None => format!("bring at least {min}"),
         Some(max) if max == min => format!("bring exactly {min}"),

@@ -29,15 +29,15 @@ impl Round {
     }
 
     /// Whether a raise to `to` counts as full, which requires at least half a bet above the last full level (R19).
-    pub(super) fn is_full(&self, to: Chips, bet: Chips) -> bool {
+    pub(super) fn is_full_raise(&self, to: Chips, bet: Chips) -> bool {
         to.less(self.full_level).double() >= bet
     }
 
     /// Classifies an increase to `to` as a bet, a completion or a raise.
-    pub(in crate::engine) fn name(&self, to: Chips, bet: Chips, street: Street) -> Action {
+    pub(in crate::engine) fn classify_raise(&self, to: Chips, bet: Chips, street: Street) -> Action {
         if street > Street::Third && self.highest.is_zero() {
             Action::Bet
-        } else if self.is_full(to, bet) && self.highest > self.full_level {
+        } else if self.is_full_raise(to, bet) && self.highest > self.full_level {
             Action::Complete
         } else {
             Action::Raise

@@ -49,7 +49,7 @@ impl Hand {
         let offered = self.player(seat).is_some_and(|player| player.showing == Showing::Offered);
         Some(if offered {
             Due::Choice(seat)
-        } else if self.rules().losing_hands == LosingHands::Shown || self.tables_all_in_hands() {
+        } else if self.rules().losing_hands == LosingHands::Shown || self.must_show_all_hands() {
             Due::Table(seat)
         } else {
             Due::Reveal(seat)
@@ -73,7 +73,7 @@ impl Hand {
     }
 
     /// Returns all of the player's cards, looking up the down cards in `deck`.
-    pub(super) fn cards_from(&self, seat: Seat, deck: &Deck) -> CardSet {
+    pub(super) fn all_cards(&self, seat: Seat, deck: &Deck) -> CardSet {
         let Some(player) = self.player(seat) else { return CardSet::EMPTY };
         let down = player.down.iter().filter_map(|position| deck.card(position));
         player.up.iter().chain(down).chain(self.common).collect()
@@ -92,7 +92,7 @@ impl Hand {
     }
 
     /// Computes the award of a pot. Either all its winners have shown their cards (R31), or only one player can win it.
-    pub(in crate::engine) fn award(&self, number: u8) -> Option<Award> {
+    pub(in crate::engine) fn compute_award(&self, number: u8) -> Option<Award> {
         let pots = self.pots();
         let pot = pots.get(usize::from(number))?;
         let rake = *pots::share_rake(&pots, self.rake()).get(usize::from(number))?;

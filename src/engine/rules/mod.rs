@@ -144,7 +144,7 @@ impl Rake {
     }
 
     /// Computes the rake on `called` chips in a hand with `dealt_in` players.
-    pub(super) fn on(&self, called: Chips, dealt_in: usize, ended_on_third: bool) -> Chips {
+    pub(super) fn amount_for_pot(&self, called: Chips, dealt_in: usize, ended_on_third: bool) -> Chips {
         if ended_on_third && self.none_on_third_street {
             return Chips::ZERO;
         }

@@ -37,7 +37,7 @@ impl Table {
     /// Whether the player has missed two turns in a row and has not yet been sat out for it.
     pub fn must_sit_out(&self, seat: Seat) -> bool {
         let occupant = self.state.seats[seat].as_ref();
-        let is_new = occupant.is_some_and(|it| it.first_hand <= self.hands && it.absent_in != self.hands);
+        let is_new = occupant.is_some_and(|seated| seated.first_hand <= self.hands && seated.absent_in != self.hands);
         is_new && self.hand.has_missed_turns(seat)
     }
 
@@ -56,7 +56,9 @@ impl Table {
         let (seat, clock) = (self.hand.waits_for()?, self.hand.opening().settings.clock);
         let micros = |millis: u32| i64::from(millis) * 1000;
         let reconnects = |seat: Seat| {
-            self.state.seats[seat].as_ref().is_some_and(|it| it.disconnected || it.reconnected_at >= began)
+            self.state.seats[seat]
+                .as_ref()
+                .is_some_and(|occupant| occupant.disconnected || occupant.reconnected_at >= began)
         };
         let reconnect = if reconnects(seat) { micros(clock.reconnect_ms) } else { 0 };
         let time =

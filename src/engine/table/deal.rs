@@ -18,19 +18,19 @@ use crate::engine::values::time::Micros;
 impl Table {
     /// Returns the players to deal into the next hand: those who have chips and are neither leaving nor sitting out
     /// (R1). A tournament table also deals in players who sit out (R42).
-    fn ready(&self) -> impl Iterator<Item = (Seat, &Occupant)> {
+    fn ready_players(&self) -> impl Iterator<Item = (Seat, &Occupant)> {
         self.occupants().filter(|(seat, occupant)| {
-            let plays = self.is_tournament() || !self.sits_out(*seat, occupant);
+            let plays = self.is_tournament() || !self.is_sitting_out(*seat, occupant);
             plays && !occupant.leaving && !self.chips.seats[*seat].is_zero()
         })
     }
 
     /// Returns the seats that would be dealt in if a hand started now.
     pub(crate) fn ready_seats(&self) -> SeatSet {
-        self.ready().map(|(seat, _)| seat).collect()
+        self.ready_players().map(|(seat, _)| seat).collect()
     }
 
-    fn sits_out(&self, seat: Seat, occupant: &Occupant) -> bool {
+    fn is_sitting_out(&self, seat: Seat, occupant: &Occupant) -> bool {
         occupant.sitting_out || self.must_sit_out(seat)
     }
 
@@ -50,7 +50,7 @@ impl Table {
             name: occupant.name.clone(),
             cut_pledge: self.state.pledge_for(seat, self.next_number(), Some(&self.hand)),
         };
-        let dealt_in: Vec<DealtIn> = self.ready().map(dealt_in).collect();
+        let dealt_in: Vec<DealtIn> = self.ready_players().map(dealt_in).collect();
         Some(Opening {
             number: self.next_number(),
             rules_revision,
@@ -88,7 +88,7 @@ impl Table {
         if number > next {
             return Err(Rejection::HandNumberWrong { hand: number, next });
         }
-        let ready = self.ready().count();
+        let ready = self.ready_players().count();
         if ready < 2 {
             return Err(Rejection::TooFewStacks { ready: u32::from(ready == 1) });
         }
@@ -109,10 +109,11 @@ impl Table {
     /// Returns the delay before the next automatic deal in milliseconds, or `None` if the dealer waits for a request.
     /// If all players in a tournament sit out, the delay is at least the time to act, because the antes would otherwise
     /// drain their stacks in seconds (R42).
-    pub(crate) fn pause_ms(&self) -> Option<u32> {
+    pub(crate) fn auto_deal_delay_ms(&self) -> Option<u32> {
         let settings = &self.state.settings;
         let pause = settings.deal_after_ms.filter(|_| !settings.is_paused())?;
-        let is_deserted = self.is_tournament() && self.ready().all(|(seat, occupant)| self.sits_out(seat, occupant));
+        let is_deserted =
+            self.is_tournament() && self.ready_players().all(|(seat, occupant)| self.is_sitting_out(seat, occupant));
         Some(if is_deserted { pause.max(settings.hand.clock.time_to_act_ms) } else { pause })
     }
 
@@ -133,7 +134,7 @@ impl Table {
     pub fn deal_at(&self, now: Micros, number: u64, deck: &Deck, bond: DeckBond) -> Result<Vec<Event>, Refused> {
         self.ready_to_deal(number)?;
         self.check_not_paused()?;
-        self.deal_by(RULES_REVISION, now, number, deck, bond)
+        self.deal_with_revision(RULES_REVISION, now, number, deck, bond)
     }
 
     pub(crate) fn check_not_paused(&self) -> Result<(), Rejection> {
@@ -141,7 +142,7 @@ impl Table {
     }
 
     /// Like [`Table::deal_at`], but uses the given rules revision and also deals during a pause.
-    pub(crate) fn deal_by(
+    pub(crate) fn deal_with_revision(
         &self,
         revision: u32,
         now: Micros,
@@ -158,7 +159,7 @@ impl Table {
     }
 
     /// Validates the opening of the next hand, and advances the table's hand count.
-    pub(super) fn begin(&mut self, opening: &Opening) -> Result<(), Impossible> {
+    pub(super) fn begin_hand(&mut self, opening: &Opening) -> Result<(), Impossible> {
         let impossible = Impossible::Table { event: "HandOpened" };
         // Take the revision and the level from the opening, because they depend on the engine that played the hand and
         // on the record's timestamp. Everything else must match what this table would open now.
@@ -174,8 +175,8 @@ impl Table {
         if next.dealt_in.iter().zip(&opening.dealt_in).any(|(a, b)| a.seat == b.seat && a.cut_pledge != b.cut_pledge) {
             return Err(Impossible::Table { event: "a cut_pledge of HandOpened" });
         }
-        let is_held_up = self.state.closing || Seat::all().any(|seat| self.elimination(seat).is_some());
-        if self.hand.is_open() || is_held_up || next != *opening {
+        let is_blocked = self.state.closing || Seat::all().any(|seat| self.elimination(seat).is_some());
+        if self.hand.is_open() || is_blocked || next != *opening {
             return Err(impossible);
         }
         self.hands = opening.number;

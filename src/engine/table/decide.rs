@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Table;
-use super::chores::Chore;
+use super::auto_commands::AutoCommand;
 use super::event::{LeaveCause, TableCommand, TableEvent};
 use super::occupant::Occupant;
 use super::settings::TableSettings;
@@ -17,13 +17,13 @@ use crate::engine::values::time::{Micros, Now};
 
 /// The kind of caller that issued a command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Asker {
+pub(crate) enum CallerKind {
     /// The player, calling under their own identity.
     Player,
     /// The platform, whose requests the player cannot override.
     Platform,
     /// Either kind of caller. Rules revision 1 does not distinguish players from the platform.
-    Anybody,
+    Unspecified,
 }
 
 /// The way to handle a request to leave from a player who is dealt into the open hand.
@@ -42,20 +42,20 @@ impl Table {
     /// # Errors
     /// Returns a [`Rejection`] if the command conflicts with the seated players or an open hand.
     pub fn decide(&self, command: &TableCommand, now: Micros) -> Result<Option<TableEvent>, Rejection> {
-        self.decide_for(Asker::Anybody, command, Now { at: now, set_at: now })
+        self.decide_for(CallerKind::Unspecified, command, Now { at: now, set_at: now })
     }
 
     /// Like [`Table::decide`], but applies the restrictions for the given kind of caller.
     pub(crate) fn decide_for(
         &self,
-        asker: Asker,
+        caller: CallerKind,
         command: &TableCommand,
         now: Now,
     ) -> Result<Option<TableEvent>, Rejection> {
-        if asker == Asker::Player && command.buyer().is_some_and(|player| !self.state.lets_buy_in(player)) {
+        if caller == CallerKind::Player && command.buyer().is_some_and(|player| !self.state.can_buy_in(player)) {
             return Err(Rejection::NoSelfService);
         }
-        if self.state.closed && command.begins_something() || self.state.closing && command.needs_next_hand() {
+        if self.state.closed && command.starts_new_play() || self.state.closing && command.needs_next_hand() {
             return Err(Rejection::TableClosed);
         }
         let seat_of = |player: &PlayerId| self.seat_of(player).ok_or(Rejection::NotSeated);
@@ -72,13 +72,13 @@ impl Table {
             }
             TableCommand::AddChips { player, chips } => self.add_chips(seat_of(player)?, player, *chips)?,
             TableCommand::LeaveSeat { player, after_hand } => {
-                self.leave(asker, player, if *after_hand { IfDealtIn::Fold } else { IfDealtIn::Refuse })?
+                self.leave(caller, player, if *after_hand { IfDealtIn::Fold } else { IfDealtIn::Refuse })?
             }
-            TableCommand::LeaveAfterPlay { player } => self.leave(asker, player, IfDealtIn::PlayOn)?,
+            TableCommand::LeaveAfterPlay { player } => self.leave(caller, player, IfDealtIn::PlayOn)?,
             TableCommand::Suspend { player } => return self.suspend(player),
             TableCommand::FreeSeat { seat } => {
-                let leaves = self.state.seats[*seat].as_ref().zip(self.must_leave(*seat, now.at));
-                return Ok(leaves.map(|(occupant, cause)| self.seat_left(*seat, &occupant.player, cause)));
+                let leaves = self.state.seats[*seat].as_ref().zip(self.due_leave_cause(*seat, now.at));
+                return Ok(leaves.map(|(occupant, cause)| self.seat_left_event(*seat, &occupant.player, cause)));
             }
             TableCommand::NoteNoChips { seat } => {
                 return Ok(self.has_run_out(*seat).then_some(TableEvent::RanOutOfChips { seat: *seat }));
@@ -92,7 +92,7 @@ impl Table {
                 TableEvent::ConnectionChanged { seat: seat_of(player)?, connected: *connected }
             }
             TableCommand::SetSittingOut { player, sitting_out } => {
-                self.sit_out(asker, seat_of(player)?, *sitting_out)?
+                self.sit_out(caller, seat_of(player)?, *sitting_out)?
             }
             TableCommand::SetCardKey { player, card_key } => {
                 TableEvent::CardKeySet { seat: seat_of(player)?, card_key: card_key.clone() }
@@ -102,7 +102,7 @@ impl Table {
             TableCommand::CollectRake => TableEvent::RakeCollected { chips: self.chips.rake },
             TableCommand::OpenDeck { hand, auditor, reason }
             | TableCommand::OpenDeckQuietly { hand, auditor, reason } => {
-                self.check_known(*hand)?;
+                self.check_hand_exists(*hand)?;
                 if *hand == self.hands && self.hand.is_open() {
                     return Err(Rejection::HandOpen { hand: *hand });
                 }
@@ -117,9 +117,9 @@ impl Table {
         }))
     }
 
-    fn sit_out(&self, asker: Asker, seat: Seat, sitting_out: bool) -> Result<TableEvent, Rejection> {
+    fn sit_out(&self, caller: CallerKind, seat: Seat, sitting_out: bool) -> Result<TableEvent, Rejection> {
         let is_removed = self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
-        if is_removed && !sitting_out && asker == Asker::Player {
+        if is_removed && !sitting_out && caller == CallerKind::Player {
             return Err(Rejection::Removed);
         }
         Ok(TableEvent::SatOut { seat, sitting_out })
@@ -134,12 +134,13 @@ impl Table {
         if self.hand.is_open() {
             return Err(Rejection::HandOpen { hand: self.hands });
         }
-        let closes = if self.state.closing { self.last_chore() == Some(Chore::Close) } else { !self.state.closed };
+        let closes =
+            if self.state.closing { self.next_closing_step() == Some(AutoCommand::Close) } else { !self.state.closed };
         Ok(closes.then_some(TableEvent::TableClosed))
     }
 
     fn change_settings(&self, settings: &TableSettings) -> Result<TableEvent, Rejection> {
-        if let Some(setting) = self.state.settings.fixed_against(settings) {
+        if let Some(setting) = self.state.settings.changed_fixed_setting(settings) {
             return Err(Rejection::SettingFixed { setting });
         }
         let last = self.occupants().map(|(seat, _)| seat).last();
@@ -154,7 +155,7 @@ impl Table {
         if self.elimination(seat).is_some() {
             return Err(Rejection::NotSeated);
         }
-        check_buy_in(self.chips_at_most(seat) + chips, Chips::ZERO, self.state.settings.max_buy_in)?;
+        check_buy_in(self.max_stack_after_hand(seat) + chips, Chips::ZERO, self.state.settings.max_buy_in)?;
         Ok(TableEvent::ChipsAdded { seat, player: player.clone(), chips })
     }
 
@@ -179,33 +180,34 @@ impl Table {
         }
         let seat = seat.or_else(|| Seat::all().take(seat_count.into()).find(is_free));
         let seat = seat.ok_or(Rejection::TableFull { seat_count })?;
-        let (min, max) = self.state.buy_in(player, now);
+        let (min, max) = self.state.buy_in_range(player, now);
         check_buy_in(chips, min, max)?;
         Ok(TableEvent::SeatTaken { seat, player: player.clone(), chips, name: name.cloned(), sitting_out })
     }
 
     /// Checks that the table has dealt a hand with this number.
-    pub(super) fn check_known(&self, hand: u64) -> Result<(), Rejection> {
+    pub(super) fn check_hand_exists(&self, hand: u64) -> Result<(), Rejection> {
         let latest = self.hands;
         if (1..=latest).contains(&hand) { Ok(()) } else { Err(Rejection::HandUnknown { hand, latest }) }
     }
 
-    fn leave(&self, asker: Asker, player: &PlayerId, if_dealt_in: IfDealtIn) -> Result<TableEvent, Rejection> {
+    fn leave(&self, caller: CallerKind, player: &PlayerId, if_dealt_in: IfDealtIn) -> Result<TableEvent, Rejection> {
         let seat = self.seat_of(player).ok_or(Rejection::NotSeated)?;
-        if self.is_tournament() && asker == Asker::Player {
+        if self.is_tournament() && caller == CallerKind::Player {
             return Err(Rejection::StaysInTournament);
         }
         if !self.is_dealt_in(seat) {
-            return Ok(self.seat_left(seat, player, self.elimination(seat).unwrap_or(LeaveCause::Asked)));
+            return Ok(self.seat_left_event(seat, player, self.elimination(seat).unwrap_or(LeaveCause::Asked)));
         }
         // A player whom the platform has removed cannot choose to play on.
-        let is_bound = asker == Asker::Player && self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
-        match (if_dealt_in, asker) {
+        let is_removed =
+            caller == CallerKind::Player && self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
+        match (if_dealt_in, caller) {
             (IfDealtIn::Refuse, _) => Err(Rejection::StillDealtIn { seat, hand: self.hands }),
-            (IfDealtIn::Fold, Asker::Platform) => Ok(TableEvent::Removed { seat }),
-            (IfDealtIn::Fold, Asker::Player | Asker::Anybody) => Ok(TableEvent::LeavesAfterHand { seat }),
-            (IfDealtIn::PlayOn, _) if is_bound => Err(Rejection::Removed),
-            (IfDealtIn::PlayOn, _) => Ok(TableEvent::LeavesAfterPlay { seat, removed: asker == Asker::Platform }),
+            (IfDealtIn::Fold, CallerKind::Platform) => Ok(TableEvent::Removed { seat }),
+            (IfDealtIn::Fold, CallerKind::Player | CallerKind::Unspecified) => Ok(TableEvent::LeavesAfterHand { seat }),
+            (IfDealtIn::PlayOn, _) if is_removed => Err(Rejection::Removed),
+            (IfDealtIn::PlayOn, _) => Ok(TableEvent::LeavesAfterPlay { seat, removed: caller == CallerKind::Platform }),
         }
     }
 
@@ -216,12 +218,12 @@ impl Table {
             }
             // Keep an earlier request to leave. With `after_hand`, the dealer is already acting for the player (R38).
             Some((seat, occupant)) if occupant.leaving && self.is_dealt_in(seat) => Ok(None),
-            Some(_) => self.leave(Asker::Platform, player, IfDealtIn::PlayOn).map(Some),
+            Some(_) => self.leave(CallerKind::Platform, player, IfDealtIn::PlayOn).map(Some),
             None => Ok(None),
         }
     }
 
-    fn seat_left(&self, seat: Seat, player: &PlayerId, cause: LeaveCause) -> TableEvent {
+    fn seat_left_event(&self, seat: Seat, player: &PlayerId, cause: LeaveCause) -> TableEvent {
         TableEvent::SeatLeft { seat, player: player.clone(), chips: self.chips.seats[seat], cause }
     }
 }

@@ -163,7 +163,7 @@ pub enum LeaveCause {
 impl TableCommand {
     /// Whether the command starts or prepares new play. A closed table rejects such commands, but still allows others,
     /// such as leaving or opening a deck.
-    pub(super) const fn begins_something(&self) -> bool {
+    pub(super) const fn starts_new_play(&self) -> bool {
         self.needs_next_hand() || matches!(self, TableCommand::SetSittingOut { sitting_out: false, .. })
     }
 

@@ -1,6 +1,6 @@
 //! The state of a table across hands: its players, their chips, the stakes and the rules (R1, R2, R4).
 
-pub(super) mod chores;
+pub(super) mod auto_commands;
 pub(super) mod clock;
 mod deal;
 pub(super) mod decide;
@@ -125,7 +125,7 @@ impl Table {
 
     /// Returns the most that a player can already count on holding after the open hand. Their wagers may still be
     /// returned, and any pots awarded to them have not been paid yet.
-    fn chips_at_most(&self, seat: Seat) -> Chips {
+    fn max_stack_after_hand(&self, seat: Seat) -> Chips {
         let won = self.hand.awards().iter().flat_map(|award| &award.shares).filter(|share| share.0 == seat);
         let won = if self.hand.is_open() { won.map(|share| share.1).sum() } else { Chips::ZERO };
         self.chips.seats[seat].max(self.chips_in_front(seat) + won)
@@ -148,7 +148,7 @@ impl Table {
     /// Returns the events that settle or void hand `number`. This reads no cards, so it works without the deck's key.
     ///
     /// # Errors
-    /// Fails like [`Table::play`].
+    /// Fails like [`Table::play_out`].
     pub fn end(&self, number: u64, command: &Command) -> Result<Vec<Event>, Refused> {
         self.check_number(number)?;
         decide_without_deck(&self.hand, command)
@@ -160,7 +160,7 @@ impl Table {
     /// Returns [`Rejection::HandUnknown`] if the hand was never dealt, or [`Rejection::HandOver`] if it is an earlier
     /// hand.
     pub fn check_number(&self, number: u64) -> Result<(), Rejection> {
-        self.check_known(number)?;
+        self.check_hand_exists(number)?;
         if number < self.hands { Err(Rejection::HandOver { hand: number }) } else { Ok(()) }
     }
 
@@ -174,7 +174,7 @@ impl Table {
             // `Table::new` handles creation, so this event is never valid for an existing table.
             TableEvent::TableCreated => return Err(impossible("TableCreated")),
             TableEvent::SettingsChanged(settings) => {
-                if self.state.settings.fixed_against(settings).is_some() {
+                if self.state.settings.changed_fixed_setting(settings).is_some() {
                     return Err(impossible("SettingsChanged"));
                 }
                 self.state.settings = settings.clone();
@@ -185,7 +185,7 @@ impl Table {
                 }
                 let new = Occupant::new(player.clone(), self.next_number());
                 self.state.seats[*seat] = Some(Occupant { name: name.clone(), sitting_out: *sitting_out, ..new });
-                self.state.forget(player, at);
+                self.state.prune_departures(player, at);
                 self.chips.seats[*seat] = *chips;
             }
             TableEvent::ChipsAdded { seat, player, chips } => {
@@ -195,11 +195,11 @@ impl Table {
             }
             TableEvent::SeatLeft { seat, player, chips, cause } => {
                 let can_leave = self.seat_of(player) == Some(*seat) && !self.is_dealt_in(*seat);
-                if !can_leave || self.chips.seats[*seat] != *chips || !self.is_cause(*seat, *cause) {
+                if !can_leave || self.chips.seats[*seat] != *chips || !self.is_valid_leave_cause(*seat, *cause) {
                     return Err(impossible("SeatLeft"));
                 }
                 self.state.seats[*seat] = None;
-                self.state.remember(player, *chips, at);
+                self.state.record_departure(player, *chips, at);
                 self.chips.seats[*seat] = Chips::ZERO;
             }
             TableEvent::RanOutOfChips { seat } if !self.has_run_out(*seat) => return Err(impossible("RanOutOfChips")),
@@ -225,7 +225,7 @@ impl Table {
             }
             TableEvent::DeckOpened { hand, .. } => {
                 let over = *hand < self.hands || !self.hand.is_open();
-                if !over || self.check_known(*hand).is_err() {
+                if !over || self.check_hand_exists(*hand).is_err() {
                     return Err(impossible("DeckOpened"));
                 }
             }
@@ -246,12 +246,12 @@ impl Table {
     /// Fails like [`Table::apply`].
     pub fn apply_to_hand(&mut self, event: &Event) -> Result<(), Impossible> {
         if let Event::HandOpened(opening) = event {
-            self.begin(opening)?;
+            self.begin_hand(opening)?;
             self.hand = Hand::default();
         }
         self.hand.apply(event)?;
         if let Event::HandSettled { .. } = event {
-            self.pay();
+            self.apply_settlement();
         }
         Ok(())
     }
@@ -261,16 +261,16 @@ impl Table {
     /// # Errors
     /// Fails if this table could not have opened the hand.
     pub fn take_hand(&mut self, hand: Hand) -> Result<(), Impossible> {
-        self.begin(hand.opening())?;
+        self.begin_hand(hand.opening())?;
         self.hand = hand;
         if self.hand.outcome() == Some(&Outcome::Settled) {
-            self.pay();
+            self.apply_settlement();
         }
         Ok(())
     }
 
     /// Updates each seat's chips with the result of the settled hand, and adds the hand's rake to the table's.
-    fn pay(&mut self) {
+    fn apply_settlement(&mut self) {
         for (seat, stack) in self.hand.stacks() {
             let brought = self.hand.player(seat).map_or(Chips::ZERO, |player| player.brought);
             self.chips.seats[seat] = self.chips.seats[seat] - brought + stack;

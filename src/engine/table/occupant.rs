@@ -65,7 +65,7 @@ impl Occupant {
 
     /// Whether the platform is moving the player after this hand. Until then, they can still sit out and sit back in
     /// (R45).
-    pub(super) const fn is_moved(&self) -> bool {
+    pub(super) const fn is_being_moved(&self) -> bool {
         self.removed && self.plays_on
     }
 
@@ -91,7 +91,7 @@ impl Occupant {
             TableEvent::SatOut { sitting_out, .. } => {
                 self.sitting_out = *sitting_out;
                 // Sitting in cancels a pending departure, unless the platform is moving the player.
-                if !sitting_out && !self.is_moved() {
+                if !sitting_out && !self.is_being_moved() {
                     (self.leaving, self.removed, self.plays_on) = (false, false, false);
                 }
             }

@@ -52,23 +52,25 @@ impl TableSettings {
     pub(crate) const MAX_GUESTS: usize = 100;
 
     /// Returns the name of a fixed setting that `new` would change, if there is one.
-    pub(super) fn fixed_against(&self, new: &TableSettings) -> Option<&'static str> {
+    pub(super) fn changed_fixed_setting(&self, new: &TableSettings) -> Option<&'static str> {
         if new.currency != self.currency {
             return Some("currency");
         }
         if new.tournament.is_some() != self.tournament.is_some() {
             return Some("tournament");
         }
-        self.leaves_stopped_clock(new).then_some("tournament.start_time")
+        self.changes_start_after_stop(new).then_some("tournament.start_time")
     }
 
     /// Whether `new` changes the tournament's start time after its clock has been stopped at least once.
-    pub(crate) fn leaves_stopped_clock(&self, new: &TableSettings) -> bool {
+    pub(crate) fn changes_start_after_stop(&self, new: &TableSettings) -> bool {
         self.stops().version > 0 && new.tournament_key() != self.tournament_key()
     }
 
     pub(crate) fn tournament_key(&self) -> Option<TournamentKey> {
-        self.tournament.as_ref().map(|it| TournamentKey { currency: self.currency.clone(), start: it.start() })
+        self.tournament
+            .as_ref()
+            .map(|tournament| TournamentKey { currency: self.currency.clone(), start: tournament.start() })
     }
 
     /// Returns the table's copy of the tournament clock's stops. A cash table has none.
@@ -87,7 +89,8 @@ impl TableSettings {
 
     /// Returns a copy of the settings with the tournament clock's stops replaced by `stops`.
     pub(crate) fn with_stops(&self, stops: Stops) -> TableSettings {
-        let copy = |it: &Tournament| Arc::new(it.clone().with_clock(it.stops_in_outage(), stops));
+        let copy =
+            |tournament: &Tournament| Arc::new(tournament.clone().with_clock(tournament.stops_in_outage(), stops));
         TableSettings { tournament: self.tournament.as_deref().map(copy), ..self.clone() }
     }
 }
@@ -127,7 +130,7 @@ pub struct Departure {
 
 /// The maximum number of departures that a table remembers. Beyond that, it drops the one with the fewest chips, so
 /// that players who come and go with small stacks cannot push a large departure off the list.
-const DEPARTURES: usize = 100;
+const MAX_DEPARTURES: usize = 100;
 
 /// The settings of a table and its players, without chips and hands.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -175,14 +178,15 @@ impl TableState {
     }
 
     /// Whether `player` may see the table. A private table is visible only to its guests and seated players.
-    pub(crate) fn admits(&self, player: &PlayerId) -> bool {
-        let is_seated = || self.seats.iter().any(|(_, seat)| seat.as_ref().is_some_and(|it| it.player == *player));
+    pub(crate) fn is_visible_to(&self, player: &PlayerId) -> bool {
+        let is_seated =
+            || self.seats.iter().any(|(_, seat)| seat.as_ref().is_some_and(|occupant| occupant.player == *player));
         self.settings.guests.as_ref().is_none_or(|guests| is_seated() || guests.contains(player))
     }
 
     /// Whether this player may sit down and add chips under their own identity.
-    pub(crate) fn lets_buy_in(&self, player: &PlayerId) -> bool {
-        self.settings.self_service && self.settings.tournament.is_none() && self.admits(player)
+    pub(crate) fn can_buy_in(&self, player: &PlayerId) -> bool {
+        self.settings.self_service && self.settings.tournament.is_none() && self.is_visible_to(player)
     }
 
     /// Returns the key of the tournament whose clock the table follows. A closed or closing table follows none.
@@ -193,7 +197,9 @@ impl TableState {
     /// Whether the dealer acts for this player without waiting, even if they have not missed a turn (R38, R42).
     pub(crate) fn is_away(&self, seat: Seat) -> bool {
         let is_tournament = self.settings.tournament.is_some();
-        self.seats[seat].as_ref().is_some_and(|it| it.leaving && !it.plays_on || it.sitting_out && is_tournament)
+        self.seats[seat]
+            .as_ref()
+            .is_some_and(|occupant| occupant.leaving && !occupant.plays_on || occupant.sitting_out && is_tournament)
     }
 
     /// Returns the pledge that applies to `seat` in hand `number` (R46). `before` is the previous hand.
@@ -210,24 +216,27 @@ impl TableState {
 
     /// Returns the minimum and maximum buy-in for `player`. The maximum is raised if necessary, so that a returning
     /// player can always bring back their previous stack.
-    pub(in crate::engine) fn buy_in(&self, player: &PlayerId, now: Now) -> (Chips, Option<Chips>) {
-        let left = self.departures.iter().find(|left| left.player == *player && now.since(left.at) < self.window());
+    pub(in crate::engine) fn buy_in_range(&self, player: &PlayerId, now: Now) -> (Chips, Option<Chips>) {
+        let left = self
+            .departures
+            .iter()
+            .find(|left| left.player == *player && now.elapsed_since(left.at) < self.return_window_micros());
         let brings = left.map_or(Chips::ZERO, |left| left.chips);
         (self.settings.min_buy_in.max(brings), self.settings.max_buy_in.map(|most| most.max(brings)))
     }
 
     /// The return window, in microseconds.
-    fn window(&self) -> i64 {
+    fn return_window_micros(&self) -> i64 {
         i64::from(self.settings.return_window_ms) * 1000
     }
 
     /// Records that a player left, and drops departures that are older than the return window.
-    pub(super) fn remember(&mut self, player: &PlayerId, chips: Chips, now: Micros) {
-        self.forget(player, now);
+    pub(super) fn record_departure(&mut self, player: &PlayerId, chips: Chips, now: Micros) {
+        self.prune_departures(player, now);
         if self.settings.return_window_ms > 0 && !chips.is_zero() {
             self.departures.push(Departure { player: player.clone(), chips, at: now });
         }
-        if self.departures.len() > DEPARTURES
+        if self.departures.len() > MAX_DEPARTURES
             && let Some((least, _)) = self.departures.iter().enumerate().min_by_key(|(_, left)| left.chips)
         {
             self.departures.remove(least);
@@ -235,9 +244,9 @@ impl TableState {
     }
 
     /// Drops the departure of `player`, and all departures that are older than the return window.
-    pub(super) fn forget(&mut self, player: &PlayerId, now: Micros) {
+    pub(super) fn prune_departures(&mut self, player: &PlayerId, now: Micros) {
         // An audit replays this with the record's timestamp, so the result must not depend on any other clock.
-        let window = self.window();
+        let window = self.return_window_micros();
         self.departures.retain(|left| left.player != *player && now.0.saturating_sub(left.at.0) < window);
     }
 }

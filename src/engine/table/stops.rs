@@ -17,13 +17,13 @@ pub struct Stops {
 
 impl Stops {
     /// Returns the effective start of the schedule: `start` plus the total time that the clock was stopped.
-    pub(super) const fn delayed(self, start: Micros) -> Micros {
+    pub(super) const fn effective_start(self, start: Micros) -> Micros {
         Micros(start.0.saturating_add(self.paused_ms.saturating_mul(1000)))
     }
 
     /// Whether these values are possible for a clock that starts at `start`.
     pub(crate) fn are_valid(self, start: Micros) -> bool {
-        let times_fit = self.delayed(start).is_in_range() && self.pause_time.is_none_or(Micros::is_in_range);
+        let times_fit = self.effective_start(start).is_in_range() && self.pause_time.is_none_or(Micros::is_in_range);
         self == Stops::default() || self.version > 0 && self.paused_ms >= 0 && times_fit
     }
 }
@@ -60,7 +60,7 @@ impl TournamentClock {
 
     /// Returns the time since the last heartbeat, in microseconds. The result is 0 if no heartbeat is expected, and
     /// negative if the system clock was set back.
-    pub(crate) fn gap(self, now: Micros) -> i64 {
+    pub(crate) fn time_since_heartbeat(self, now: Micros) -> i64 {
         let last = self.alive_at.filter(|_| self.stops.pause_time.is_none());
         last.map_or(0, |last| now.max(self.start).0.saturating_sub(last.0))
     }
@@ -68,36 +68,36 @@ impl TournamentClock {
     /// Returns the clock after a heartbeat at `now`. If the heartbeat ends an outage, the outage counts as stopped
     /// time.
     #[must_use]
-    pub fn beat(self, now: Micros) -> TournamentClock {
-        let gap = self.gap(now);
+    pub fn after_heartbeat(self, now: Micros) -> TournamentClock {
+        let gap = self.time_since_heartbeat(now);
         let counted = if gap > Self::MAX_GAP { self.next_version(None, gap) } else { self };
         counted.with_heartbeats(self.alive_at.is_some(), now)
     }
 
     /// Returns the clock with heartbeats enabled or disabled from `now` on.
     #[must_use]
-    pub fn with_heartbeats(self, are_on: bool, now: Micros) -> TournamentClock {
-        TournamentClock { alive_at: are_on.then_some(now.max(self.start)), ..self }
+    pub fn with_heartbeats(self, enabled: bool, now: Micros) -> TournamentClock {
+        TournamentClock { alive_at: enabled.then_some(now.max(self.start)), ..self }
     }
 
     /// Returns the clock paused at `now`. A clock that is already paused is unchanged.
     #[must_use]
     pub fn pause(self, now: Micros) -> TournamentClock {
-        if self.stops.pause_time.is_some() { self } else { self.beat(now).next_version(Some(now), 0) }
+        if self.stops.pause_time.is_some() { self } else { self.after_heartbeat(now).next_version(Some(now), 0) }
     }
 
     /// Returns the clock resumed at `now`. Any part of the pause before the tournament's start is not counted.
     #[must_use]
     pub fn resume(self, now: Micros) -> TournamentClock {
         let Some(since) = self.stops.pause_time else { return self };
-        self.beat(now).next_version(None, now.0.saturating_sub(since.max(self.start).0).max(0))
+        self.after_heartbeat(now).next_version(None, now.0.saturating_sub(since.max(self.start).0).max(0))
     }
 
-    /// Increments the version, and adds `stood` microseconds of stopped time. That time is rounded down to
+    /// Increments the version, and adds `stopped_micros` microseconds of stopped time. That time is rounded down to
     /// milliseconds, so that the clock never returns to an earlier level.
-    fn next_version(self, pause_time: Option<Micros>, stood: i64) -> TournamentClock {
+    fn next_version(self, pause_time: Option<Micros>, stopped_micros: i64) -> TournamentClock {
         let (version, paused_ms) =
-            (self.stops.version.saturating_add(1), self.stops.paused_ms.saturating_add(stood / 1000));
+            (self.stops.version.saturating_add(1), self.stops.paused_ms.saturating_add(stopped_micros / 1000));
         TournamentClock { stops: Stops { version, pause_time, paused_ms }, ..self }
     }
 }

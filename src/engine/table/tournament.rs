@@ -112,15 +112,15 @@ impl Tournament {
     }
 
     /// Converts a position in the schedule to the level number that players see, which does not count breaks.
-    pub(crate) fn level_of_play(&self, number: u32) -> u32 {
+    pub(crate) fn display_level_number(&self, number: u32) -> u32 {
         self.levels.iter().take(number as usize).map(|level| u32::from(level.stakes.is_some())).sum()
     }
 
     /// Returns the level in force at time `at`. A level includes its start time and excludes its end time.
     pub fn level_at(&self, at: Micros) -> CurrentLevel {
         match self.stops.pause_time {
-            Some(since) => CurrentLevel { ends_at: None, ..self.running_level(since) },
-            None => self.running_level(at),
+            Some(since) => CurrentLevel { ends_at: None, ..self.level_ignoring_pause(since) },
+            None => self.level_ignoring_pause(at),
         }
     }
 
@@ -128,7 +128,7 @@ impl Tournament {
     /// before the start, and in the last level.
     pub(crate) fn time_left(&self) -> Option<i64> {
         let since = self.stops.pause_time?;
-        let level = self.running_level(since);
+        let level = self.level_ignoring_pause(since);
         level.ends_at.filter(|_| level.number > 0).map(|end| end.0.saturating_sub(since.0))
     }
 
@@ -137,8 +137,9 @@ impl Tournament {
         self.levels.iter().skip(self.level_at(at).number.saturating_sub(1) as usize).find_map(|level| level.stakes)
     }
 
-    fn running_level(&self, at: Micros) -> CurrentLevel {
-        let mut current = CurrentLevel { number: 0, stakes: None, ends_at: Some(self.stops.delayed(self.start)) };
+    fn level_ignoring_pause(&self, at: Micros) -> CurrentLevel {
+        let mut current =
+            CurrentLevel { number: 0, stakes: None, ends_at: Some(self.stops.effective_start(self.start)) };
         for (index, level) in self.levels.iter().enumerate() {
             let Some(begins) = current.ends_at.filter(|end| *end <= at) else { break };
             let end = Micros(begins.0.saturating_add(i64::from(level.length_ms) * 1000));

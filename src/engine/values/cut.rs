@@ -61,7 +61,7 @@ impl Positions {
         &self.0
     }
 
-    pub(in crate::engine) fn has_each_once(&self) -> bool {
+    pub(in crate::engine) fn is_permutation(&self) -> bool {
         Card::all().all(|card| self.0.contains(&card.index()))
     }
 }

@@ -66,11 +66,11 @@ impl Low {
         if different >= 5 || different == cards.len() {
             return Low(UNPAIRED[usize::from(ranks)]);
         }
-        Low::paired(cards)
+        Low::evaluate_paired(cards)
     }
 
     #[cold]
-    fn paired(cards: CardSet) -> Low {
+    fn evaluate_paired(cards: CardSet) -> Low {
         let mut held = [0u8; 13];
         for suit in Suit::ALL {
             for (rank, count) in held.iter_mut().enumerate() {

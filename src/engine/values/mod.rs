@@ -4,7 +4,7 @@ pub(super) mod card;
 pub(super) mod chips;
 pub(super) mod currency;
 pub(super) mod cut;
-pub(super) mod held;
+pub(super) mod inline_list;
 pub(super) mod low;
 pub(super) mod player_id;
 pub(super) mod player_name;

@@ -41,7 +41,7 @@ impl PlayerId {
     /// Parses a wallet key, or returns `None` if it is invalid.
     pub fn from_wallet_key(text: &str) -> Option<PlayerId> {
         let Some((owner, currency)) = text.split_once(' ') else { return PlayerId::new(text) };
-        Some(PlayerId::new(owner)?.wallet_key(&Currency::new(currency).filter(|it| !it.is_default())?))
+        Some(PlayerId::new(owner)?.wallet_key(&Currency::new(currency).filter(|parsed| !parsed.is_default())?))
     }
 
     /// Returns the owner of the wallet that this key identifies.

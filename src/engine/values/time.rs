@@ -22,17 +22,17 @@ pub(crate) struct Now {
 
 impl Now {
     /// An upper bound on the difference between two dealers' clocks, in microseconds.
-    pub const SKEW: i64 = 2_000_000;
+    pub const MAX_SKEW: i64 = 2_000_000;
 
     /// Returns a lower bound on the microseconds elapsed since `recorded`. A timestamp in the future must predate a
     /// clock reset, so the time since that reset is used instead. This avoids waiting for the clock to catch up.
-    pub fn since(self, recorded: Micros) -> i64 {
+    pub fn elapsed_since(self, recorded: Micros) -> i64 {
         let then = if self.is_in_future(recorded) { self.set_at } else { recorded };
         self.at.0.saturating_sub(then.0)
     }
 
     pub const fn is_in_future(self, recorded: Micros) -> bool {
-        recorded.0 > self.at.0.saturating_add(Now::SKEW)
+        recorded.0 > self.at.0.saturating_add(Now::MAX_SKEW)
     }
 }
 

@@ -122,7 +122,8 @@ impl View {
         };
         let seat_view = |dealt: &DealtIn, player: &Player| {
             let seat = dealt.seat;
-            let (board, down) = (player.board().collect::<Vec<_>>(), visible_down(hand, seat, player, viewer, deck));
+            let (board, down) =
+                (player.board().collect::<Vec<_>>(), visible_down_cards(hand, seat, player, viewer, deck));
             SeatView {
                 seat,
                 player: dealt.player.clone(),
@@ -134,7 +135,7 @@ impl View {
                 standing: standing(player),
                 down_count: player.down().count(),
                 showing: player.showing(),
-                best_hand: best_hand(board.iter().chain(&down).copied().chain(hand.common()).collect()),
+                best_hand: describe_best_hand(board.iter().chain(&down).copied().chain(hand.common()).collect()),
                 board,
                 down,
             }
@@ -167,11 +168,11 @@ impl View {
     /// Describes the result, main pot first, for example `Seat 1 wins 80 with 7-4-3-2-A (seven-four low).` Returns an
     /// empty string until the hand is played out.
     pub fn result_in_words(&self) -> String {
-        let sentences: Vec<String> = self.awards.iter().rev().map(|award| self.award_in_words(award)).collect();
+        let sentences: Vec<String> = self.awards.iter().rev().map(|award| self.describe_award(award)).collect();
         sentences.join(" ")
     }
 
-    fn award_in_words(&self, award: &Award) -> String {
+    fn describe_award(&self, award: &Award) -> String {
         let pot = match (self.awards.len(), award.pot) {
             (1, _) => String::new(),
             (_, 0) => "Main pot: ".to_owned(),
@@ -191,7 +192,7 @@ impl View {
 }
 
 /// Describes the best low hand in `cards`, or returns `None` if there are fewer than five.
-fn best_hand(cards: CardSet) -> Option<String> {
+fn describe_best_hand(cards: CardSet) -> Option<String> {
     (cards.len() >= 5).then(|| low_in_words(Low::of(cards)))
 }
 
@@ -215,7 +216,7 @@ fn standing(player: &Player) -> Standing {
 }
 
 /// Returns the player's down cards if the viewer may see them unencrypted, and an empty list otherwise.
-fn visible_down(hand: &Hand, seat: Seat, player: &Player, viewer: &Viewer, deck: Option<&Deck>) -> Vec<Card> {
+fn visible_down_cards(hand: &Hand, seat: Seat, player: &Player, viewer: &Viewer, deck: Option<&Deck>) -> Vec<Card> {
     match (hand.sight(viewer, seat), deck) {
         (Sight::Open, _) => player.shown().collect(),
         (Sight::Clear, Some(deck)) => hand.down_cards(seat, deck).into_iter().map(|(_, card)| card).collect(),

@@ -55,10 +55,10 @@ impl Hand {
         let mucked = afterwards && player.showing() == Showing::Mucked;
         let own = if let Viewer::Player(id) = viewer { self.seat_of(id) } else { None };
         let Some(own) = own else { return Sight::Nothing };
-        let told = mucked && self.rules().mucked_hands == MuckedHands::PlayersOfTheHand;
+        let sees_mucked = mucked && self.rules().mucked_hands == MuckedHands::PlayersOfTheHand;
         match (self.card_key(own), self.card_key(seat)) {
             (Some(key), _) if own == seat => Sight::Sealed(key),
-            (None, None) if own == seat || told => Sight::Clear,
+            (None, None) if own == seat || sees_mucked => Sight::Clear,
             _ => Sight::Nothing,
         }
     }
@@ -70,8 +70,9 @@ impl Hand {
 
     /// Returns the deck positions of all cards that `viewer` may see, in ascending order.
     pub fn visible(&self, viewer: &Viewer) -> Vec<u8> {
-        let told = self.players().filter(|(seat, _)| self.sight(viewer, *seat) != Sight::Nothing);
-        let mut positions: Vec<u8> = self.revealed().chain(told.flat_map(|(_, player)| player.down())).collect();
+        let visible_players = self.players().filter(|(seat, _)| self.sight(viewer, *seat) != Sight::Nothing);
+        let mut positions: Vec<u8> =
+            self.revealed().chain(visible_players.flat_map(|(_, player)| player.down())).collect();
         positions.sort_unstable();
         positions.dedup();
         positions

@@ -16,7 +16,7 @@ pub(crate) struct Deal {
 }
 
 impl Deal {
-    pub(super) fn of(records: &Records) -> Deal {
+    pub(super) fn from_records(records: &Records) -> Deal {
         let dealt = records.events().filter_map(|event| match event {
             Event::CardDealt { seat, position, .. } => Some((*position, Some(*seat))),
             Event::CommonCardDealt { position, .. } => Some((*position, None)),
@@ -68,9 +68,13 @@ pub(super) fn own_seat(file: &EvidenceFile, records: &Records) -> Option<Seat> {
 }
 
 /// Checks `cards` and `deck`, and returns the cards that they prove.
-pub(super) fn prove(file: &EvidenceFile, records: &Records, deal: &Deal) -> Result<Vec<(u8, Card)>, Failure> {
+pub(super) fn verify_card_proofs(
+    file: &EvidenceFile,
+    records: &Records,
+    deal: &Deal,
+) -> Result<Vec<(u8, Card)>, Failure> {
     let check_hand = |proof: &ProofFile, part: &str| {
-        let is_same = (proof.of, proof.root) == (records.of(), records.root());
+        let is_same = (proof.hand, proof.root) == (records.hand_ref(), records.root());
         if is_same { Ok(()) } else { Err(Failure::OtherHand(part.to_owned())) }
     };
     let sees_all = file.player.is_none() || file.deck.is_some() || records.opening.settings.open_decks;
@@ -81,7 +85,7 @@ pub(super) fn prove(file: &EvidenceFile, records: &Records, deal: &Deal) -> Resu
         for (position, card) in proof.cards() {
             let part = format!("the proof of position {position}");
             check_hand(proof, &part)?;
-            proof.verify().map_err(Failure::of(&part))?;
+            proof.verify().map_err(Failure::in_part(&part))?;
             let is_hidden = !sees_all && !records.cards.is_open(position);
             match deal.seat_of(position)? {
                 Some(seat) if is_hidden && own != Some(seat) && !mucked.contains(seat) => {
@@ -93,13 +97,13 @@ pub(super) fn prove(file: &EvidenceFile, records: &Records, deal: &Deal) -> Resu
     }
     if let Some(proof @ ProofFile { proof: Proof::Deck(deck), .. }) = &file.deck {
         check_hand(proof, "the deck")?;
-        proved.extend(records.prove_deck(deck, "the deck")?);
+        proved.extend(records.verify_deck(deck, "the deck")?);
     }
     Ok(proved)
 }
 
 /// Decrypts the sealed cards, and adds them to `proved` if the file has their paths.
-pub(super) fn open_sealed(
+pub(super) fn open_sealed_cards(
     file: &EvidenceFile,
     records: &Records,
     secret: Option<&CardSecret>,
@@ -107,22 +111,25 @@ pub(super) fn open_sealed(
 ) -> Result<SealedCards, Failure> {
     let Some(sealed) = &file.sealed_cards else { return Ok(SealedCards::Absent) };
     let Some(secret) = secret else { return Ok(SealedCards::NoKey) };
-    let Some(&DealtIn { seat, .. }) = viewer(file, records).filter(|it| it.card_key == Some(secret.card_key())) else {
+    let Some(&DealtIn { seat, .. }) = viewer(file, records).filter(|dealt| dealt.card_key == Some(secret.card_key()))
+    else {
         return Ok(SealedCards::OtherKey);
     };
-    let cards = take_over(secret, records.of(), seat, sealed).map_err(Failure::Sealed)?;
-    let due = records.events().filter_map(|event| match event {
+    let cards = take_over(secret, records.hand_ref(), seat, sealed).map_err(Failure::Sealed)?;
+    let dealt_positions = records.events().filter_map(|event| match event {
         Event::CardDealt { seat: to, position, card: None } if *to == seat => Some(*position),
         _ => None,
     });
-    if !due.eq(cards.iter().map(|revealed| revealed.position)) {
+    if !dealt_positions.eq(cards.iter().map(|revealed| revealed.position)) {
         return Err(Failure::WrongSealedCards(seat));
     }
     if file.sealed_paths.len() != cards.len() {
         return Ok(SealedCards::Unproved(cards.iter().map(|revealed| revealed.card).collect()));
     }
     for (&revealed, &path) in cards.iter().zip(&file.sealed_paths) {
-        CardProof { revealed, path }.verify(records.of(), records.root()).map_err(Failure::of("the sealed cards"))?;
+        CardProof { revealed, path }
+            .verify(records.hand_ref(), records.root())
+            .map_err(Failure::in_part("the sealed cards"))?;
         proved.push((revealed.position, revealed.card));
     }
     Ok(SealedCards::Proved)

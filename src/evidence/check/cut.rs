@@ -8,16 +8,16 @@ use crate::ledger::Seq;
 use crate::record::{Hash, Stream, chain};
 use crate::replay::{CutCheck, Wrong};
 
-pub(super) fn check(file: &EvidenceFile, records: &Records, receipts: &[Receipt]) -> Result<(), Failure> {
+pub(super) fn check_cuts(file: &EvidenceFile, records: &Records, receipts: &[Receipt]) -> Result<(), Failure> {
     let opening = chain(Hash::default(), &Stream::Hand(file.hand), Seq(1), &file.records[0]);
     let mut cut = CutCheck::new(opening, &records.opening);
     for (seq, record) in (1..).zip(&records.all) {
-        cut.take(&record.events).map_err(|what| Failure::WrongCut(Wrong::new(Seq(seq), &what)))?;
+        cut.check_events(&record.events).map_err(|what| Failure::WrongCut(Wrong::new(Seq(seq), &what)))?;
     }
-    receipts.iter().try_for_each(|receipt| compare(receipt, records, opening).map_err(Failure::NotYourCut))
+    receipts.iter().try_for_each(|receipt| compare_with_receipt(receipt, records, opening).map_err(Failure::NotYourCut))
 }
 
-fn compare(receipt: &Receipt, records: &Records, opening: Hash) -> Result<(), String> {
+fn compare_with_receipt(receipt: &Receipt, records: &Records, opening: Hash) -> Result<(), String> {
     let Receipt { table, number, player, seat, .. } = receipt;
     // Compare the table and number too. Otherwise the house could show many uncut hands under the ID of one honest
     // hand.

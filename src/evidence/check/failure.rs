@@ -2,7 +2,7 @@
 
 use crate::engine::Seat;
 use crate::fairness::{HandoverError, ProofError, Root};
-use crate::replay::{Conflict, Foul, FoulKind, Wrong};
+use crate::replay::{CardConflict, RuleViolation, ViolationKind, Wrong};
 
 /// The first check that failed. A message may quote the file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -43,9 +43,9 @@ pub(crate) enum Failure {
     #[error("the sealed cards: {0}")]
     Sealed(HandoverError),
     #[error(transparent)]
-    Conflict(#[from] Conflict),
+    Conflict(#[from] CardConflict),
     #[error(transparent)]
-    Foul(#[from] Foul),
+    Foul(#[from] RuleViolation),
     #[error(transparent)]
     WrongActor(Wrong),
     #[error("the house has signed two versions of {0}")]
@@ -70,11 +70,11 @@ impl Failure {
             Failure::NotDealt(_) => "NOT_DEALT",
             Failure::WrongSeat { .. } | Failure::WrongSealedCards(_) => "WRONG_SEAT",
             Failure::Sealed(error) => error.name(),
-            Failure::Conflict(Conflict::TwoCards(_)) => "CARD_MISMATCH",
-            Failure::Conflict(Conflict::TwoPositions(..)) => "REPEATED_CARD",
-            Failure::Foul(Foul { kind: FoulKind::Deal, .. }) => "WRONG_DEAL",
-            Failure::Foul(Foul { kind: FoulKind::Payment, .. }) => "WRONG_PAYMENT",
-            Failure::Foul(Foul { kind: FoulKind::Rules, .. }) => "AGAINST_RULES",
+            Failure::Conflict(CardConflict::TwoCards(_)) => "CARD_MISMATCH",
+            Failure::Conflict(CardConflict::TwoPositions(..)) => "REPEATED_CARD",
+            Failure::Foul(RuleViolation { kind: ViolationKind::Deal, .. }) => "WRONG_DEAL",
+            Failure::Foul(RuleViolation { kind: ViolationKind::Payment, .. }) => "WRONG_PAYMENT",
+            Failure::Foul(RuleViolation { kind: ViolationKind::Rules, .. }) => "AGAINST_RULES",
             Failure::WrongActor(_) => "WRONG_ACTOR",
             Failure::TwoVersions(_) => "TWO_VERSIONS",
         }
@@ -86,7 +86,7 @@ impl Failure {
     }
 
     /// Returns a closure for `map_err` that attributes a proof error to `part` of the file.
-    pub(super) fn of(part: &str) -> impl FnOnce(ProofError) -> Failure {
+    pub(super) fn in_part(part: &str) -> impl FnOnce(ProofError) -> Failure {
         move |error| Failure::Proof { part: part.to_owned(), error }
     }
 }

@@ -12,7 +12,7 @@ use crate::pb::record as pb;
 use crate::record::{Hash, Stream, Tip, chain};
 
 /// The position of a hand in a signed log.
-pub(crate) struct Logged {
+pub(crate) struct LogPosition {
     pub(crate) origin: String,
     pub(crate) signers: Vec<String>,
     /// The heads of the log that the inclusion proof determines.
@@ -37,16 +37,17 @@ impl EvidenceFile {
             }
         }
         if signers.is_empty() && !keys.is_empty() {
-            return Err(Failure::OtherKey { named: checkpoint.named_keys().join(" or ") });
+            return Err(Failure::OtherKey { named: checkpoint.claimed_signers().join(" or ") });
         }
         Ok(signers)
     }
 }
 
-pub(super) fn check(file: &EvidenceFile, keys: &[Verifier]) -> Result<Logged, Failure> {
+pub(super) fn check_inclusion(file: &EvidenceFile, keys: &[Verifier]) -> Result<LogPosition, Failure> {
     let (checkpoint, signers) = (file.ended.checkpoint(), file.signers(keys)?);
     let origin = checkpoint.origin().to_owned();
-    let (table, number) = file.records.first().and_then(|first| table_and_number(first)).ok_or(Failure::NotInLog)?;
+    let (table, number) =
+        file.records.first().and_then(|first| read_table_and_hand_number(first)).ok_or(Failure::NotInLog)?;
     let stream = Stream::Hand(file.hand);
     let last = file.records.iter().fold(Tip::default(), |tip, bytes| {
         let seq = tip.seq.next();
@@ -54,7 +55,7 @@ pub(super) fn check(file: &EvidenceFile, keys: &[Verifier]) -> Result<Logged, Fa
     });
     let leaf = Leaf { subject: Subject::Hand { table, number, hand: file.hand }, hash: last.hash };
     let heads = file.ended.proved_heads(&leaf.encode()).ok_or(Failure::NotInLog)?;
-    Ok(Logged {
+    Ok(LogPosition {
         origin,
         signers,
         heads,
@@ -67,7 +68,7 @@ pub(super) fn check(file: &EvidenceFile, keys: &[Verifier]) -> Result<Logged, Fa
 
 /// Decodes only the fields that the leaf needs. An altered record therefore fails as `NOT_IN_LOG`, and only a signed
 /// record can fail as `BAD_RECORD`.
-fn table_and_number(first: &[u8]) -> Option<(TableId, u64)> {
+fn read_table_and_hand_number(first: &[u8]) -> Option<(TableId, u64)> {
     let record = pb::HandRecord::decode(first).ok()?;
     let Some(pb::hand_event::Kind::HandOpened(opened)) = &record.events.first()?.kind else { return None };
     Some((TableId(record.start?.table_id.try_into().ok()?), opened.number))

@@ -11,7 +11,7 @@ mod warning;
 
 pub(crate) use self::cards::{Deal, SealedCards};
 pub(crate) use self::failure::Failure;
-pub(crate) use self::log::Logged;
+pub(crate) use self::log::LogPosition;
 use self::records::Records;
 use self::warning::{Warning, check_origins};
 use super::note::Verifier;
@@ -21,11 +21,11 @@ use crate::engine::{Hand, PlayerId, Seat, SeatSet};
 use crate::fairness::{CardSecret, Root};
 use crate::ledger::HandId;
 use crate::record::{HandRecord, HandStart};
-use crate::replay::{KnownDeck, check_play, time_out_in};
+use crate::replay::{KnownDeck, check_play, find_time_out};
 
 /// Inputs that the user obtained independently of the evidence file.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Trusted<'a> {
+pub(crate) struct TrustedInputs<'a> {
     /// The log's verifier keys. If empty, the signature is not checked.
     pub(crate) keys: &'a [Verifier],
     /// The deck root that the service showed when the hand began.
@@ -39,7 +39,7 @@ pub(crate) struct Trusted<'a> {
 /// A hand whose evidence has passed all checks.
 pub(crate) struct CheckedHand {
     pub(crate) id: HandId,
-    pub(crate) logged: Logged,
+    pub(crate) logged: LogPosition,
     pub(crate) start: HandStart,
     pub(crate) records: Vec<HandRecord>,
     pub(crate) hand: Hand,
@@ -60,32 +60,32 @@ pub(crate) struct CheckedHand {
 impl CheckedHand {
     /// Returns the seats that the dealer acted for. `away` selects the seats recorded as away, or else those that ran
     /// out of time.
-    pub(crate) fn timed_out(&self, away: bool) -> SeatSet {
-        self.records.iter().filter_map(time_out_in).filter(|it| it.1 == away).map(|it| it.0).collect()
+    pub(crate) fn timed_out_seats(&self, away: bool) -> SeatSet {
+        self.records.iter().filter_map(find_time_out).filter(|it| it.1 == away).map(|it| it.0).collect()
     }
 }
 
 impl EvidenceFile {
     /// Runs all checks in their specified order.
-    pub(crate) fn check(&self, trusted: Trusted<'_>) -> Result<CheckedHand, Failure> {
-        let logged = log::check(self, trusted.keys)?;
+    pub(crate) fn check(&self, trusted: TrustedInputs<'_>) -> Result<CheckedHand, Failure> {
+        let logged = log::check_inclusion(self, trusted.keys)?;
         let records = Records::decode(self.hand, &self.records)?;
-        let mut proved = records.prove()?;
-        let receipts = trusted.receipts.unwrap_or(Receipts::NONE).of(self.hand);
-        cut::check(self, &records, receipts)?;
-        let deal = Deal::of(&records);
+        let mut proved = records.verify_proofs()?;
+        let receipts = trusted.receipts.unwrap_or(Receipts::NONE).for_hand(self.hand);
+        cut::check_cuts(self, &records, receipts)?;
+        let deal = Deal::from_records(&records);
         if let Some(given) = trusted.root.filter(|&given| given != deal.root) {
             return Err(Failure::OtherRoot { signed: deal.root, given });
         }
-        proved.extend(cards::prove(self, &records, &deal)?);
-        let sealed = cards::open_sealed(self, &records, trusted.card_secret, &mut proved)?;
-        let known = KnownDeck::of(records.revealed().chain(proved.iter().copied()))?;
+        proved.extend(cards::verify_card_proofs(self, &records, &deal)?);
+        let sealed = cards::open_sealed_cards(self, &records, trusted.card_secret, &mut proved)?;
+        let known = KnownDeck::from_cards(records.revealed().chain(proved.iter().copied()))?;
         let hand = check_play(&records.all, &known)?;
         let warnings = check_origins(&records.all)?;
         // The seat in the receipts takes precedence over the file. Otherwise the house could show a player another
         // seat's cards, and then give them that seat's evidence.
-        let named = cards::own_seat(self, &records);
-        let receipt = receipts.iter().find(|receipt| Some(receipt.seat) == named).or(receipts.first());
+        let file_seat = cards::own_seat(self, &records);
+        let receipt = receipts.iter().find(|receipt| Some(receipt.seat) == file_seat).or(receipts.first());
         Ok(CheckedHand {
             id: self.hand,
             logged,
@@ -93,9 +93,9 @@ impl EvidenceFile {
             hand,
             deal,
             known,
-            proved: KnownDeck::of(proved)?,
+            proved: KnownDeck::from_cards(proved)?,
             player: self.player.clone(),
-            own_seat: receipt.map(|receipt| receipt.seat).or(named),
+            own_seat: receipt.map(|receipt| receipt.seat).or(file_seat),
             sealed,
             warnings,
             records: records.all,
@@ -104,14 +104,14 @@ impl EvidenceFile {
 }
 
 /// Verifies an evidence file, and returns the first word of the verdict, or `UNREADABLE`. For tests and fuzzers.
-pub fn first_word(bytes: Vec<u8>, keys: &[Verifier]) -> &'static str {
-    answer(bytes, keys).0
+pub fn verdict_name(bytes: Vec<u8>, keys: &[Verifier]) -> &'static str {
+    verdict_with_warnings(bytes, keys).0
 }
 
-/// Like [`first_word`], but also returns the names of the warnings.
-pub fn answer(bytes: Vec<u8>, keys: &[Verifier]) -> (&'static str, Vec<&'static str>) {
+/// Like [`verdict_name`], but also returns the names of the warnings.
+pub fn verdict_with_warnings(bytes: Vec<u8>, keys: &[Verifier]) -> (&'static str, Vec<&'static str>) {
     let Ok(AnyFile::Evidence(file)) = AnyFile::read(bytes) else { return ("UNREADABLE", Vec::new()) };
-    match file.check(Trusted { keys, ..Trusted::default() }) {
+    match file.check(TrustedInputs { keys, ..TrustedInputs::default() }) {
         Err(failure) if failure.is_newer_format() => ("UNREADABLE", Vec::new()),
         Err(failure) => (failure.name(), Vec::new()),
         Ok(_) if keys.is_empty() => ("UNCHECKED", Vec::new()),

@@ -51,7 +51,7 @@ impl Records {
         self.events().filter_map(seat_of).collect()
     }
 
-    pub(super) const fn of(&self) -> HandRef {
+    pub(super) const fn hand_ref(&self) -> HandRef {
         self.cards.of
     }
 
@@ -60,27 +60,27 @@ impl Records {
     }
 
     /// Checks the proofs in the records, and returns the cards that they prove.
-    pub(super) fn prove(&self) -> Result<Vec<(u8, Card)>, Failure> {
-        self.check_places()?;
+    pub(super) fn verify_proofs(&self) -> Result<Vec<(u8, Card)>, Failure> {
+        self.check_proof_placement()?;
         let mut proved = Vec::new();
         let proof = self.cards.multiproof();
         // The proof may be missing only if the hand was voided during play, which is possible without the deck's key.
         let is_played_out = |event: &Event| matches!(event, Event::PotAwarded(_) | Event::HandSettled { .. });
         if !proof.nodes.is_empty() || self.events().any(is_played_out) {
-            proof.verify(self.of(), self.root()).map_err(Failure::of("the revealed cards"))?;
+            proof.verify(self.hand_ref(), self.root()).map_err(Failure::in_part("the revealed cards"))?;
             proved.extend(self.revealed());
         }
         if let Some(deck) = self.cards.opened_deck() {
-            proved.extend(self.prove_deck(&deck, "the deck in the records")?);
+            proved.extend(self.verify_deck(&deck, "the deck in the records")?);
         }
         Ok(proved)
     }
 
-    pub(super) fn prove_deck(&self, deck: &OpenedDeck, part: &str) -> Result<Vec<(u8, Card)>, Failure> {
+    pub(super) fn verify_deck(&self, deck: &OpenedDeck, part: &str) -> Result<Vec<(u8, Card)>, Failure> {
         if matches!(deck.from, OpenedFrom::Script { .. }) != (self.cards.bond.origin == DeckOrigin::Scripted) {
             return Err(Failure::WrongDeckOrigin);
         }
-        deck.verify(self.of(), self.root()).map_err(Failure::of(part))?;
+        deck.verify(self.hand_ref(), self.root()).map_err(Failure::in_part(part))?;
         Ok((0..).zip(deck.order.iter().copied()).collect())
     }
 
@@ -97,7 +97,7 @@ impl Records {
 
     /// Checks that proofs appear only in the expected records. A proof anywhere else would go unverified, and could
     /// hide data.
-    fn check_places(&self) -> Result<(), Failure> {
+    fn check_proof_placement(&self) -> Result<(), Failure> {
         let end = self.end_of_play();
         for (index, record) in self.all.iter().enumerate() {
             let misplaced = |what: &str| Err(Failure::MisplacedProof(Wrong::new(Seq(index as u64 + 1), &what)));

@@ -6,12 +6,12 @@ use super::Failure;
 use crate::engine::{Chips, DeckOrigin, Hand, Outcome, Seat};
 use crate::ledger::Seq;
 use crate::record::HandRecord;
-use crate::replay::{CAME_BACK, CLOCK_SET_BACK, Mistimed, Timeline, Wrong, check_hand_actor};
+use crate::replay::{CLOCK_SET_BACK, PLAYER_CAME_BACK, Timeline, TimingAnomaly, Wrong, check_hand_actor};
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Warning {
     ScriptedDeck,
-    Mistimed(Seq, Mistimed),
+    Mistimed(Seq, TimingAnomaly),
     /// The hand was voided after a pot was awarded. Lists the amount that each winner had won.
     VoidedWin(Vec<(Seat, Chips)>),
 }
@@ -23,8 +23,8 @@ pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Fail
     for (seq, record) in (1..).map(Seq).zip(records) {
         check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;
         let times = moved_at.replace(record.origin.at).map(|at| [records[0].origin.at, at]);
-        let mistimed = times.and_then(|times| Mistimed::of(&hand, times, record, 0));
-        let step_back = timeline.step(record.origin.at);
+        let mistimed = times.and_then(|times| TimingAnomaly::detect(&hand, times, record, 0));
+        let step_back = timeline.advance(record.origin.at);
         warnings.extend(mistimed.or(step_back).map(|mistimed| Warning::Mistimed(seq, mistimed)));
         for event in &record.events {
             hand.apply(event).map_err(|why| Failure::BadRecord(Wrong::new(seq, &why)))?;
@@ -59,8 +59,11 @@ impl fmt::Display for Warning {
             Warning::ScriptedDeck => {
                 f.write_str("the deck was not random: the house chose its order. Only a test or a demo should do that.")
             }
-            Warning::Mistimed(Seq(seq), mistimed @ Mistimed::TimeOut { .. }) => {
-                write!(f, "record {seq}: {mistimed}. {CAME_BACK}. `reconcile` checks whether the player was away.")
+            Warning::Mistimed(Seq(seq), mistimed @ TimingAnomaly::TimeOut { .. }) => {
+                write!(
+                    f,
+                    "record {seq}: {mistimed}. {PLAYER_CAME_BACK}. `reconcile` checks whether the player was away."
+                )
             }
             Warning::Mistimed(Seq(seq), mistimed) => write!(f, "record {seq}: {mistimed}. {CLOCK_SET_BACK}."),
             Warning::VoidedWin(winners) => {

@@ -11,12 +11,12 @@ pub(crate) enum Grade {
     Partial {
         deals: u32,
     },
-    None(Uncut),
+    None(UncutReason),
 }
 
 /// The reason why a player's cut did not affect the deal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Uncut {
+pub(crate) enum UncutReason {
     NoReceipt,
     NotSent,
     UsedTwice,
@@ -56,21 +56,21 @@ impl Cause {
 impl Receipts {
     /// Returns the user's seats according to the receipts. The file's `player_id` must not be used for this, because it
     /// is unsigned.
-    pub fn seats(&self, checked: &CheckedHand) -> SeatSet {
-        self.of(checked.id).iter().map(|receipt| receipt.seat).collect()
+    pub fn own_seats(&self, checked: &CheckedHand) -> SeatSet {
+        self.for_hand(checked.id).iter().map(|receipt| receipt.seat).collect()
     }
 
     /// Grades the user's cut. The hand must have been checked with these receipts.
     pub fn grade(&self, checked: &CheckedHand) -> Grade {
-        let (hand, own) = (&checked.hand, self.seats(checked));
-        let sent = || self.of(checked.id).iter().filter_map(|receipt| Some((receipt.seat, receipt.pledge()?)));
+        let (hand, own) = (&checked.hand, self.own_seats(checked));
+        let sent = || self.for_hand(checked.id).iter().filter_map(|receipt| Some((receipt.seat, receipt.pledge()?)));
         let missing = hand.missing_cuts();
         let faults = [
-            (own.is_empty(), Uncut::NoReceipt),
-            (sent().map(|(seat, _)| seat).collect::<SeatSet>() != own, Uncut::NotSent),
-            (sent().any(|(_, pledge)| self.openings.get(pledge) == Some(&None)), Uncut::UsedTwice),
-            (hand.positions().is_none(), Uncut::Voided),
-            (own.iter().any(|seat| missing.contains(seat)), Uncut::NotRecorded),
+            (own.is_empty(), UncutReason::NoReceipt),
+            (sent().map(|(seat, _)| seat).collect::<SeatSet>() != own, UncutReason::NotSent),
+            (sent().any(|(_, pledge)| self.openings.get(pledge) == Some(&None)), UncutReason::UsedTwice),
+            (hand.positions().is_none(), UncutReason::Voided),
+            (own.iter().any(|seat| missing.contains(seat)), UncutReason::NotRecorded),
         ];
         match faults.into_iter().find(|(applies, _)| *applies) {
             Some((_, why)) => Grade::None(why),
@@ -83,22 +83,22 @@ impl Receipts {
     /// house could undo a deal that it dislikes by voiding the hand, timing the player out, or showing the player
     /// different down cards.
     pub fn cause(&self, checked: &CheckedHand) -> Option<Cause> {
-        let (hand, own, grade) = (&checked.hand, self.seats(checked), self.grade(checked));
-        let timed_out = [false, true].map(|away| checked.timed_out(away));
+        let (hand, own, grade) = (&checked.hand, self.own_seats(checked), self.grade(checked));
+        let timed_out = [false, true].map(|away| checked.timed_out_seats(away));
         let causes = [
             (hand.outcome() != Some(&Outcome::Settled), Cause::Voided),
             (matches!(grade, Grade::None(_)), Cause::None),
             (grade != Grade::Full, Cause::Partial),
-            (self.has_rival((checked.start.table, hand.number()), checked.id), Cause::Replaced),
+            (self.has_conflicting_id((checked.start.table, hand.number()), checked.id), Cause::Replaced),
             (own.iter().any(|seat| timed_out.iter().any(|seats| seats.contains(seat))), Cause::TimedOut),
-            (!self.unproved(checked).is_empty(), Cause::DownCardsNotProved),
+            (!self.unproved_seats(checked).is_empty(), Cause::DownCardsNotProved),
         ];
         causes.into_iter().find(|(applies, _)| *applies).map(|(_, cause)| cause)
     }
 
     /// Returns the user's seats whose down cards this file does not prove.
-    pub(super) fn unproved(&self, checked: &CheckedHand) -> SeatSet {
+    pub(super) fn unproved_seats(&self, checked: &CheckedHand) -> SeatSet {
         let down = |seat| checked.hand.player(seat).into_iter().flat_map(Player::down);
-        self.seats(checked).iter().filter(|seat| down(*seat).any(|at| checked.proved.card(at).is_none())).collect()
+        self.own_seats(checked).iter().filter(|seat| down(*seat).any(|at| checked.proved.card(at).is_none())).collect()
     }
 }

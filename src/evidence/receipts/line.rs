@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::engine::{PlayerId, Pledge, Seat};
-use crate::evidence::fields::{Fields, Read, expected};
+use crate::evidence::fields::{Fields, FormatResult, expected};
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 
@@ -14,13 +14,13 @@ pub(crate) struct Receipt {
     pub number: u64,
     pub player: PlayerId,
     pub seat: Seat,
-    pub seen: Seen,
+    pub kind: ReceiptKind,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Seen {
+pub(crate) enum ReceiptKind {
     /// The hand numbers skipped this hand, so the program never saw it.
-    Nothing,
+    NotShown,
     /// The program saw the hand, but did not cut.
     Hand(HandId),
     /// The program cut for this opening, with this pledge.
@@ -34,52 +34,52 @@ pub(crate) enum Seen {
 
 impl Receipt {
     pub const fn hand(&self) -> Option<HandId> {
-        match self.seen {
-            Seen::Nothing | Seen::NotCounted(..) => None,
-            Seen::Hand(id) | Seen::Cut(id, ..) | Seen::OtherOpening(id, _) => Some(id),
+        match self.kind {
+            ReceiptKind::NotShown | ReceiptKind::NotCounted(..) => None,
+            ReceiptKind::Hand(id) | ReceiptKind::Cut(id, ..) | ReceiptKind::OtherOpening(id, _) => Some(id),
         }
     }
 
     /// The hash that the house showed for record 1.
     pub const fn opening(&self) -> Option<Hash> {
-        match self.seen {
-            Seen::Nothing | Seen::Hand(_) | Seen::NotCounted(..) => None,
-            Seen::Cut(_, opening, _) | Seen::OtherOpening(_, opening) => Some(opening),
+        match self.kind {
+            ReceiptKind::NotShown | ReceiptKind::Hand(_) | ReceiptKind::NotCounted(..) => None,
+            ReceiptKind::Cut(_, opening, _) | ReceiptKind::OtherOpening(_, opening) => Some(opening),
         }
     }
 
     pub const fn pledge(&self) -> Option<&Pledge> {
-        if let Seen::Cut(_, _, pledge) = &self.seen { Some(pledge) } else { None }
+        if let ReceiptKind::Cut(_, _, pledge) = &self.kind { Some(pledge) } else { None }
     }
 
-    pub(super) fn read(line: Value) -> Read<Receipt> {
-        let mut fields = Fields::of(line, "a JSON object")?;
+    pub(super) fn read(line: Value) -> FormatResult<Receipt> {
+        let mut fields = Fields::from_value(line, "a JSON object")?;
         let table = TableId(fields.id("table_id")?);
-        let number = hand_number(&mut fields, "hand_number")?;
+        let number = read_hand_number(&mut fields, "hand_number")?;
         let player = PlayerId::new(&fields.text("player_id")?);
         let player = player.ok_or_else(|| expected("\"player_id\" to be a player's id"))?;
         let seat = fields.take("seat")?.as_u64().and_then(|number| Seat::new(number.try_into().ok()?));
         let seat = seat.ok_or_else(|| expected("\"seat\" to be a whole number from 1 to 8"))?;
         let hand = fields.optional("hand_id", Fields::id)?.map(HandId);
         let mut hash = |name| fields.optional(name, Fields::hex::<32>);
-        let seen = match (hand, hash("opening")?, hash("pledge")?, hash("other_opening")?) {
-            (None, None, None, None) => Seen::Nothing,
-            (Some(id), None, None, None) => Seen::Hand(id),
-            (Some(id), Some(opening), Some(pledge), None) => Seen::Cut(id, Hash(opening), Pledge::new(pledge)),
-            (Some(id), None, None, Some(other)) => Seen::OtherOpening(id, Hash(other)),
+        let kind = match (hand, hash("opening")?, hash("pledge")?, hash("other_opening")?) {
+            (None, None, None, None) => ReceiptKind::NotShown,
+            (Some(id), None, None, None) => ReceiptKind::Hand(id),
+            (Some(id), Some(opening), Some(pledge), None) => ReceiptKind::Cut(id, Hash(opening), Pledge::new(pledge)),
+            (Some(id), None, None, Some(other)) => ReceiptKind::OtherOpening(id, Hash(other)),
             _ => return Err(expected("\"hand_id\" with both \"opening\" and \"pledge\", or with \"other_opening\"")),
         };
-        let mut bound = |name| fields.optional(name, hand_number);
-        let seen = match (seen, bound("not_counted_from")?, bound("not_counted_to")?) {
-            (seen, None, None) => seen,
-            (Seen::Nothing, Some(first), Some(last)) if first <= last => Seen::NotCounted(first, last),
+        let mut bound = |name| fields.optional(name, read_hand_number);
+        let kind = match (kind, bound("not_counted_from")?, bound("not_counted_to")?) {
+            (kind, None, None) => kind,
+            (ReceiptKind::NotShown, Some(first), Some(last)) if first <= last => ReceiptKind::NotCounted(first, last),
             _ => return Err(expected("a range from \"not_counted_from\" to \"not_counted_to\", without \"hand_id\"")),
         };
-        Ok(Receipt { table, number, player, seat, seen })
+        Ok(Receipt { table, number, player, seat, kind })
     }
 }
 
-fn hand_number(fields: &mut Fields, name: &str) -> Read<u64> {
+fn read_hand_number(fields: &mut Fields, name: &str) -> FormatResult<u64> {
     let number = fields.take(name)?.as_u64().filter(|number| (1..1 << 31).contains(number));
     number.ok_or_else(|| expected(&format!("\"{name}\" to be a whole number from 1")))
 }
@@ -92,13 +92,15 @@ impl std::fmt::Display for Receipt {
             write!(f, r#","hand_id":"{id}""#)?;
         }
         write!(f, r#","player_id":{},"seat":{}"#, Value::from(self.player.as_str()), self.seat)?;
-        match &self.seen {
-            Seen::Nothing | Seen::Hand(_) => f.write_str("}"),
-            Seen::Cut(_, opening, pledge) => {
+        match &self.kind {
+            ReceiptKind::NotShown | ReceiptKind::Hand(_) => f.write_str("}"),
+            ReceiptKind::Cut(_, opening, pledge) => {
                 write!(f, r#","opening":"{opening}","pledge":"{}"}}"#, hex::encode(pledge.bytes()))
             }
-            Seen::NotCounted(first, last) => write!(f, r#","not_counted_from":{first},"not_counted_to":{last}}}"#),
-            Seen::OtherOpening(_, other) => write!(f, r#","other_opening":"{other}"}}"#),
+            ReceiptKind::NotCounted(first, last) => {
+                write!(f, r#","not_counted_from":{first},"not_counted_to":{last}}}"#)
+            }
+            ReceiptKind::OtherOpening(_, other) => write!(f, r#","other_opening":"{other}"}}"#),
         }
     }
 }

@@ -6,9 +6,9 @@ mod tally;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use self::grade::{Cause, Grade, Uncut};
-pub(crate) use self::line::{Receipt, Seen};
-pub(crate) use self::tally::{Numbered, Tally};
+pub(crate) use self::grade::{Cause, Grade, UncutReason};
+pub(crate) use self::line::{Receipt, ReceiptKind};
+pub(crate) use self::tally::{TableHandNumber, Tally};
 use super::fields::expected;
 use crate::engine::{PlayerId, Pledge};
 use crate::ledger::{HandId, TableId};
@@ -22,12 +22,12 @@ pub(crate) const MAX_KIB: usize = 256 * 1024;
 pub(crate) struct Receipts {
     /// The receipts of each hand. The key `None` holds those of hands that the house never showed.
     by_hand: BTreeMap<Option<HandId>, Vec<Receipt>>,
-    ids: BTreeMap<Numbered, BTreeSet<HandId>>,
+    ids: BTreeMap<TableHandNumber, BTreeSet<HandId>>,
     /// The opening that each pledge was used for, or `None` if it was used for several.
     openings: BTreeMap<Pledge, Option<Hash>>,
     /// The inclusive ranges of hand numbers in which the house showed a player as not playing.
     not_counted: BTreeMap<(TableId, PlayerId), Vec<(u64, u64)>>,
-    torn: usize,
+    torn_lines: usize,
 }
 
 impl Receipts {
@@ -36,7 +36,7 @@ impl Receipts {
         ids: BTreeMap::new(),
         openings: BTreeMap::new(),
         not_counted: BTreeMap::new(),
-        torn: 0,
+        torn_lines: 0,
     };
 
     /// Adds the receipts in a file. Fails at the first line that is neither a receipt nor a torn write.
@@ -46,7 +46,9 @@ impl Receipts {
             match serde_json::from_str(line) {
                 // Count a line as torn only if it cannot hide a complete receipt, as it could after files were joined
                 // with `cat`.
-                Err(_) if line.starts_with(['{', '\0']) && line.matches("\"table_id\"").count() < 2 => self.torn += 1,
+                Err(_) if line.starts_with(['{', '\0']) && line.matches("\"table_id\"").count() < 2 => {
+                    self.torn_lines += 1;
+                }
                 json => {
                     let receipt = json.map_err(|_| expected("one JSON object in each line")).and_then(Receipt::read);
                     self.add(receipt.map_err(|why| format!("line {number} is not a receipt: {why}"))?);
@@ -57,13 +59,13 @@ impl Receipts {
     }
 
     fn add(&mut self, receipt: Receipt) {
-        if let Seen::NotCounted(first, last) = receipt.seen {
+        if let ReceiptKind::NotCounted(first, last) = receipt.kind {
             let ranges = self.not_counted.entry((receipt.table, receipt.player)).or_default();
             let adjacent = ranges.pop_if(|before| before.1 + 1 == first);
             ranges.push((adjacent.map_or(first, |before| before.0), last));
             return;
         }
-        if let Seen::Cut(_, opening, pledge) = &receipt.seen {
+        if let ReceiptKind::Cut(_, opening, pledge) = &receipt.kind {
             self.openings.entry(pledge.clone()).or_insert(Some(*opening)).take_if(|first| first != opening);
         }
         self.ids.entry((receipt.table, receipt.number)).or_default().extend(receipt.hand());
@@ -75,16 +77,16 @@ impl Receipts {
         self.by_hand.values().flatten()
     }
 
-    pub fn of(&self, hand: HandId) -> &[Receipt] {
+    pub fn for_hand(&self, hand: HandId) -> &[Receipt] {
         self.by_hand.get(&Some(hand)).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the hands that have a receipt, but no hand ID in any receipt.
-    pub fn not_shown(&self) -> impl Iterator<Item = Numbered> {
+    pub fn hands_not_shown(&self) -> impl Iterator<Item = TableHandNumber> {
         self.ids.iter().filter(|(_, ids)| ids.is_empty()).map(|(at, _)| *at)
     }
 
-    pub fn has_number(&self, at: Numbered) -> bool {
+    pub fn has_hand_number(&self, at: TableHandNumber) -> bool {
         self.ids.contains_key(&at)
     }
 
@@ -93,23 +95,23 @@ impl Receipts {
     }
 
     /// Returns the first and last hand of each uncounted range.
-    pub fn range_ends(&self) -> impl Iterator<Item = Numbered> {
+    pub fn uncounted_range_ends(&self) -> impl Iterator<Item = TableHandNumber> {
         self.not_counted.iter().flat_map(|(&(table, _), ranges)| {
             ranges.iter().flat_map(move |&(first, last)| [(table, first), (table, last)])
         })
     }
 
-    pub fn was_shown_as_not_playing(&self, player: &PlayerId, (table, number): Numbered) -> bool {
+    pub fn was_shown_as_not_playing(&self, player: &PlayerId, (table, number): TableHandNumber) -> bool {
         let mut ranges = self.not_counted.get(&(table, player.clone())).into_iter().flatten();
         ranges.any(|&(first, last)| (first..=last).contains(&number))
     }
 
-    pub const fn torn(&self) -> usize {
-        self.torn
+    pub const fn torn_lines(&self) -> usize {
+        self.torn_lines
     }
 
     /// Whether any receipt has a different hand ID for the same table and hand number.
-    fn has_rival(&self, at: Numbered, hand: HandId) -> bool {
+    fn has_conflicting_id(&self, at: TableHandNumber, hand: HandId) -> bool {
         self.ids.get(&at).is_some_and(|ids| ids.iter().any(|id| *id != hand))
     }
 }

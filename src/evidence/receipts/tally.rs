@@ -9,21 +9,21 @@ use crate::evidence::check::CheckedHand;
 use crate::ledger::{HandId, TableId};
 
 /// A table, and the number of one of its hands.
-pub(crate) type Numbered = (TableId, u64);
+pub(crate) type TableHandNumber = (TableId, u64);
 
 /// The results of the evidence files checked so far, by hand.
 #[derive(Default)]
-pub(crate) struct Tally(BTreeMap<HandId, Files>);
+pub(crate) struct Tally(BTreeMap<HandId, HandResult>);
 
 /// The combined result of all files for one hand.
 #[derive(Default)]
-struct Files {
+struct HandResult {
     is_false: bool,
-    proved: Option<Proved>,
+    proved: Option<ProvedHand>,
 }
 
-struct Proved {
-    at: Numbered,
+struct ProvedHand {
+    at: TableHandNumber,
     cause: Option<Cause>,
     /// The user's seats whose down cards no file proves.
     unproved: SeatSet,
@@ -36,36 +36,39 @@ impl Tally {
     }
 
     pub fn add_proved(&mut self, checked: &CheckedHand, receipts: &Receipts) {
-        let (at, unproved) = ((checked.start.table, checked.hand.number()), receipts.unproved(checked));
+        let (at, unproved) = ((checked.start.table, checked.hand.number()), receipts.unproved_seats(checked));
         let files = self.0.entry(checked.id).or_default();
-        let proved = files.proved.get_or_insert(Proved { at, cause: receipts.cause(checked), unproved });
+        let proved = files.proved.get_or_insert(ProvedHand { at, cause: receipts.cause(checked), unproved });
         proved.unproved = proved.unproved.iter().filter(|seat| unproved.contains(*seat)).collect();
         proved.cause.take_if(|cause| *cause == Cause::DownCardsNotProved && proved.unproved.is_empty());
     }
 
     /// Returns one entry for each hand: why it does not count as fully cut (`None` if it does), and its table and
     /// number if known.
-    pub fn hands(&self, receipts: &Receipts) -> Vec<(Option<Cause>, Option<Numbered>)> {
+    pub fn hands(&self, receipts: &Receipts) -> Vec<(Option<Cause>, Option<TableHandNumber>)> {
         // Two proved hands never share a table and number, because the second would fail with `TWO_VERSIONS`.
-        let proved: BTreeSet<Numbered> = self.0.values().filter_map(|files| Some(files.proved.as_ref()?.at)).collect();
-        let cause = |id: HandId, at: Option<Numbered>| match self.0.get(&id) {
-            Some(Files { is_false: true, .. }) => Some(Cause::False),
-            Some(Files { proved: Some(proved), .. }) => proved.cause,
-            _ if at.is_some_and(|at| proved.contains(&at) || receipts.has_rival(at, id)) => Some(Cause::Replaced),
+        let proved: BTreeSet<TableHandNumber> =
+            self.0.values().filter_map(|files| Some(files.proved.as_ref()?.at)).collect();
+        let cause = |id: HandId, at: Option<TableHandNumber>| match self.0.get(&id) {
+            Some(HandResult { is_false: true, .. }) => Some(Cause::False),
+            Some(HandResult { proved: Some(proved), .. }) => proved.cause,
+            _ if at.is_some_and(|at| proved.contains(&at) || receipts.has_conflicting_id(at, id)) => {
+                Some(Cause::Replaced)
+            }
             _ => Some(Cause::WithoutEvidence),
         };
-        let mut openings: BTreeMap<(Numbered, HandId), BTreeSet<[u8; 32]>> = BTreeMap::new();
+        let mut openings: BTreeMap<(TableHandNumber, HandId), BTreeSet<[u8; 32]>> = BTreeMap::new();
         for (id, receipt) in receipts.all().filter_map(|receipt| Some((receipt.hand()?, receipt))) {
             openings.entry(((receipt.table, receipt.number), id)).or_default().extend(receipt.opening().map(|it| it.0));
         }
-        let mut hands = vec![(Some(Cause::WithoutEvidence), None); receipts.torn];
+        let mut hands = vec![(Some(Cause::WithoutEvidence), None); receipts.torn_lines];
         for ((at, id), openings) in openings {
             hands.extend(std::iter::repeat_n((cause(id, Some(at)), Some(at)), openings.len().max(1)));
         }
-        for (id, files) in self.0.iter().filter(|(id, _)| receipts.of(**id).is_empty()) {
+        for (id, files) in self.0.iter().filter(|(id, _)| receipts.for_hand(**id).is_empty()) {
             hands.push((cause(*id, None), files.proved.as_ref().map(|proved| proved.at)));
         }
-        let not_shown = receipts.not_shown().filter(|at| !proved.contains(at));
+        let not_shown = receipts.hands_not_shown().filter(|at| !proved.contains(at));
         hands.extend(not_shown.map(|at| (Some(Cause::WithoutEvidence), Some(at))));
         hands
     }

@@ -103,10 +103,10 @@ impl ProofError {
 }
 
 /// Checks that no card occurs twice among the given pairs of position and card.
-pub(super) fn each_card_once(cards: impl Iterator<Item = (u8, Card)>) -> Result<(), ProofError> {
-    let mut met = [None; Card::COUNT];
+pub(super) fn check_no_duplicate_cards(cards: impl Iterator<Item = (u8, Card)>) -> Result<(), ProofError> {
+    let mut first_positions = [None; Card::COUNT];
     for (second, card) in cards {
-        if let Some(first) = met[usize::from(card.index())].replace(second) {
+        if let Some(first) = first_positions[usize::from(card.index())].replace(second) {
             return Err(ProofError::RepeatedCard { first, second });
         }
     }

@@ -20,7 +20,7 @@ pub use multiproof::Multiproof;
 pub use opened::{OpenedDeck, OpenedFrom};
 pub use proof::CardProof;
 pub use salts::{SALT_BYTES, Salt, SaltsKey};
-use tree::{Tree, frontier};
+use tree::{Tree, proof_nodes};
 
 /// The number of nodes in the proof of one card.
 pub const PATH_NODES: usize = 6;
@@ -37,7 +37,7 @@ pub struct HandRef(pub [u8; 16]);
 pub struct Root(pub [u8; 32]);
 
 impl Root {
-    fn must_be(self, computed: Node) -> Result<(), ProofError> {
+    fn check_matches(self, computed: Node) -> Result<(), ProofError> {
         let computed = Root(computed);
         if computed == self { Ok(()) } else { Err(ProofError::RootMismatch { computed, root: self }) }
     }
@@ -117,10 +117,10 @@ impl Commitment {
     /// Fails if `positions` is empty, is not strictly ascending, or contains a position outside the deck. See
     /// [`Multiproof::verify`].
     pub fn multiproof(&self, positions: &[u8]) -> Result<Multiproof, ProofError> {
-        let known = multiproof::known(positions)?;
+        let known = multiproof::known_leaves(positions)?;
         let cards: Result<Vec<Revealed>, ProofError> =
             positions.iter().map(|&position| self.reveal(position)).collect();
-        let nodes = frontier(known).into_iter().map(|node| self.tree.node(node)).collect();
+        let nodes = proof_nodes(known).into_iter().map(|node| self.tree.node(node)).collect();
         Ok(Multiproof { cards: cards?, nodes })
     }
 }

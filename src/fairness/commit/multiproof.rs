@@ -1,7 +1,7 @@
 //! A single proof that covers several cards. A finished hand stores one for all the cards that it revealed.
 
-use super::error::each_card_once;
-use super::tree::{PADDING, frontier, inner, leaf, leaves_below, padding};
+use super::error::check_no_duplicate_cards;
+use super::tree::{PADDING_LEAVES, inner_hash, leaf_hash, leaves_below, padding_hash, proof_nodes};
 use super::{HandRef, Node, ProofError, Revealed, Root};
 use crate::engine::Card;
 
@@ -24,29 +24,31 @@ impl Multiproof {
     /// [`ProofError::ExtraNodes`], [`ProofError::RootMismatch`], [`ProofError::RepeatedCard`].
     pub fn verify(&self, of: HandRef, root: Root) -> Result<(), ProofError> {
         let positions: Vec<u8> = self.cards.iter().map(|shown| shown.position).collect();
-        let known = known(&positions)?;
-        let (needed, found) = (frontier(known).len(), self.nodes.len());
+        let known = known_leaves(&positions)?;
+        let (needed, found) = (proof_nodes(known).len(), self.nodes.len());
         if found < needed {
             return Err(ProofError::MissingNodes { needed, found });
         }
         if found > needed {
             return Err(ProofError::ExtraNodes { needed, found });
         }
-        root.must_be(Climb { of, known, cards: self.cards.iter(), nodes: self.nodes.iter() }.node(1))?;
-        each_card_once(self.cards.iter().map(|shown| (shown.position, shown.card)))
+        root.check_matches(
+            RootBuilder { of, known, cards: self.cards.iter(), nodes: self.nodes.iter() }.compute_node(1),
+        )?;
+        check_no_duplicate_cards(self.cards.iter().map(|shown| (shown.position, shown.card)))
     }
 }
 
 /// Validates `positions`, and returns a bitmask of the leaves that a verifier can compute: those at `positions`, and
 /// the padding.
-pub(super) fn known(positions: &[u8]) -> Result<u64, ProofError> {
+pub(super) fn known_leaves(positions: &[u8]) -> Result<u64, ProofError> {
     if positions.is_empty() {
         return Err(ProofError::NoCards);
     }
     if let Some(&position) = positions.iter().find(|&&position| usize::from(position) >= Card::COUNT) {
         return Err(ProofError::PositionBeyond { position });
     }
-    let mut known = PADDING;
+    let mut known = PADDING_LEAVES;
     for &position in positions {
         if known >> position & 1 == 1 {
             return Err(ProofError::RepeatedPosition { position });
@@ -60,27 +62,27 @@ pub(super) fn known(positions: &[u8]) -> Result<u64, ProofError> {
 }
 
 /// Recomputes the root from a proof, consuming its cards and nodes in order.
-struct Climb<'a> {
+struct RootBuilder<'a> {
     of: HandRef,
     known: u64,
     cards: std::slice::Iter<'a, Revealed>,
     nodes: std::slice::Iter<'a, Node>,
 }
 
-impl Climb<'_> {
-    fn node(&mut self, node: usize) -> Node {
+impl RootBuilder<'_> {
+    fn compute_node(&mut self, node: usize) -> Node {
         let below = leaves_below(node);
         if below & self.known == 0 {
             let Some(given) = self.nodes.next() else { unreachable!("the number of nodes was checked") };
             *given
-        } else if let Some(padding) = padding(node) {
+        } else if let Some(padding) = padding_hash(node) {
             padding
         } else if below.is_power_of_two() {
             let Some(shown) = self.cards.next() else { unreachable!("each known leaf has a card") };
-            leaf(self.of, shown.position, &shown.salt, shown.card)
+            leaf_hash(self.of, shown.position, &shown.salt, shown.card)
         } else {
-            let (left, right) = (self.node(2 * node), self.node(2 * node + 1));
-            inner(&left, &right)
+            let (left, right) = (self.compute_node(2 * node), self.compute_node(2 * node + 1));
+            inner_hash(&left, &right)
         }
     }
 }

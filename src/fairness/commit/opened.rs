@@ -1,7 +1,7 @@
 //! Verifies a whole deck that was opened for an audit: that its order matches the commitment, and where that order came
 //! from.
 
-use super::error::each_card_once;
+use super::error::check_no_duplicate_cards;
 use super::tree::Tree;
 use super::{HandRef, ProofError, Root, SaltsKey};
 use crate::engine::Card;
@@ -51,7 +51,7 @@ impl OpenedDeck {
             OpenedFrom::Script { salts } => salts.clone(),
         };
         let Root(computed) = Tree::new(of, cards, &salts.salts()).root();
-        root.must_be(computed)?;
-        each_card_once((0..).zip(cards.iter().copied()))
+        root.check_matches(computed)?;
+        check_no_duplicate_cards((0..).zip(cards.iter().copied()))
     }
 }

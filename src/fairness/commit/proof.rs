@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::tree::{inner, leaf};
+use super::tree::{inner_hash, leaf_hash};
 use super::{HandRef, Node, PATH_NODES, ProofError, Revealed, Root};
 use crate::engine::Card;
 
@@ -25,12 +25,12 @@ impl CardProof {
         if usize::from(position) >= Card::COUNT {
             return Err(ProofError::PositionBeyond { position });
         }
-        let mut here = leaf(of, position, &salt, card);
-        for (level, beside) in self.path.iter().enumerate() {
+        let mut node = leaf_hash(of, position, &salt, card);
+        for (level, sibling) in self.path.iter().enumerate() {
             let is_right = position >> level & 1 == 1;
-            here = if is_right { inner(beside, &here) } else { inner(&here, beside) };
+            node = if is_right { inner_hash(sibling, &node) } else { inner_hash(&node, sibling) };
         }
-        root.must_be(here)
+        root.check_matches(node)
     }
 }
 

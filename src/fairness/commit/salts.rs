@@ -6,7 +6,7 @@ use zeroize::Zeroizing;
 
 use crate::engine::Card;
 use crate::fairness::order::Seed;
-use crate::fairness::stream::{Stream, key};
+use crate::fairness::stream::{KeyStream, derive_key};
 
 /// The length of a salt, in bytes.
 pub const SALT_BYTES: usize = 16;
@@ -29,7 +29,7 @@ impl SaltsKey {
 
     /// Derives the key from a hand's seed.
     pub fn of(seed: &Seed) -> SaltsKey {
-        SaltsKey(key(seed.bytes(), SALTS_LABEL))
+        SaltsKey(derive_key(seed.bytes(), SALTS_LABEL))
     }
 
     /// The raw bytes of the key. Use them only to encrypt the deck or to open it for an audit.
@@ -41,9 +41,9 @@ impl SaltsKey {
     /// Revealing some salts reveals nothing about the others.
     pub(in crate::fairness) fn salts(&self) -> Zeroizing<[Salt; Card::COUNT]> {
         let mut salts = Zeroizing::new([Salt::default(); Card::COUNT]);
-        let mut stream = Stream::new(&self.0);
+        let mut stream = KeyStream::new(&self.0);
         for byte in salts.iter_mut().flatten() {
-            *byte = stream.byte();
+            *byte = stream.next_byte();
         }
         salts
     }

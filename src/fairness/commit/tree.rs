@@ -20,23 +20,23 @@ const NODE_TAG: &[u8] = b"razz.node.v1";
 const LEAVES: usize = 1 << PATH_NODES;
 
 /// A bitmask of the padding leaves, whose hashes anyone can compute.
-pub(super) const PADDING: u64 = u64::MAX << Card::COUNT;
+pub(super) const PADDING_LEAVES: u64 = u64::MAX << Card::COUNT;
 
-pub(super) fn leaf(of: HandRef, position: u8, salt: &Salt, card: Card) -> Node {
+pub(super) fn leaf_hash(of: HandRef, position: u8, salt: &Salt, card: Card) -> Node {
     sha256(&[CARD_TAG, &of.0, &[position], salt, &[card.index()]])
 }
 
 /// Returns the hash of a node whose leaves are all padding, or `None` for any other node.
-pub(super) fn padding(node: usize) -> Option<Node> {
+pub(super) fn padding_hash(node: usize) -> Option<Node> {
     static BY_HEIGHT: LazyLock<Vec<Node>> = LazyLock::new(|| {
-        std::iter::successors(Some(sha256(&[PADDING_TAG])), |below| Some(inner(below, below)))
+        std::iter::successors(Some(sha256(&[PADDING_TAG])), |below| Some(inner_hash(below, below)))
             .take(PATH_NODES)
             .collect()
     });
-    (leaves_below(node) & !PADDING == 0).then(|| BY_HEIGHT[PATH_NODES - node.ilog2() as usize])
+    (leaves_below(node) & !PADDING_LEAVES == 0).then(|| BY_HEIGHT[PATH_NODES - node.ilog2() as usize])
 }
 
-pub(super) fn inner(left: &Node, right: &Node) -> Node {
+pub(super) fn inner_hash(left: &Node, right: &Node) -> Node {
     sha256(&[NODE_TAG, left, right])
 }
 
@@ -49,7 +49,7 @@ pub(super) const fn leaves_below(node: usize) -> u64 {
 
 /// Returns, from left to right, the fewest nodes that are needed to compute the root from the `known` leaves. These are
 /// the nodes that have no known leaf below them, but whose sibling does.
-pub(super) fn frontier(known: u64) -> Vec<usize> {
+pub(super) fn proof_nodes(known: u64) -> Vec<usize> {
     let (mut found, mut below) = (Vec::new(), vec![1]);
     while let Some(node) = below.pop() {
         if leaves_below(node) & known == 0 {
@@ -70,10 +70,10 @@ impl Tree {
     pub(super) fn new(of: HandRef, cards: &[Card; Card::COUNT], salts: &[Salt; Card::COUNT]) -> Tree {
         let mut nodes = Box::new([Node::default(); 2 * LEAVES]);
         for (position, (card, salt)) in (0..).zip(cards.iter().zip(salts)) {
-            nodes[LEAVES + usize::from(position)] = leaf(of, position, salt, *card);
+            nodes[LEAVES + usize::from(position)] = leaf_hash(of, position, salt, *card);
         }
         for node in (1..LEAVES).chain(LEAVES + Card::COUNT..2 * LEAVES).rev() {
-            nodes[node] = padding(node).unwrap_or_else(|| inner(&nodes[2 * node], &nodes[2 * node + 1]));
+            nodes[node] = padding_hash(node).unwrap_or_else(|| inner_hash(&nodes[2 * node], &nodes[2 * node + 1]));
         }
         Tree(nodes)
     }
@@ -94,9 +94,9 @@ impl Tree {
     pub(super) fn path(&self, position: u8) -> [Node; PATH_NODES] {
         let mut node = LEAVES + usize::from(position);
         [(); PATH_NODES].map(|()| {
-            let beside = self.0[node ^ 1];
+            let sibling = self.0[node ^ 1];
             node /= 2;
-            beside
+            sibling
         })
     }
 }

@@ -19,33 +19,34 @@ use crate::grpc::methods::{self, Method};
 use crate::grpc::net::BoxFuture;
 use crate::https::Proxy;
 use crate::identity::{
-    BadCertificate, Caller, ClaimRules, Rejected, Revocations, Revoked, TokenKeys, TokenRules, Unverified, Verified,
+    BadCertificate, Caller, ClaimRules, Revocations, Revoked, TokenError, TokenKeys, TokenRules, Unverified,
+    VerifiedCaller,
 };
 use crate::world::World;
 
 /// The size of the cache of verified callers. Verifying a signature takes longer than many calls do.
-const REMEMBERED: NonZeroUsize = NonZeroUsize::new(10_000).unwrap();
+const CALLER_CACHE_SIZE: NonZeroUsize = NonZeroUsize::new(10_000).unwrap();
 /// The size of the cache of forged tokens. Without it, each resend of a few bytes would cost a signature check.
-const FORGED: NonZeroUsize = NonZeroUsize::new(1_000).unwrap();
+const FORGED_CACHE_SIZE: NonZeroUsize = NonZeroUsize::new(1_000).unwrap();
 
 /// Determines who may call the service, and how they are authenticated.
 pub struct Callers {
-    known: Known,
+    mode: AuthMode,
     /// Looks up a request path among the methods that these callers can reach.
-    pub(super) method_at: fn(&str) -> Method,
+    pub(super) lookup_method: fn(&str) -> Method,
 }
 
-enum Known {
+enum AuthMode {
     /// Authentication is off, so all calls share one anonymous caller.
-    Anybody(Arc<Caller>),
+    Disabled(Arc<Caller>),
     /// Each caller needs a token or a client certificate.
-    Checked(Arc<Checked>),
+    Required(Arc<Authenticator>),
 }
 
-struct Checked {
+struct Authenticator {
     world: World,
-    tokens: Option<Tokens>,
-    state: Mutex<State>,
+    tokens: Option<TokenConfig>,
+    state: Mutex<KeyCache>,
     revocations: RwLock<Revocations>,
     /// Wakes the calls in progress when the keys or the revocations change.
     changes: watch::Sender<()>,
@@ -53,40 +54,40 @@ struct Checked {
 
 /// The credential that a caller presents.
 #[derive(Clone, Copy)]
-enum Proof<'a> {
+enum Credential<'a> {
     Token(&'a str),
     Certificate(&'a [u8]),
 }
 
 /// A credential that passed verification. It may have expired or been revoked since.
-struct Accepted {
-    verified: Verified,
+struct ValidCredential {
+    verified: VerifiedCaller,
     /// The token and the key set that verified it, or `None` for a certificate.
     token: Option<(Box<str>, Arc<TokenKeys>)>,
 }
 
 /// Allows a call to continue for as long as the caller's credential is valid.
-pub(super) struct Pass {
+pub(super) struct CallPermit {
     /// The time until the token or certificate expires, or `None` if it never does.
-    pub left: Option<Duration>,
-    checked: Arc<Checked>,
-    accepted: Arc<Accepted>,
+    pub expires_in: Option<Duration>,
+    auth: Arc<Authenticator>,
+    accepted: Arc<ValidCredential>,
     changes: watch::Receiver<()>,
 }
 
 /// The source of the key set, and the rules that tokens must satisfy.
-struct Tokens {
+struct TokenConfig {
     source: KeySource,
     rules: TokenRules,
     claims: ClaimRules,
 }
 
-struct State {
+struct KeyCache {
     /// The result of the last read of the key set: its bytes, valid or not, or the read error.
     last_read: Result<Vec<u8>, String>,
     keys: Arc<TokenKeys>,
     /// Verified callers, keyed by the whole token or certificate, because a truncated hash could collide.
-    callers: LruCache<Box<[u8]>, Arc<Accepted>>,
+    callers: LruCache<Box<[u8]>, Arc<ValidCredential>>,
     /// Tokens whose signature matches none of the keys.
     forged: LruCache<Box<[u8]>, ()>,
 }
@@ -95,13 +96,13 @@ struct State {
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum NotAuthenticated {
     #[error("send a token with each call, as in `authorization: Bearer TOKEN`")]
-    Nothing,
+    NoCredentials,
     #[error("expected exactly one `authorization` header, of the form `Bearer TOKEN`")]
     BadHeader,
     #[error("this service accepts client certificates, but no tokens")]
     NoKeys,
     #[error(transparent)]
-    Token(#[from] Rejected),
+    Token(#[from] TokenError),
     #[error(transparent)]
     Certificate(#[from] BadCertificate),
     #[error(transparent)]
@@ -112,9 +113,9 @@ impl NotAuthenticated {
     /// Returns the `cause` value for the error's metadata, if there is one.
     pub const fn api_cause(&self) -> Option<&'static str> {
         match self {
-            Self::Token(Rejected::Unverified(Unverified::Expired)) => Some("TOKEN_EXPIRED"),
-            Self::Token(Rejected::Unverified(Unverified::Unreadable)) => Some("TOKEN_UNREADABLE"),
-            Self::Token(Rejected::Unverified(Unverified::WrongSignature)) => Some("WRONG_SIGNATURE"),
+            Self::Token(TokenError::Unverified(Unverified::Expired)) => Some("TOKEN_EXPIRED"),
+            Self::Token(TokenError::Unverified(Unverified::Unreadable)) => Some("TOKEN_UNREADABLE"),
+            Self::Token(TokenError::Unverified(Unverified::WrongSignature)) => Some("WRONG_SIGNATURE"),
             Self::Revoked(Revoked::Dated) => Some("TOKEN_REVOKED"),
             _ => None,
         }
@@ -122,18 +123,18 @@ impl NotAuthenticated {
 }
 
 impl Callers {
-    fn new(known: Known) -> Callers {
-        Callers { known, method_at: methods::at }
+    fn new(mode: AuthMode) -> Callers {
+        Callers { mode, lookup_method: methods::lookup }
     }
 
     /// Enables calls to `SandboxService` as well.
     pub(crate) fn in_sandbox(self) -> Callers {
-        Callers { method_at: methods::in_sandbox, ..self }
+        Callers { lookup_method: methods::lookup_in_sandbox, ..self }
     }
 
     /// Turns authentication off, so that every call is allowed.
     pub fn anybody() -> Callers {
-        Callers::new(Known::Anybody(Arc::new(Caller::anybody())))
+        Callers::new(AuthMode::Disabled(Arc::new(Caller::anybody())))
     }
 
     /// Requires each caller to present a client certificate, or a token signed with a key from this key set (JWKS).
@@ -147,7 +148,7 @@ impl Callers {
 
     /// Returns an error if `keys` is a URL from which a key set can never be loaded.
     pub(crate) fn check_key_url(keys: &Path) -> anyhow::Result<()> {
-        super::key_source::url_in(keys).map(drop)
+        super::key_source::parse_url(keys).map(drop)
     }
 
     /// Like `with_tokens`, but for an identity provider with custom claims, and with an optional proxy.
@@ -160,105 +161,107 @@ impl Callers {
     ) -> anyhow::Result<Callers> {
         let source = KeySource::new(path, proxy).context("token keys")?;
         let context = || format!("token keys {source}");
-        let text = source.read_first().with_context(context)?;
+        let text = source.read_blocking().with_context(context)?;
         let keys = TokenKeys::read_usable(&text).with_context(context)?;
-        Ok(Callers::new(Known::checked(world, Some(Tokens { source, rules, claims }), text, keys)))
+        Ok(Callers::new(AuthMode::required(world, Some(TokenConfig { source, rules, claims }), text, keys)))
     }
 
     /// Requires each caller to present a client certificate.
     pub fn with_certificates(world: World) -> Callers {
-        Callers::new(Known::checked(world, None, Vec::new(), TokenKeys::default()))
+        Callers::new(AuthMode::required(world, None, Vec::new(), TokenKeys::default()))
     }
 
-    /// Identifies the caller of a request. A token takes precedence over a certificate. The `Pass` is `None` if
+    /// Identifies the caller of a request. A token takes precedence over a certificate. The `CallPermit` is `None` if
     /// authentication is off.
     pub(super) fn identify(
         &self,
         headers: &HeaderMap,
         certificate: Option<&[u8]>,
-    ) -> Result<(Arc<Caller>, Option<Pass>), NotAuthenticated> {
-        let checked = match &self.known {
-            Known::Anybody(caller) => return Ok((Arc::clone(caller), None)),
-            Known::Checked(checked) => checked,
+    ) -> Result<(Arc<Caller>, Option<CallPermit>), NotAuthenticated> {
+        let auth = match &self.mode {
+            AuthMode::Disabled(caller) => return Ok((Arc::clone(caller), None)),
+            AuthMode::Required(auth) => auth,
         };
-        let proof = match (headers.contains_key(AUTHORIZATION), certificate) {
-            (true, _) => Proof::Token(bearer(headers).ok_or(NotAuthenticated::BadHeader)?),
-            (false, Some(certificate)) => Proof::Certificate(certificate),
-            (false, None) => return Err(NotAuthenticated::Nothing),
+        let credential = match (headers.contains_key(AUTHORIZATION), certificate) {
+            (true, _) => Credential::Token(bearer_token(headers).ok_or(NotAuthenticated::BadHeader)?),
+            (false, Some(certificate)) => Credential::Certificate(certificate),
+            (false, None) => return Err(NotAuthenticated::NoCredentials),
         };
         // Subscribe before verifying, so that a change in between is not missed.
-        let (changes, now) = (checked.changes.subscribe(), checked.world.now());
-        let accepted = checked.remembered(proof)?;
-        checked.revocations.read().check(&accepted.verified)?;
+        let (changes, now) = (auth.changes.subscribe(), auth.world.now());
+        let accepted = auth.verify_cached(credential)?;
+        auth.revocations.read().check(&accepted.verified)?;
         let caller = Arc::clone(&accepted.verified.caller);
-        let left = match caller.expires.map(|Micros(expires)| u64::try_from(expires.saturating_sub(now))) {
+        let expires_in = match caller.expires.map(|Micros(expires)| u64::try_from(expires.saturating_sub(now))) {
             None => None,
-            Some(Ok(left @ 1..)) => Some(Duration::from_micros(left)),
+            Some(Ok(expires_in @ 1..)) => Some(Duration::from_micros(expires_in)),
             Some(_) => return Err(NotAuthenticated::Token(Unverified::Expired.into())),
         };
-        Ok((caller, Some(Pass { left, checked: Arc::clone(checked), accepted, changes })))
+        Ok((caller, Some(CallPermit { expires_in, auth: Arc::clone(auth), accepted, changes })))
     }
 
-    pub(super) const fn are_checked(&self) -> bool {
-        matches!(self.known, Known::Checked(_))
+    pub(super) const fn requires_auth(&self) -> bool {
+        matches!(self.mode, AuthMode::Required(_))
     }
 
     /// Applies `change` to the revocations, and wakes all calls in progress so that they are checked again.
     pub(super) fn update_revocations(&self, change: impl FnOnce(&mut Revocations)) {
-        if let Known::Checked(checked) = &self.known {
-            change(&mut checked.revocations.write());
-            checked.changes.send_replace(());
+        if let AuthMode::Required(auth) = &self.mode {
+            change(&mut auth.revocations.write());
+            auth.changes.send_replace(());
         }
     }
 
-    fn tokens(&self) -> Option<(&Tokens, &Checked)> {
-        let Known::Checked(checked) = &self.known else { return None };
-        Some((checked.tokens.as_ref()?, checked))
+    fn tokens(&self) -> Option<(&TokenConfig, &Authenticator)> {
+        let AuthMode::Required(auth) = &self.mode else { return None };
+        Some((auth.tokens.as_ref()?, auth))
     }
 
     /// Requests a key download from the provider if the request's token has an unknown key ID. Returns a future if the
     /// call should wait for the download.
-    pub(super) fn refresh_for(&self, headers: &HeaderMap) -> Option<BoxFuture<()>> {
-        let (tokens, Checked { state, .. }) = self.tokens()?;
+    pub(super) fn refresh_keys_for(&self, headers: &HeaderMap) -> Option<BoxFuture<()>> {
+        let (tokens, Authenticator { state, .. }) = self.tokens()?;
         let KeySource::Provider(provider) = &tokens.source else { return None };
-        let token = bearer(headers)?;
+        let token = bearer_token(headers)?;
         let keys = {
             let state = state.lock();
             (!state.callers.contains(token.as_bytes())).then(|| Arc::clone(&state.keys))?
         };
-        keys.lacks_key_of(token).then(|| provider.refresh())?
+        keys.is_missing_key_for(token).then(|| provider.refresh())?
     }
 
     /// Reloads the key set whenever it changes. Never returns.
-    pub(in crate::grpc) async fn keep_current(&self) {
-        let Some((tokens, Checked { state, changes, .. })) = self.tokens() else { return std::future::pending().await };
+    pub(in crate::grpc) async fn watch_keys(&self) {
+        let Some((tokens, Authenticator { state, changes, .. })) = self.tokens() else {
+            return std::future::pending().await;
+        };
         // Warn here, because the first set was read before logging started.
-        warn_about_skipped(&tokens.source, &state.lock().keys);
+        log_skipped_keys(&tokens.source, &state.lock().keys);
         let update = |read| {
             if state.lock().update(&tokens.source, read) {
                 changes.send_replace(());
             }
         };
-        tokens.source.follow(update).await;
+        tokens.source.reload_forever(update).await;
     }
 }
 
-impl Known {
-    fn checked(world: World, tokens: Option<Tokens>, text: Vec<u8>, keys: TokenKeys) -> Known {
-        let (callers, forged) = (LruCache::new(REMEMBERED), LruCache::new(FORGED));
-        let state = Mutex::new(State { last_read: Ok(text), keys: Arc::new(keys), callers, forged });
+impl AuthMode {
+    fn required(world: World, tokens: Option<TokenConfig>, text: Vec<u8>, keys: TokenKeys) -> AuthMode {
+        let (callers, forged) = (LruCache::new(CALLER_CACHE_SIZE), LruCache::new(FORGED_CACHE_SIZE));
+        let state = Mutex::new(KeyCache { last_read: Ok(text), keys: Arc::new(keys), callers, forged });
         let (revocations, changes) = (RwLock::default(), watch::Sender::new(()));
-        Known::Checked(Arc::new(Checked { world, tokens, state, revocations, changes }))
+        AuthMode::Required(Arc::new(Authenticator { world, tokens, state, revocations, changes }))
     }
 }
 
-impl Checked {
+impl Authenticator {
     /// Returns the caller for this token or certificate, which is verified only if it is not in the cache.
-    fn remembered(&self, proof: Proof<'_>) -> Result<Arc<Accepted>, NotAuthenticated> {
-        const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(Rejected::Unverified(Unverified::WrongSignature));
-        let bytes = match proof {
-            Proof::Token(token) => token.as_bytes(),
-            Proof::Certificate(certificate) => certificate,
+    fn verify_cached(&self, credential: Credential<'_>) -> Result<Arc<ValidCredential>, NotAuthenticated> {
+        const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(TokenError::Unverified(Unverified::WrongSignature));
+        let bytes = match credential {
+            Credential::Token(token) => token.as_bytes(),
+            Credential::Certificate(certificate) => certificate,
         };
         let keys = {
             let mut state = self.state.lock();
@@ -270,56 +273,56 @@ impl Checked {
             }
             Arc::clone(&state.keys)
         };
-        let checked = self.verify(proof, &keys).map(Arc::new);
+        let result = self.verify(credential, &keys).map(Arc::new);
         let mut state = self.state.lock();
         // Cache the result only if the keys did not change during verification.
         if Arc::ptr_eq(&state.keys, &keys) {
-            match &checked {
+            match &result {
                 Ok(accepted) => _ = state.callers.put(bytes.into(), Arc::clone(accepted)),
                 Err(why) if *why == IS_FORGED => _ = state.forged.put(bytes.into(), ()),
                 Err(_) => {}
             }
         }
-        checked
+        result
     }
 
-    fn verify(&self, proof: Proof<'_>, keys: &Arc<TokenKeys>) -> Result<Accepted, NotAuthenticated> {
-        Ok(match proof {
-            Proof::Token(token) => {
-                let Tokens { rules, claims, .. } = self.tokens.as_ref().ok_or(NotAuthenticated::NoKeys)?;
+    fn verify(&self, credential: Credential<'_>, keys: &Arc<TokenKeys>) -> Result<ValidCredential, NotAuthenticated> {
+        Ok(match credential {
+            Credential::Token(token) => {
+                let TokenConfig { rules, claims, .. } = self.tokens.as_ref().ok_or(NotAuthenticated::NoKeys)?;
                 let verified = rules.verify_with(claims, keys, token, Micros(self.world.now()))?;
-                Accepted { verified, token: Some((token.into(), Arc::clone(keys))) }
+                ValidCredential { verified, token: Some((token.into(), Arc::clone(keys))) }
             }
-            Proof::Certificate(certificate) => {
+            Credential::Certificate(certificate) => {
                 let caller = Arc::new(Caller::of_certificate(certificate)?);
-                Accepted { verified: Verified { caller, issued: None }, token: None }
+                ValidCredential { verified: VerifiedCaller { caller, issued: None }, token: None }
             }
         })
     }
 }
 
-impl Pass {
+impl CallPermit {
     /// Waits until the token or certificate is revoked, or the token's key is removed from the key set.
-    pub async fn withdrawn(mut self) -> NotAuthenticated {
+    pub async fn wait_until_invalid(mut self) -> NotAuthenticated {
         loop {
             // `changed` cannot fail, because `self` keeps the sender alive.
             _ = self.changes.changed().await;
-            if let Err(why) = self.check_again() {
+            if let Err(why) = self.revalidate() {
                 return why;
             }
         }
     }
 
-    fn check_again(&mut self) -> Result<(), NotAuthenticated> {
-        let current = Arc::clone(&self.checked.state.lock().keys);
+    fn revalidate(&mut self) -> Result<(), NotAuthenticated> {
+        let current = Arc::clone(&self.auth.state.lock().keys);
         if let Some((token, _)) = self.accepted.token.as_ref().filter(|(_, keys)| !Arc::ptr_eq(keys, &current)) {
-            self.accepted = self.checked.remembered(Proof::Token(token))?;
+            self.accepted = self.auth.verify_cached(Credential::Token(token))?;
         }
-        Ok(self.checked.revocations.read().check(&self.accepted.verified)?)
+        Ok(self.auth.revocations.read().check(&self.accepted.verified)?)
     }
 }
 
-impl State {
+impl KeyCache {
     /// Applies the result of reading the key set, and returns whether it differs from the previous result. An unusable
     /// set is logged once, and the old keys stay in use.
     fn update(&mut self, source: &KeySource, read: Result<Vec<u8>, String>) -> bool {
@@ -332,7 +335,7 @@ impl State {
         };
         match keys {
             Ok(keys) => {
-                warn_about_skipped(source, &keys);
+                log_skipped_keys(source, &keys);
                 self.keys = Arc::new(keys);
                 self.callers.clear();
                 self.forged.clear();
@@ -347,7 +350,7 @@ impl State {
     }
 }
 
-fn warn_about_skipped(source: &KeySource, keys: &TokenKeys) {
+fn log_skipped_keys(source: &KeySource, keys: &TokenKeys) {
     for key in keys.skipped() {
         tracing::warn!(path = %source, "skipped {key}");
     }
@@ -355,15 +358,15 @@ fn warn_about_skipped(source: &KeySource, keys: &TokenKeys) {
 
 impl fmt::Debug for Callers {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match &self.known {
-            Known::Anybody(_) => "Callers(anybody)",
-            Known::Checked(_) => "Callers(checked)",
+        f.write_str(match &self.mode {
+            AuthMode::Disabled(_) => "Callers(anybody)",
+            AuthMode::Required(_) => "Callers(checked)",
         })
     }
 }
 
 /// Returns the bearer token, if the request has exactly one valid `authorization` header.
-fn bearer(headers: &HeaderMap) -> Option<&str> {
+fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     let mut given = headers.get_all(AUTHORIZATION).iter();
     let only = given.next().filter(|_| given.next().is_none())?.to_str().ok()?;
     let (scheme, token) = only.split_once(' ')?;

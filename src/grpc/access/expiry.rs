@@ -9,7 +9,7 @@ use pin_project_lite::pin_project;
 use tokio::time::{sleep, timeout};
 use tonic::Status;
 
-use super::callers::Pass;
+use super::callers::CallPermit;
 use crate::grpc::methods::Kind;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::status;
@@ -17,7 +17,7 @@ use crate::grpc::status;
 /// How long a command may continue after its token becomes invalid, so that the caller learns the outcome. This is long
 /// enough for an operator who revokes their own tokens. Added to the polling interval, it stays below the documented
 /// limit of 3 seconds.
-const GRACE: Duration = Duration::from_millis(1_500);
+const GRACE_PERIOD: Duration = Duration::from_millis(1_500);
 
 /// Resolves to the status that ends a call early, once the caller's credential is no longer valid.
 pub(in crate::grpc) struct Cutoff {
@@ -26,21 +26,21 @@ pub(in crate::grpc) struct Cutoff {
 }
 
 impl Cutoff {
-    pub(super) fn new(pass: Pass, kind: Kind) -> Cutoff {
+    pub(super) fn new(permit: CallPermit, kind: Kind) -> Cutoff {
         // Only streams are ended on expiry. The timer starts here, so that a slow client gains no extra time.
-        let left = pass.left.filter(|_| kind.is_stream());
+        let left = permit.expires_in.filter(|_| kind.is_stream());
         let withdrawn = async move {
-            let why = pass.withdrawn().await;
+            let why = permit.wait_until_invalid().await;
             if kind != Kind::Unary {
                 return status::access::not_authenticated(why.api_cause(), why.to_string());
             }
-            sleep(GRACE).await;
-            status::interrupted(&why)
+            sleep(GRACE_PERIOD).await;
+            status::command_interrupted(&why)
         };
         let status: BoxFuture<Status> = match left {
             Some(left) => {
-                let in_time = timeout(left, withdrawn);
-                Box::pin(async { in_time.await.unwrap_or_else(|_| status::access::token_expired()) })
+                let timed = timeout(left, withdrawn);
+                Box::pin(async { timed.await.unwrap_or_else(|_| status::access::token_expired()) })
             }
             None => Box::pin(withdrawn),
         };
@@ -54,7 +54,7 @@ impl Cutoff {
 
 pin_project! {
     /// A response body that ends early if its `Cutoff` fires.
-    pub(in crate::grpc) struct Expiring<B> {
+    pub(in crate::grpc) struct ExpiringBody<B> {
         #[pin]
         inner: B,
         cutoff: Option<Cutoff>,
@@ -62,14 +62,14 @@ pin_project! {
     }
 }
 
-impl<B> Expiring<B> {
+impl<B> ExpiringBody<B> {
     /// Wraps `inner`. The cutoff applies only to streams: a unary call has already run, so its response is always sent.
-    pub fn new(inner: B, cutoff: Option<Cutoff>) -> Expiring<B> {
-        Expiring { inner, cutoff: cutoff.filter(|cutoff| cutoff.kind.is_stream()), has_ended: false }
+    pub fn new(inner: B, cutoff: Option<Cutoff>) -> ExpiringBody<B> {
+        ExpiringBody { inner, cutoff: cutoff.filter(|cutoff| cutoff.kind.is_stream()), has_ended: false }
     }
 }
 
-impl<B: Body> Body for Expiring<B> {
+impl<B: Body> Body for ExpiringBody<B> {
     type Data = B::Data;
     type Error = B::Error;
 

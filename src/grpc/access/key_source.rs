@@ -15,9 +15,9 @@ use crate::https::{HttpsClient, Proxy};
 use crate::input;
 
 /// How often a key file is reloaded.
-const FILE_INTERVAL: Duration = Duration::from_secs(2);
+const FILE_RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 /// How often the keys at a URL are reloaded. A key that the provider has removed is accepted for up to this long.
-const URL_INTERVAL: Duration = Duration::from_mins(1);
+const URL_RELOAD_INTERVAL: Duration = Duration::from_mins(1);
 /// The pause after a download that failed or was triggered by an unknown key. It is needed because anyone can send
 /// tokens with made-up key IDs.
 const COOLDOWN: Duration = Duration::from_secs(10);
@@ -38,13 +38,13 @@ pub(super) struct Provider {
     url: Url,
     client: HttpsClient,
     /// Notified to request a download, for example when a token has an unknown key ID.
-    wanted: Notify,
+    refresh_requested: Notify,
     /// Whether a download would start immediately and is likely to succeed. Updated after each download.
     is_ready: watch::Sender<bool>,
 }
 
 /// Parses the value of the keys option as a URL. Returns `None` if the value is a file path.
-pub(super) fn url_in(given: &Path) -> anyhow::Result<Option<Url>> {
+pub(super) fn parse_url(given: &Path) -> anyhow::Result<Option<Url>> {
     let is_url = |text: &&str| text.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('/'));
     let Some(text) = given.to_str().filter(is_url) else { return Ok(None) };
     let url = Url::parse(text).context("the URL is not valid")?;
@@ -62,15 +62,15 @@ pub(super) fn url_in(given: &Path) -> anyhow::Result<Option<Url>> {
 impl KeySource {
     /// Creates a source from a file path or a URL.
     pub fn new(given: &Path, proxy: Option<&Proxy>) -> anyhow::Result<KeySource> {
-        let Some(url) = url_in(given)? else { return Ok(KeySource::File(given.to_owned())) };
+        let Some(url) = parse_url(given)? else { return Ok(KeySource::File(given.to_owned())) };
         let client = HttpsClient::new(DOWNLOAD_TIMEOUT, MAX_SET_BYTES, proxy)?;
-        let provider = Provider { url, client, wanted: Notify::new(), is_ready: watch::Sender::new(true) };
+        let provider = Provider { url, client, refresh_requested: Notify::new(), is_ready: watch::Sender::new(true) };
         Ok(KeySource::Provider(Box::new(provider)))
     }
 
     /// Reads the key set before the service starts, blocking the thread. A dealer must not start without keys, because
     /// it would look healthy while rejecting every player and folding their hands.
-    pub fn read_first(&self) -> anyhow::Result<Vec<u8>> {
+    pub fn read_blocking(&self) -> anyhow::Result<Vec<u8>> {
         match self {
             KeySource::File(path) => Ok(input::read(path)?),
             // Download on a new thread, because the current one may belong to a runtime, and runtimes cannot nest.
@@ -80,15 +80,15 @@ impl KeySource {
     }
 
     /// Reads the key set periodically, and passes each result to `update`. Never returns.
-    pub async fn follow(&self, update: impl Fn(Result<Vec<u8>, String>)) {
+    pub async fn reload_forever(&self, update: impl Fn(Result<Vec<u8>, String>)) {
         match self {
             KeySource::File(path) => loop {
-                sleep(FILE_INTERVAL).await;
+                sleep(FILE_RELOAD_INTERVAL).await;
                 let path = path.clone();
                 let read = tokio::task::spawn_blocking(move || input::read(path)).await;
                 update(read.map_err(std::io::Error::other).flatten().map_err(|error| error.to_string()));
             },
-            KeySource::Provider(provider) => provider.follow(update).await,
+            KeySource::Provider(provider) => provider.reload_forever(update).await,
         }
     }
 }
@@ -109,7 +109,7 @@ impl Provider {
     pub fn refresh(&self) -> Option<BoxFuture<()>> {
         let mut is_ready = self.is_ready.subscribe();
         let waits = *is_ready.borrow_and_update();
-        self.wanted.notify_one();
+        self.refresh_requested.notify_one();
         waits.then(|| Box::pin(async move { _ = timeout(CALL_TIMEOUT, is_ready.changed()).await }) as BoxFuture<()>)
     }
 
@@ -126,9 +126,9 @@ impl Provider {
         }
     }
 
-    async fn follow(&self, update: impl Fn(Result<Vec<u8>, String>)) {
+    async fn reload_forever(&self, update: impl Fn(Result<Vec<u8>, String>)) {
         loop {
-            let is_wanted = timeout(URL_INTERVAL, self.wanted.notified()).await.is_ok();
+            let is_wanted = timeout(URL_RELOAD_INTERVAL, self.refresh_requested.notified()).await.is_ok();
             let read = self.client.get(&self.url).await;
             let has_failed = read.is_err();
             update(read.map(Vec::from).map_err(|error| error.to_string()));
@@ -138,7 +138,7 @@ impl Provider {
             }
             self.is_ready.send_replace(!has_failed);
             if has_failed {
-                self.wanted.notify_one();
+                self.refresh_requested.notify_one();
             }
         }
     }

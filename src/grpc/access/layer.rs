@@ -12,7 +12,7 @@ use tonic::codegen::http::{Request, Response};
 use tower::Layer;
 
 use super::callers::{Callers, NotAuthenticated};
-use super::expiry::{Cutoff, Expiring};
+use super::expiry::{Cutoff, ExpiringBody};
 use crate::grpc::methods::{Allowed, Method};
 use crate::grpc::net::admission::Limit;
 use crate::grpc::net::peer::Peer;
@@ -38,18 +38,18 @@ pub(in crate::grpc) struct AccessService<S> {
 }
 
 /// Why a call was rejected.
-enum Refusal {
+enum AccessError {
     NotAuthenticated(NotAuthenticated),
     NotAllowed { needed: &'static [Role], caller: Arc<Caller> },
     NoSuchMethod,
-    NoRoom(Limit),
+    ConnectionLimit(Limit),
 }
 
-impl Refusal {
+impl AccessError {
     fn status(&self) -> Status {
         match self {
-            Refusal::NotAuthenticated(why) => status::access::not_authenticated(why.api_cause(), why.to_string()),
-            Refusal::NotAllowed { needed, caller } => {
+            AccessError::NotAuthenticated(why) => status::access::not_authenticated(why.api_cause(), why.to_string()),
+            AccessError::NotAllowed { needed, caller } => {
                 let names =
                     |roles: &[Role], and: &str| roles.iter().map(|role| role.name()).collect::<Vec<_>>().join(and);
                 let (any_of, roles) = (names(needed, " or "), names(&caller.roles, " and "));
@@ -58,44 +58,44 @@ impl Refusal {
                     format!("this method needs the role {any_of}, and yours is {roles}"),
                 )
             }
-            Refusal::NoSuchMethod => status::no_such_method(),
-            Refusal::NoRoom(limit) => status::too_many_connections(*limit),
+            AccessError::NoSuchMethod => status::no_such_method(),
+            AccessError::ConnectionLimit(limit) => status::too_many_connections(*limit),
         }
     }
 }
 
 impl<S> AccessService<S> {
     /// Checks a request and adds its caller to the extensions. Returns the `Cutoff` that can end the call early.
-    fn admit(&self, request: &mut Request<Body>) -> Result<Option<Cutoff>, Refusal> {
-        let Method { kind, allowed, .. } = (self.callers.method_at)(request.uri().path());
+    fn admit(&self, request: &mut Request<Body>) -> Result<Option<Cutoff>, AccessError> {
+        let Method { kind, allowed, .. } = (self.callers.lookup_method)(request.uri().path());
         let peer = request.extensions().get::<Peer>();
         if allowed == Allowed::Anybody {
             if let Some(ticket) = peer.and_then(|peer| peer.ticket.as_ref()) {
-                ticket.probe();
+                ticket.record_health_check();
             }
             return Ok(None);
         }
-        let known = self.callers.identify(request.headers(), peer.and_then(|peer| peer.certificate.as_deref()));
-        let (caller, pass) = known.map_err(|why| {
+        let identity = self.callers.identify(request.headers(), peer.and_then(|peer| peer.certificate.as_deref()));
+        let (caller, permit) = identity.map_err(|why| {
             // Charge the connection for a bad token, because verifying one costs more than sending one.
             if let (NotAuthenticated::Token(_), Some(peer)) = (&why, peer) {
                 peer.budget.add_wasted();
             }
-            Refusal::NotAuthenticated(why)
+            AccessError::NotAuthenticated(why)
         })?;
         match allowed {
-            Allowed::Nobody => return Err(Refusal::NoSuchMethod),
+            Allowed::Nobody => return Err(AccessError::NoSuchMethod),
             Allowed::Roles(needed) if !needed.iter().any(|role| caller.is(*role)) => {
-                return Err(Refusal::NotAllowed { needed, caller });
+                return Err(AccessError::NotAllowed { needed, caller });
             }
             _ => {}
         }
         if let Some(Peer { ticket: Some(ticket), budget, .. }) = peer {
             // Charge the connection for a rejection, because searching for room costs more than sending a call.
-            ticket.admit(&caller).inspect_err(|_| budget.add_wasted()).map_err(Refusal::NoRoom)?;
+            ticket.admit(&caller).inspect_err(|_| budget.add_wasted()).map_err(AccessError::ConnectionLimit)?;
         }
         request.extensions_mut().insert(caller);
-        Ok(pass.map(|pass| Cutoff::new(pass, kind)))
+        Ok(permit.map(|permit| Cutoff::new(permit, kind)))
     }
 }
 
@@ -103,48 +103,48 @@ impl<S> Service<Request<Body>> for AccessService<S>
 where
     S: Service<Request<Body>, Response = Response<Body>>,
 {
-    type Response = Response<Expiring<Body>>;
+    type Response = Response<ExpiringBody<Body>>;
     type Error = S::Error;
-    type Future = Answering<S::Future>;
+    type Future = AccessFuture<S::Future>;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
         self.inner.poll_ready(context)
     }
 
-    fn call(&mut self, mut request: Request<Body>) -> Answering<S::Future> {
+    fn call(&mut self, mut request: Request<Body>) -> AccessFuture<S::Future> {
         match self.admit(&mut request) {
-            Ok(cutoff) => Answering::Allowed { cutoff, inner: self.inner.call(request) },
-            Err(refusal) => Answering::Refused { refusal },
+            Ok(cutoff) => AccessFuture::Allowed { cutoff, inner: self.inner.call(request) },
+            Err(refusal) => AccessFuture::Refused { refusal },
         }
     }
 }
 
 pin_project! {
     /// The response future of `AccessService`.
-    #[project = AnsweringProjection]
-    pub(in crate::grpc) enum Answering<F> {
-        Refused { refusal: Refusal },
+    #[project = AccessFutureProjection]
+    pub(in crate::grpc) enum AccessFuture<F> {
+        Refused { refusal: AccessError },
         Allowed { cutoff: Option<Cutoff>, #[pin] inner: F },
     }
 }
 
-impl<F, E> Future for Answering<F>
+impl<F, E> Future for AccessFuture<F>
 where
     F: Future<Output = Result<Response<Body>, E>>,
 {
-    type Output = Result<Response<Expiring<Body>>, E>;
+    type Output = Result<Response<ExpiringBody<Body>>, E>;
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let (answer, cutoff) = match self.project() {
+        let (response, cutoff) = match self.project() {
             // Create the status only when polled, so that telemetry counts the rejection with its reason.
-            AnsweringProjection::Refused { refusal } => (refusal.status().into_http(), None),
-            AnsweringProjection::Allowed { cutoff, inner } => match (inner.poll(context)?, &mut *cutoff) {
-                (Poll::Ready(answer), _) => (answer, cutoff.take()),
+            AccessFutureProjection::Refused { refusal } => (refusal.status().into_http(), None),
+            AccessFutureProjection::Allowed { cutoff, inner } => match (inner.poll(context)?, &mut *cutoff) {
+                (Poll::Ready(response), _) => (response, cutoff.take()),
                 (Poll::Pending, Some(cutoff)) => (ready!(cutoff.poll(context)).into_http(), None),
                 (Poll::Pending, None) => return Poll::Pending,
             },
         };
-        Poll::Ready(Ok(answer.map(|body| Expiring::new(body, cutoff))))
+        Poll::Ready(Ok(response.map(|body| ExpiringBody::new(body, cutoff))))
     }
 }
 
@@ -164,7 +164,7 @@ mod tests {
 
     /// Verifying a bad token costs more than sending one, so without this charge anyone could keep the CPUs busy.
     #[tokio::test]
-    async fn a_forged_token_counts_as_sent_bytes() {
+    async fn forged_token_counts_against_read_rate() {
         let folder = tempfile::tempdir().expect("a folder");
         let (path, key) = (folder.path().join("keys.json"), SigningKey::new(&Zeroizing::new([1; 32])).expect("a key"));
         std::fs::write(&path, serde_json::json!({ "keys": [key.public()] }).to_string()).expect("written");

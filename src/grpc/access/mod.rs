@@ -11,5 +11,5 @@ mod revocations;
 pub use callers::Callers;
 pub(super) use fresh_keys::FreshKeysLayer;
 pub(super) use layer::AccessLayer;
-pub(super) use players::{Requester, open};
+pub(super) use players::{Requester, authorise};
 pub(super) use revocations::RevocationPoll;

@@ -24,7 +24,7 @@ pub(in crate::grpc) struct Requester {
 
 impl Requester {
     /// Whether the caller may see who requested an action, a transfer or a change to a table.
-    pub fn sees_actors(&self) -> bool {
+    pub fn can_see_actors(&self) -> bool {
         self.caller.is(Role::Auditor) || self.caller.is(Role::Operator)
     }
 
@@ -54,7 +54,7 @@ impl Requester {
 /// Checks that the caller may specify the players in `request`, and splits it into its sender and its message. If the
 /// caller is a player, empty player fields default to their own ID. This runs before any lookup, so a rejection does
 /// not reveal what exists.
-pub(in crate::grpc) fn open<T: NamesPlayers>(request: Request<T>) -> Result<(Requester, T), Status> {
+pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result<(Requester, T), Status> {
     let (metadata, mut extensions, mut message) = request.into_parts();
     // `AccessLayer` inserted the caller.
     let caller = extensions
@@ -64,11 +64,11 @@ pub(in crate::grpc) fn open<T: NamesPlayers>(request: Request<T>) -> Result<(Req
         if let Some(named) = message.player()
             && !named.is_empty()
         {
-            only_own(own, named)?;
+            require_own_id(own, named)?;
         }
-        for optional in [NamesPlayers::only_player, NamesPlayers::as_player] {
+        for optional in [PlayerFields::only_player, PlayerFields::as_player] {
             if let Some(named) = optional(&mut message) {
-                only_own(own, named)?;
+                require_own_id(own, named)?;
             }
         }
     } else if !caller.is(Role::Platform) && message.as_player().is_some_and(|named| !named.is_empty()) {
@@ -79,13 +79,13 @@ pub(in crate::grpc) fn open<T: NamesPlayers>(request: Request<T>) -> Result<(Req
         return Err(status::access::role_missing(&[needed], message));
     }
     let requester = Requester { caller, metadata };
-    if let Some(what) = message.not_for_managers().filter(|_| requester.rights() == Rights::TableManager) {
+    if let Some(what) = message.platform_only_action().filter(|_| requester.rights() == Rights::TableManager) {
         return Err(DealerError::PlatformOnly(what).into());
     }
     Ok((requester, message))
 }
 
-fn only_own(own: &PlayerId, named: &mut String) -> Result<(), Status> {
+fn require_own_id(own: &PlayerId, named: &mut String) -> Result<(), Status> {
     if named.is_empty() {
         own.as_str().clone_into(named);
     }
@@ -100,7 +100,7 @@ fn only_own(own: &PlayerId, named: &mut String) -> Result<(), Status> {
 }
 
 /// Gives access to the fields of a request that specify a player.
-pub(in crate::grpc) trait NamesPlayers {
+pub(in crate::grpc) trait PlayerFields {
     /// Returns the field for the player who acts, or who owns the wallet.
     fn player(&mut self) -> Option<&mut String> {
         None
@@ -123,14 +123,14 @@ pub(in crate::grpc) trait NamesPlayers {
 
     /// Describes what this request does that a table manager may never do, if anything. [`Rights`] covers the
     /// restrictions that depend on the table.
-    fn not_for_managers(&self) -> Option<&'static str> {
+    fn platform_only_action(&self) -> Option<&'static str> {
         None
     }
 }
 
 macro_rules! fields {
     ($($message:ident { $($kind:ident: [$($field:tt)+])* })*) => {
-        $(impl NamesPlayers for pb::$message {
+        $(impl PlayerFields for pb::$message {
             $(fn $kind(&mut self) -> Option<&mut String> {
                 Some(&mut self.$($field)+)
             })*
@@ -194,23 +194,23 @@ fields! {
     WatchTableRequest { as_player: [as_player] }
 }
 
-impl NamesPlayers for pb::CreateTableRequest {
-    fn not_for_managers(&self) -> Option<&'static str> {
+impl PlayerFields for pb::CreateTableRequest {
+    fn platform_only_action(&self) -> Option<&'static str> {
         self.settings.as_ref()?.open_decks.then_some("create a table with open_decks, which shows folded cards")
     }
 }
 
-impl NamesPlayers for pb::LeaveSeatRequest {
+impl PlayerFields for pb::LeaveSeatRequest {
     fn player(&mut self) -> Option<&mut String> {
         Some(&mut self.player_id)
     }
 
-    fn not_for_managers(&self) -> Option<&'static str> {
+    fn platform_only_action(&self) -> Option<&'static str> {
         self.after_hand.then_some("set after_hand for a player, because that can fold their hand: use play_on")
     }
 }
 
-impl NamesPlayers for pb::GetEvidenceRequest {
+impl PlayerFields for pb::GetEvidenceRequest {
     fn as_player(&mut self) -> Option<&mut String> {
         Some(&mut self.as_player)
     }
@@ -220,7 +220,7 @@ impl NamesPlayers for pb::GetEvidenceRequest {
     }
 }
 
-impl NamesPlayers for pb::WithdrawRequest {
+impl PlayerFields for pb::WithdrawRequest {
     fn player(&mut self) -> Option<&mut String> {
         Some(&mut self.player_id)
     }

@@ -10,7 +10,7 @@ use super::callers::Callers;
 use crate::dealer::{Dealer, DealerError};
 use crate::store::staff::{StaffKind, StaffRecord};
 
-const INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(in crate::grpc) struct RevocationPoll {
     dealer: Arc<Dealer>,
@@ -27,7 +27,7 @@ impl RevocationPoll {
     /// Polls for new revocations. Never returns.
     pub async fn run(&self) {
         loop {
-            sleep(INTERVAL).await;
+            sleep(POLL_INTERVAL).await;
             self.load().await;
         }
     }
@@ -39,13 +39,13 @@ impl RevocationPoll {
             if !std::mem::replace(&mut is_logged, true) {
                 tracing::warn!(%error, "cannot read token revocations; those already loaded still apply");
             }
-            sleep(INTERVAL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Applies all revocations and restorations that were committed before this call.
     pub async fn catch_up(&self) -> Result<(), DealerError> {
-        if !self.callers.are_checked() {
+        if !self.callers.requires_auth() {
             return Ok(());
         }
         let mut cursor = self.cursor.lock().await;

@@ -6,7 +6,7 @@ use crate::record::Actor;
 
 pub fn actor(attribution: &Attribution) -> pb::Actor {
     let (kind, name) = match attribution {
-        Attribution::Direct(origin) | Attribution::Indirect(origin) => match Actor::of(&origin.actor) {
+        Attribution::Direct(origin) | Attribution::Indirect(origin) => match Actor::parse(&origin.actor) {
             Actor::Player(id) => (ActorType::Player, id),
             Actor::Platform => (ActorType::Caller, origin.caller.as_str()),
             Actor::Dealer => (ActorType::Dealer, ""),

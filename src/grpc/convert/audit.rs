@@ -1,6 +1,6 @@
 //! Parses a `Reconcile` request and builds its responses.
 
-use super::fields::{All, BadRequest, wrong};
+use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::table_id;
 use crate::audit::{Coverage, Finding, LogFinding, Place, Progress, Report, Witness};
 use crate::evidence::{Checkpoint, Head};
@@ -8,19 +8,19 @@ use crate::ledger::TableId;
 use crate::pb;
 
 /// Parses the optional table to check and the heads of the supplied checkpoints.
-pub fn audit_request(request: &pb::ReconcileRequest) -> Result<(Option<TableId>, Vec<Head>), BadRequest> {
+pub fn parse_audit_request(request: &pb::ReconcileRequest) -> Result<(Option<TableId>, Vec<Head>), BadRequest> {
     let only = (!request.table_id.is_empty()).then(|| table_id(&request.table_id)).transpose();
     let head = |(at, note): (usize, &String)| match note.parse::<Checkpoint>() {
         Ok(checkpoint) => Ok(checkpoint.head()),
-        Err(why) => Err(wrong(&format!("checkpoints[{at}]"), why.to_string())),
+        Err(why) => Err(invalid_field(&format!("checkpoints[{at}]"), why.to_string())),
     };
     (only, request.checkpoints.iter().enumerate().map(head).collect::<Result<_, _>>()).all()
 }
 
-pub fn progress(progress: &Progress) -> pb::ReconcileResponse {
+pub fn progress_response(progress: &Progress) -> pb::ReconcileResponse {
     pb::ReconcileResponse {
-        records_checked: count(progress.records),
-        records_total: count(progress.records_total()),
+        records_checked: saturating_count(progress.records),
+        records_total: saturating_count(progress.records_total()),
         ..pb::ReconcileResponse::default()
     }
 }
@@ -28,54 +28,57 @@ pub fn progress(progress: &Progress) -> pb::ReconcileResponse {
 pub fn audit_summary(report: &Report) -> pb::ReconcileSummary {
     let Progress { tables, hands, wallets, .. } = report.records.progress;
     pb::ReconcileSummary {
-        finding_count: count((report.records.findings.len() + report.log.len()) as u64),
-        table_count: count(tables),
-        hand_count: count(hands),
-        wallet_count: count(wallets),
-        total_chips: chips(report.records.chips),
+        finding_count: saturating_count((report.records.findings.len() + report.log.len()) as u64),
+        table_count: saturating_count(tables),
+        hand_count: saturating_count(hands),
+        wallet_count: saturating_count(wallets),
+        total_chips: saturating_chips(report.records.chips),
         coverage: Some(coverage(&report.coverage)),
     }
 }
 
 /// Returns the total chips of each currency except the default currency.
 pub fn currency_totals(report: &Report) -> Vec<pb::CurrencyTotal> {
-    let total = |(name, sum): (&String, &i128)| pb::CurrencyTotal { currency: name.clone(), total_chips: chips(*sum) };
+    let total = |(name, sum): (&String, &i128)| pb::CurrencyTotal {
+        currency: name.clone(),
+        total_chips: saturating_chips(*sum),
+    };
     report.currencies.iter().map(total).collect()
 }
 
 fn coverage(coverage: &Coverage) -> pb::ReconcileCoverage {
     pb::ReconcileCoverage {
-        leaf_count: count(coverage.leaves),
+        leaf_count: saturating_count(coverage.leaves),
         log_hashed: coverage.is_hashed,
-        checkpoint_count: count(coverage.checkpoints),
-        covered_leaf_count: count(coverage.covered_leaves),
-        queued_leaf_count: count(coverage.queued),
-        open_hand_count: count(coverage.open_hands),
-        opened_deck_count: count(coverage.opened_decks),
-        warning_count: count(coverage.warnings),
-        report_leaf_count: coverage.report_leaves.map(count),
-        seed_window: count(coverage.seed_window),
-        scripted_hand_count: Some(count(coverage.scripted_hands)),
+        checkpoint_count: saturating_count(coverage.checkpoints),
+        covered_leaf_count: saturating_count(coverage.covered_leaves),
+        queued_leaf_count: saturating_count(coverage.queued),
+        open_hand_count: saturating_count(coverage.open_hands),
+        opened_deck_count: saturating_count(coverage.opened_decks),
+        warning_count: saturating_count(coverage.warnings),
+        report_leaf_count: coverage.report_leaves.map(saturating_count),
+        seed_window: saturating_count(coverage.seed_window),
+        scripted_hand_count: Some(saturating_count(coverage.scripted_hands)),
     }
 }
 
 /// Returns the findings about the records, followed by the findings about the signed log.
 pub fn audit_findings(report: &Report) -> Vec<pb::Finding> {
-    let of_records = |found: &Finding| {
+    let record_finding = |found: &Finding| {
         let message = finding(finding_type(found), found.to_string(), found.place().unwrap_or(&Place::default()));
         match found {
             Finding::CurrencyTotal { currency, .. } => pb::Finding { currency: currency.clone(), ..message },
             _ => message,
         }
     };
-    let of_log = |found: &LogFinding| {
+    let log_finding = |found: &LogFinding| {
         let kind = match found.witness {
             Witness::Database => pb::FindingType::Log,
             Witness::Checkpoint => pb::FindingType::Checkpoint,
         };
         finding(kind, found.to_string(), &found.at)
     };
-    report.records.findings.iter().map(of_records).chain(report.log.iter().map(of_log)).collect()
+    report.records.findings.iter().map(record_finding).chain(report.log.iter().map(log_finding)).collect()
 }
 
 fn finding(kind: pb::FindingType, text: String, at: &Place) -> pb::Finding {
@@ -87,7 +90,7 @@ fn finding(kind: pb::FindingType, text: String, at: &Place) -> pb::Finding {
         player_id: at.player.as_ref().map(|key| key.owner().to_string()).unwrap_or_default(),
         currency: at.player.as_ref().map(|key| key.currency().as_str().to_owned()).unwrap_or_default(),
         seq: at.seq.map_or(0, |seq| i32::try_from(seq.0).unwrap_or(i32::MAX)),
-        hand_number: at.hand.map_or(0, |(_, number)| count(number)),
+        hand_number: at.hand.map_or(0, |(_, number)| saturating_count(number)),
     }
 }
 
@@ -103,10 +106,10 @@ const fn finding_type(finding: &Finding) -> pb::FindingType {
     }
 }
 
-fn chips(sum: i128) -> i64 {
+fn saturating_chips(sum: i128) -> i64 {
     i64::try_from(sum).unwrap_or(i64::MAX)
 }
 
-fn count(number: u64) -> i64 {
+fn saturating_count(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }

@@ -1,7 +1,7 @@
 //! Parses a table's time settings: how long players have to act, and the dealer's delays and waiting times.
 
-use super::fields::{All, BadRequest, wrong};
-use super::settings::duration;
+use super::fields::{BadRequest, ValidateAll, invalid_field};
+use super::settings::parse_duration;
 use crate::engine::{Clock, Cut};
 use crate::pb;
 
@@ -9,10 +9,10 @@ const SECOND: u32 = 1000;
 const HOUR: u32 = 3600 * SECOND;
 
 /// The minimum for `time_to_act`, in milliseconds.
-const SHORTEST: u32 = 100;
+const MIN_TIME_TO_ACT_MS: u32 = 100;
 
 /// A table's time settings, in milliseconds. 0 means that a setting is unset.
-pub(super) struct Times {
+pub(super) struct TimeSettings {
     pub clock: Clock,
     /// The delay before an automatic deal. 0 deals immediately, and `None` disables automatic deals.
     pub deal_after: Option<u32>,
@@ -20,14 +20,20 @@ pub(super) struct Times {
     pub cut: u32,
 }
 
-pub(super) fn times(given: &pb::TableSettings) -> Result<Times, BadRequest> {
+pub(super) fn parse_time_settings(given: &pb::TableSettings) -> Result<TimeSettings, BadRequest> {
     let (time_to_act_ms, time_bank_ms, reconnect_ms, deal_after, spectator_delay, cut) = (
-        within("settings.time_to_act", given.time_to_act, SHORTEST, 24 * HOUR, "from 0.1 seconds to 24 hours"),
-        within("settings.time_bank", given.time_bank, 0, 24 * HOUR, "up to 24 hours"),
-        within("settings.reconnect_time", given.reconnect_time, 0, HOUR, "up to an hour"),
-        within("settings.deal_after", given.deal_after, 0, HOUR, "up to an hour"),
-        within("settings.spectator_delay", given.spectator_delay, 0, HOUR, "up to an hour"),
-        within(
+        parse_duration_in_range(
+            "settings.time_to_act",
+            given.time_to_act,
+            MIN_TIME_TO_ACT_MS,
+            24 * HOUR,
+            "from 0.1 seconds to 24 hours",
+        ),
+        parse_duration_in_range("settings.time_bank", given.time_bank, 0, 24 * HOUR, "up to 24 hours"),
+        parse_duration_in_range("settings.reconnect_time", given.reconnect_time, 0, HOUR, "up to an hour"),
+        parse_duration_in_range("settings.deal_after", given.deal_after, 0, HOUR, "up to an hour"),
+        parse_duration_in_range("settings.spectator_delay", given.spectator_delay, 0, HOUR, "up to an hour"),
+        parse_duration_in_range(
             "settings.cut_time",
             given.cut_time,
             *Cut::WAIT_MS.start(),
@@ -39,7 +45,7 @@ pub(super) fn times(given: &pb::TableSettings) -> Result<Times, BadRequest> {
     let clock = Clock { time_to_act_ms, time_bank_ms, reconnect_ms };
     let needs_clock = |field, millis| {
         let fits = clock.is_on() || millis == 0;
-        if fits { Ok(()) } else { Err(wrong(field, "no value, unless time_to_act is also set")) }
+        if fits { Ok(()) } else { Err(invalid_field(field, "no value, unless time_to_act is also set")) }
     };
     (
         needs_clock("settings.time_bank", time_bank_ms),
@@ -47,18 +53,18 @@ pub(super) fn times(given: &pb::TableSettings) -> Result<Times, BadRequest> {
         needs_clock("settings.cut_time", cut),
     )
         .all()?;
-    Ok(Times { clock, deal_after: given.deal_after.map(|_| deal_after), spectator_delay, cut })
+    Ok(TimeSettings { clock, deal_after: given.deal_after.map(|_| deal_after), spectator_delay, cut })
 }
 
 /// Converts a duration to milliseconds and checks its range. Returns 0 if the field is unset or zero.
-fn within(
+fn parse_duration_in_range(
     field: &str,
     given: Option<prost_types::Duration>,
-    least: u32,
-    most: u32,
+    min: u32,
+    max: u32,
     expected: &str,
 ) -> Result<u32, BadRequest> {
-    let millis = duration(field, given).ok();
-    let millis = millis.filter(|millis| *millis == 0 || (least..=most).contains(millis));
-    millis.ok_or_else(|| wrong(field, format!("{expected} in whole milliseconds, or no value")))
+    let millis = parse_duration(field, given).ok();
+    let millis = millis.filter(|millis| *millis == 0 || (min..=max).contains(millis));
+    millis.ok_or_else(|| invalid_field(field, format!("{expected} in whole milliseconds, or no value")))
 }

@@ -1,21 +1,21 @@
 //! Converts game events into API messages, hiding the cards that the viewer may not see.
 
-use super::answer::{chips, display_name, int, leave_reason, number, timestamp};
-use super::hand::HIDDEN;
+use super::hand::HIDDEN_CARD;
+use super::tables::{chips, display_name, leave_reason, saturating_i32, seat_number, timestamp};
 use crate::engine::{Card, LeaveCause};
 use crate::history::{GameEvent, KnownCards, Missing, What};
 use crate::pb::{self, Coded, GameEventType as Type};
 
 pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
     let about = event.about.as_ref();
-    let card = |card: Option<Card>| card.map_or_else(|| HIDDEN.to_owned(), |card| card.to_string());
+    let card = |card: Option<Card>| card.map_or_else(|| HIDDEN_CARD.to_owned(), |card| card.to_string());
     let mut message = pb::GameEvent {
-        r#type: kind(&event.what).into(),
+        r#type: event_type(&event.what).into(),
         text: event.text(known),
         time: Some(timestamp(event.at)),
         player_id: about.map(|(_, player)| player.to_string()).unwrap_or_default(),
         display_name: display_name(event.name.as_ref()),
-        seat: about.map_or(0, |(seat, _)| number(*seat)),
+        seat: about.map_or(0, |(seat, _)| seat_number(*seat)),
         cards: event.cards(known).into_iter().map(card).collect(),
         ..pb::GameEvent::default()
     };
@@ -40,7 +40,7 @@ pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
         What::SeatLost(moved, cause) => {
             (message.chips, message.leave_reason) = (chips(*moved), leave_reason(*cause).into());
             if let LeaveCause::Eliminated { hand, stack } = *cause {
-                (message.hand_number, message.starting_stack) = (int(hand), chips(stack));
+                (message.hand_number, message.starting_stack) = (saturating_i32(hand), chips(stack));
             }
         }
         _ => {}
@@ -48,7 +48,7 @@ pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
     message
 }
 
-const fn kind(what: &What) -> Type {
+const fn event_type(what: &What) -> Type {
     match what {
         What::HandStarted(..) => Type::HandStarted,
         What::DeckCut { .. } => Type::DeckCut,

@@ -7,7 +7,7 @@ pub(super) const SAME_PLAYER: &str = "another player than player_id";
 pub(super) const UNKNOWN_VALUE: &str = "a value that this version knows";
 
 /// Returns the `FieldViolation` reason for a description, or an empty string if it has none.
-pub(in crate::grpc) fn reason(expected: &str) -> &'static str {
+pub(in crate::grpc) fn violation_reason(expected: &str) -> &'static str {
     match expected {
         TOURNAMENT_STAKES => "TOURNAMENT_STAKES",
         TOURNAMENT_RAKE => "TOURNAMENT_RAKE",

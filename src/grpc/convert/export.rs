@@ -6,9 +6,9 @@ use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
 use sha2::{Digest, Sha256};
 
-use super::fields::{BadRequest, wrong};
+use super::fields::{BadRequest, invalid_field};
 use super::history::{attributed_history, hand_history};
-use super::pages::{token, token_bytes};
+use super::pages::{decode_token, encode_token};
 use crate::dealer::{ExportedHand, HandHistory};
 use crate::engine::{Currencies, Viewer};
 use crate::history::{EndedHand, csv, phh, pokerstars};
@@ -17,11 +17,11 @@ use crate::pb::{self, ExportFormat};
 use crate::store::HandEnd;
 use crate::text;
 
-pub fn export_format(code: i32) -> Result<ExportFormat, BadRequest> {
+pub fn parse_export_format(code: i32) -> Result<ExportFormat, BadRequest> {
     let format = ExportFormat::try_from(code).ok().filter(|format| *format != ExportFormat::Unspecified);
     format.ok_or_else(|| {
         let names = (1..).map_while(|code| ExportFormat::try_from(code).ok()).map(|format| format.as_str_name());
-        wrong("format", format!("one of {}", names.collect::<Vec<_>>().join(", ")))
+        invalid_field("format", format!("one of {}", names.collect::<Vec<_>>().join(", ")))
     })
 }
 
@@ -36,12 +36,12 @@ pub const fn head_of_format(format: ExportFormat) -> &'static str {
 /// neither its table's seat count nor its tournament schedule, so `PokerStars` text assumes eight seats, and level
 /// numbers also count breaks.
 pub fn hands_in_format(format: ExportFormat, viewer: &Viewer, hands: Vec<HandHistory>) -> Vec<String> {
-    hands.into_iter().filter_map(|history| format.write(viewer, &Currencies::default(), history.into())).collect()
+    hands.into_iter().filter_map(|history| format.format_hand(viewer, &Currencies::default(), history.into())).collect()
 }
 
 impl ExportFormat {
     /// Returns a predicate that selects the hands whose text needs the table's name, seats or schedule.
-    pub(crate) const fn describes_table(self) -> fn(&HandHistory) -> bool {
+    pub(crate) const fn needs_table_details(self) -> fn(&HandHistory) -> bool {
         match self {
             ExportFormat::Pokerstars => |_| true,
             ExportFormat::Phh => |history| history.played.opening().level.is_some(),
@@ -55,7 +55,7 @@ impl ExportFormat {
     }
 
     /// Returns the header of an export file that covers `currencies`.
-    pub(crate) fn head(self, currencies: &Currencies) -> String {
+    pub(crate) fn file_header(self, currencies: &Currencies) -> String {
         match (self, currencies) {
             (ExportFormat::Csv, Currencies::All) => csv::header_with_currency(),
             _ => head_of_format(self).to_owned(),
@@ -63,7 +63,7 @@ impl ExportFormat {
     }
 
     /// Formats a hand for an export file that covers `currencies`. Returns `None` if the format omits the hand.
-    pub(crate) fn write(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
+    pub(crate) fn format_hand(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
         let ExportedHand { history, actors, seat_count, sitting_out, level } = hand;
         match self {
             ExportFormat::Unspecified => None,
@@ -79,15 +79,19 @@ impl ExportFormat {
         }
     }
 
-    /// Formats a hand as releases up to 0.2.0 did, if `cut` is a position in that older text. Their JSON had no actors
-    /// and no `low_cards`, and a resumed export must finish the line that such a release began.
-    pub(in crate::grpc) fn released_text(self, history: &HandHistory, cut: Option<Cut>) -> Option<String> {
-        let cut = cut.filter(|_| self == ExportFormat::JsonLines)?;
+    /// Formats a hand as releases up to 0.2.0 did, if `partial` is a position in that older text. Their JSON had no
+    /// actors and no `low_cards`, and a resumed export must finish the line that such a release began.
+    pub(in crate::grpc) fn format_legacy_hand(
+        self,
+        history: &HandHistory,
+        partial: Option<PartialHand>,
+    ) -> Option<String> {
+        let partial = partial.filter(|_| self == ExportFormat::JsonLines)?;
         let mut response = hand_history(history);
         for player in &mut response.hand.as_mut()?.players {
             player.low_cards.clear();
         }
-        json_line(&response).filter(|line| line.len() == cut.length)
+        json_line(&response).filter(|line| line.len() == partial.length)
     }
 }
 
@@ -108,14 +112,14 @@ pub fn ended_hand(history: HandHistory, viewer: &Viewer) -> Option<EndedHand> {
     })
 }
 
-static HISTORY: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
+static HISTORY_DESCRIPTOR: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
     let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).ok()?;
     pool.get_message_by_name("razz.dealer.v1.GetHandHistoryResponse")
 });
 
 /// Serialises a hand history as one line of proto3 JSON.
 fn json_line(history: &pb::GetHandHistoryResponse) -> Option<String> {
-    let message = DynamicMessage::decode(HISTORY.clone()?, history.encode_to_vec().as_slice()).ok()?;
+    let message = DynamicMessage::decode(HISTORY_DESCRIPTOR.clone()?, history.encode_to_vec().as_slice()).ok()?;
     let mut json = serde_json::Serializer::new(Vec::new());
     message.serialize_with_options(&mut json, &SerializeOptions::new()).ok()?;
     let json = String::from_utf8(json.into_inner()).ok()?;
@@ -128,15 +132,15 @@ pub struct ExportCursor {
     /// The last hand that was sent completely or skipped.
     pub after: HandEnd,
     /// The position within the next hand, if part of that hand was sent.
-    pub cut: Option<Cut>,
+    pub partial: Option<PartialHand>,
     /// Damaged hands that have not been reported yet. If the stream is interrupted, the resumed stream must report
     /// them.
-    pub skipped: Option<Skipped>,
+    pub skipped: Option<SkippedHands>,
 }
 
 /// A position inside the text of a hand, in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Cut {
+pub struct PartialHand {
     pub sent: usize,
     /// The length of the hand's whole text. A mismatch shows that the export was resumed with another format or viewer.
     pub length: usize,
@@ -144,7 +148,7 @@ pub struct Cut {
 
 /// The damaged hands that an export has skipped.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Skipped {
+pub struct SkippedHands {
     pub first: HandId,
     pub count: u64,
 }
@@ -152,33 +156,33 @@ pub struct Skipped {
 /// Encodes the resume token of an export. The token begins with a hash of the filter, because the cursor is only valid
 /// for that filter. Without a partly sent hand or skipped hands, it uses a short form that dealers of all versions
 /// accept.
-pub fn export_token(filter: Option<&pb::HandFilter>, cursor: ExportCursor) -> String {
-    let ExportCursor { after, cut, skipped } = cursor;
+pub fn encode_export_token(filter: Option<&pb::HandFilter>, cursor: ExportCursor) -> String {
+    let ExportCursor { after, partial, skipped } = cursor;
     let mut bytes = [&filter_hash(filter)[..], &after.number.to_be_bytes(), &after.hand.0].concat();
-    if cut.is_some() || skipped.is_some() {
-        let (sent, length) = cut.map_or((0, 0), |cut| (cut.sent as u64, cut.length as u64));
+    if partial.is_some() || skipped.is_some() {
+        let (sent, length) = partial.map_or((0, 0), |partial| (partial.sent as u64, partial.length as u64));
         let (first, count) = skipped.map(|skipped| (skipped.first, skipped.count)).unwrap_or_default();
         bytes.extend([sent, length, count].into_iter().flat_map(u64::to_be_bytes).chain(first.0));
     }
-    token('e', &bytes)
+    encode_token('e', &bytes)
 }
 
 /// Decodes the resume token of an export. Returns `None` if the token is malformed or belongs to another filter.
-pub fn export_cursor(filter: Option<&pb::HandFilter>, token: &str) -> Option<ExportCursor> {
+pub fn decode_export_token(filter: Option<&pb::HandFilter>, token: &str) -> Option<ExportCursor> {
     if token.is_empty() {
         return Some(ExportCursor::default());
     }
-    let bytes = match token_bytes::<40>(token, 'e') {
+    let bytes = match decode_token::<40>(token, 'e') {
         Ok(short) => [short, [0; 40]].concat(),
-        Err(_) => token_bytes::<80>(token, 'e').ok()?.to_vec(),
+        Err(_) => decode_token::<80>(token, 'e').ok()?.to_vec(),
     };
     let number = |at: usize| bytes[at..].first_chunk().copied().map(u64::from_be_bytes);
     let hand = |at: usize| bytes[at..].first_chunk().copied().map(HandId);
     let after = HandEnd { number: number(16)?, hand: hand(24)? };
-    let cut = Cut { sent: number(40)?.try_into().ok()?, length: number(48)?.try_into().ok()? };
-    let skipped = Skipped { count: number(56)?, first: hand(64)? };
-    let (cut, skipped) = ((cut.sent > 0).then_some(cut), (skipped.count > 0).then_some(skipped));
-    bytes.starts_with(&filter_hash(filter)).then_some(ExportCursor { after, cut, skipped })
+    let partial = PartialHand { sent: number(40)?.try_into().ok()?, length: number(48)?.try_into().ok()? };
+    let skipped = SkippedHands { count: number(56)?, first: hand(64)? };
+    let (partial, skipped) = ((partial.sent > 0).then_some(partial), (skipped.count > 0).then_some(skipped));
+    bytes.starts_with(&filter_hash(filter)).then_some(ExportCursor { after, partial, skipped })
 }
 
 fn filter_hash(filter: Option<&pb::HandFilter>) -> [u8; 16] {

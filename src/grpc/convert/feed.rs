@@ -1,9 +1,9 @@
 //! Converts entries of the signed log into API messages.
 
 use super::actor::actor;
-use super::answer::{chips, display_name, int, leave_reason, number, timestamp, transfer_of};
 use super::history::hand_summary;
-use super::resume::{log_cursor, resume_log_token};
+use super::resume::{decode_log_cursor, resume_log_token};
+use super::tables::{chips, display_name, leave_reason, saturating_i32, seat_number, timestamp, transfer_from_record};
 use crate::dealer::{Attribution, ListedHand};
 use crate::engine::{Chips, LeaveCause, Seat, TableEvent};
 use crate::evidence::{Head, Subject};
@@ -19,7 +19,7 @@ pub fn feed_start(request: &pb::WatchLogRequest) -> Option<Start> {
     match request.resume_token.as_str() {
         "" if request.from_now => Some(Start::Now),
         "" => Some(Start::After(Head::default())),
-        token => log_cursor(token).map(Start::After),
+        token => decode_log_cursor(token).map(Start::After),
     }
 }
 
@@ -36,27 +36,29 @@ pub fn feed_page(
         index: entry.index().cast_signed(),
         resume_token: resume_log_token(entry.cursor),
         leaf: entry.leaf,
-        kind: kind(entry.content, actors.next().and_then(Option::as_ref).map(actor), is_auditor),
+        kind: entry_kind(entry.content, actors.next().and_then(Option::as_ref).map(actor), is_auditor),
     };
     pb::WatchLogResponse { entries: entries.into_iter().map(entry).collect(), resume_token: resume_log_token(cursor) }
 }
 
-fn kind(content: Content, actor: Option<pb::Actor>, is_auditor: bool) -> Option<Kind> {
+fn entry_kind(content: Content, actor: Option<pb::Actor>, is_auditor: bool) -> Option<Kind> {
     match content {
-        Content::Hand(played, ..) => Some(Kind::Hand(pb::HandSummary { voided_by: actor, ..summary(&played) })),
+        Content::Hand(played, ..) => {
+            Some(Kind::Hand(pb::HandSummary { voided_by: actor, ..public_hand_summary(&played) }))
+        }
         Content::Table { table, seq, record } => {
             table_change(table, seq, &record, actor, is_auditor).map(Kind::TableChange)
         }
         Content::Transfer { seq, record, stored_at } => {
-            Some(Kind::Transfer(pb::Transfer { actor, ..transfer_of(*record, seq, stored_at) }))
+            Some(Kind::Transfer(pb::Transfer { actor, ..transfer_from_record(*record, seq, stored_at) }))
         }
-        Content::Unreadable { subject, fault } => Some(Kind::Unreadable(unreadable(subject, fault))),
+        Content::Unreadable { subject, fault } => Some(Kind::Unreadable(unreadable_entry(subject, fault))),
         Content::Unknown => None,
     }
 }
 
-fn summary(played: &PlayedHand) -> pb::HandSummary {
-    let mut listed = ListedHand::of(played);
+fn public_hand_summary(played: &PlayedHand) -> pb::HandSummary {
+    let mut listed = ListedHand::from_finished(played);
     // Clear the best hands, because the result text would otherwise reveal the ranks of the winning hand.
     for seat in &mut listed.hand.view.seats {
         seat.best_hand = None;
@@ -73,15 +75,15 @@ pub(super) fn table_change(
     is_auditor: bool,
 ) -> Option<pb::TableChange> {
     let TableRecord { origin, event, state } = record;
-    let (change_type, seat, moved) = outline(event);
+    let (change_type, seat, moved) = classify_event(event);
     let occupant = seat.and_then(|seat| state.seats[seat].as_ref());
     let mut change = pb::TableChange {
         table_id: table.to_string(),
-        seq: int(seq.0),
+        seq: saturating_i32(seq.0),
         r#type: change_type.into(),
         time: Some(timestamp(origin.at)),
         player_id: occupant.map(|occupant| occupant.player.to_string()).unwrap_or_default(),
-        seat: seat.map_or(0, number),
+        seat: seat.map_or(0, seat_number),
         chips: chips(moved),
         request_id: origin.request_id.clone(),
         currency: state.settings.currency.to_string(),
@@ -98,20 +100,20 @@ pub(super) fn table_change(
         TableEvent::SeatLeft { player, cause, .. } => {
             (change.player_id, change.leave_reason) = (player.to_string(), leave_reason(*cause).into());
             if let LeaveCause::Eliminated { hand, stack } = *cause {
-                (change.hand_number, change.starting_stack) = (int(hand), chips(stack));
+                (change.hand_number, change.starting_stack) = (saturating_i32(hand), chips(stack));
             }
         }
         TableEvent::LeavesAfterPlay { .. } => change.plays_on = true,
-        TableEvent::FoundAbsent { hand, .. } => change.hand_number = int(*hand),
+        TableEvent::FoundAbsent { hand, .. } => change.hand_number = saturating_i32(*hand),
         TableEvent::DeckOpened { hand, auditor, reason, quiet } if is_auditor => {
-            (change.hand_number, change.quiet) = (int(*hand), *quiet);
+            (change.hand_number, change.quiet) = (saturating_i32(*hand), *quiet);
             (change.opened_by, change.reason) = (auditor.to_string(), reason.to_string());
         }
         TableEvent::DeckOpened { quiet: true, .. } => return None,
         // Only auditors learn who opened a deck. Hide the request ID too: the auditor chose it, so it may identify the
         // case.
         TableEvent::DeckOpened { hand, .. } => {
-            (change.hand_number, change.request_id, change.actor) = (int(*hand), String::new(), None);
+            (change.hand_number, change.request_id, change.actor) = (saturating_i32(*hand), String::new(), None);
         }
         _ => {}
     }
@@ -119,7 +121,7 @@ pub(super) fn table_change(
 }
 
 /// Returns an event's change type, the seat that it affects and the chips that it moves.
-const fn outline(event: &TableEvent) -> (Type, Option<Seat>, Chips) {
+const fn classify_event(event: &TableEvent) -> (Type, Option<Seat>, Chips) {
     let none = Chips::ZERO;
     match *event {
         TableEvent::TableCreated => (Type::Created, None, none),
@@ -148,7 +150,7 @@ const fn outline(event: &TableEvent) -> (Type, Option<Seat>, Chips) {
     }
 }
 
-fn unreadable(subject: Option<Subject>, fault: Fault) -> pb::UnreadableEntry {
+fn unreadable_entry(subject: Option<Subject>, fault: Fault) -> pb::UnreadableEntry {
     let reason = match fault {
         Fault::Missing => pb::UnreadableReason::Missing,
         Fault::Changed => pb::UnreadableReason::Changed,
@@ -157,15 +159,18 @@ fn unreadable(subject: Option<Subject>, fault: Fault) -> pb::UnreadableEntry {
     let text = subject.as_ref().map_or_else(|| fault.to_string(), |subject| format!("{subject}: {fault}"));
     let entry = pb::UnreadableEntry { reason: reason.into(), text, ..pb::UnreadableEntry::default() };
     match subject {
-        Some(Subject::Hand { table, number, hand }) => {
-            pb::UnreadableEntry { table_id: table.to_string(), hand_id: hand.to_string(), number: int(number), ..entry }
-        }
+        Some(Subject::Hand { table, number, hand }) => pb::UnreadableEntry {
+            table_id: table.to_string(),
+            hand_id: hand.to_string(),
+            number: saturating_i32(number),
+            ..entry
+        },
         Some(Subject::Table { table, seq }) => {
-            pb::UnreadableEntry { table_id: table.to_string(), number: int(seq.0), ..entry }
+            pb::UnreadableEntry { table_id: table.to_string(), number: saturating_i32(seq.0), ..entry }
         }
         Some(Subject::Wallet { player, seq }) => {
             let (player_id, currency) = (player.owner().to_string(), player.currency().to_string());
-            pb::UnreadableEntry { player_id, currency, number: int(seq.0), ..entry }
+            pb::UnreadableEntry { player_id, currency, number: saturating_i32(seq.0), ..entry }
         }
         None => entry,
     }

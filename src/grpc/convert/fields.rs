@@ -3,12 +3,12 @@
 pub use crate::dealer::InvalidFields as BadRequest;
 
 /// Returns the error for one invalid field, given its path in the request and a description of the expected value.
-pub(super) fn wrong(field: &str, expected: impl Into<String>) -> BadRequest {
+pub(super) fn invalid_field(field: &str, expected: impl Into<String>) -> BadRequest {
     BadRequest { fields: vec![(field.to_owned(), expected.into())] }
 }
 
 /// A tuple of field validation results that can be combined into one result.
-pub trait All {
+pub trait ValidateAll {
     /// The tuple of validated values.
     type Values;
 
@@ -21,17 +21,17 @@ pub trait All {
 
 macro_rules! all {
     ($($value:ident)+) => {
-        impl<$($value),+> All for ($(Result<$value, BadRequest>,)+) {
+        impl<$($value),+> ValidateAll for ($(Result<$value, BadRequest>,)+) {
             type Values = ($($value,)+);
 
             #[allow(non_snake_case, reason = "each value is named like its type")]
             fn all(self) -> Result<Self::Values, BadRequest> {
                 let ($($value,)+) = self;
-                let mut wrong = BadRequest::default();
-                $(let $value = $value.map_err(|error| wrong.fields.extend(error.fields));)+
+                let mut invalid_field = BadRequest::default();
+                $(let $value = $value.map_err(|error| invalid_field.fields.extend(error.fields));)+
                 match ($($value,)+) {
                     ($(Ok($value),)+) => Ok(($($value,)+)),
-                    _ => Err(wrong),
+                    _ => Err(invalid_field),
                 }
             }
         }

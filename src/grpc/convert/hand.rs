@@ -2,36 +2,36 @@
 
 use std::time::Duration;
 
-use super::answer::{chips, display_name, int, number, timestamp};
+use super::tables::{chips, display_name, saturating_i32, seat_number, timestamp};
 use crate::dealer::{CutWait, HandAnswer, Turn, TurnClock};
 use crate::engine::{Award, Card, Chips, Legal, Low, Seat, SeatView, Showing, Standing, Status, View};
 use crate::pb::{self, Coded};
 
 /// The placeholder for a card that the viewer may not see.
-pub(super) const HIDDEN: &str = "??";
+pub(super) const HIDDEN_CARD: &str = "??";
 
 /// The number of down cards that a player is dealt before the up cards.
-const FIRST_DOWN: usize = 2;
+const INITIAL_DOWN_CARDS: usize = 2;
 
 pub fn hand(answer: &HandAnswer) -> pb::Hand {
     let view = &answer.view;
     if view.seats.is_empty() {
         // The spectator delay still hides the whole hand, so return only its identifiers.
         let (hand_id, table_id) = (answer.id.to_string(), answer.table.to_string());
-        return pb::Hand { hand_id, table_id, hand_number: int(view.number), ..pb::Hand::default() };
+        return pb::Hand { hand_id, table_id, hand_number: saturating_i32(view.number), ..pb::Hand::default() };
     }
-    let (status, void_reason) = status(&view.status);
+    let (status, void_reason) = hand_status(&view.status);
     let has_cards = view.seats.iter().any(|seat| seat.down_count > 0);
     let turn = view.seats.iter().find(|seat| Some(seat.seat) == view.legal.seat);
     pb::Hand {
         hand_id: answer.id.to_string(),
         table_id: answer.table.to_string(),
-        hand_number: int(view.number),
-        seq: int(answer.tip.seq.0),
+        hand_number: saturating_i32(view.number),
+        seq: saturating_i32(answer.tip.seq.0),
         status: status.into(),
         street: if has_cards { view.street.code() } else { pb::Street::Unspecified.into() },
-        turn: turn.map(|seat| to_act(seat.player.as_str(), seat.wager, &view.legal, answer.clock)),
-        players: view.seats.iter().map(|seat| player(answer, seat)).collect(),
+        turn: turn.map(|seat| turn_message(seat.player.as_str(), seat.wager, &view.legal, answer.clock)),
+        players: view.seats.iter().map(|seat| hand_player(answer, seat)).collect(),
         pots: pots(view),
         total_pot: chips(view.total_pot),
         common_card: view.common.map(|card| card.to_string()).unwrap_or_default(),
@@ -46,16 +46,16 @@ pub fn hand(answer: &HandAnswer) -> pb::Hand {
         deck_root: view.deck_root.to_vec(),
         record_hash: answer.tip.hash.0.to_vec(),
         currency: view.currency.as_str().to_owned(),
-        tournament_level: view.level.map_or(0, |level| int(level.into())),
-        cut: answer.cut.as_deref().map(cut),
+        tournament_level: view.level.map_or(0, |level| saturating_i32(level.into())),
+        cut: answer.cut.as_deref().map(hand_cut),
     }
 }
 
-fn cut(wait: &CutWait) -> pb::HandCut {
+fn hand_cut(wait: &CutWait) -> pb::HandCut {
     let awaited = wait
         .awaited
         .iter()
-        .map(|(seat, pledge)| pb::AwaitedCut { seat: number(*seat), pledge: pledge.bytes().to_vec() });
+        .map(|(seat, pledge)| pb::AwaitedCut { seat: seat_number(*seat), pledge: pledge.bytes().to_vec() });
     pb::HandCut {
         opening: wait.opening.0.to_vec(),
         deadline: Some(timestamp(wait.deadline)),
@@ -63,7 +63,7 @@ fn cut(wait: &CutWait) -> pb::HandCut {
     }
 }
 
-fn status(status: &Status) -> (pb::HandStatus, String) {
+fn hand_status(status: &Status) -> (pb::HandStatus, String) {
     match status {
         Status::Playing => (pb::HandStatus::Playing, String::new()),
         Status::PlayedOut => (pb::HandStatus::PlayedOut, String::new()),
@@ -73,10 +73,10 @@ fn status(status: &Status) -> (pb::HandStatus, String) {
 }
 
 pub fn turn(turn: &Turn) -> pb::Turn {
-    to_act(turn.player.as_str(), turn.wager, &turn.legal, turn.clock)
+    turn_message(turn.player.as_str(), turn.wager, &turn.legal, turn.clock)
 }
 
-fn to_act(player: &str, wager: Chips, legal: &Legal, clock: Option<TurnClock>) -> pb::Turn {
+fn turn_message(player: &str, wager: Chips, legal: &Legal, clock: Option<TurnClock>) -> pb::Turn {
     let duration = |time: Duration| time.try_into().ok();
     let action = |offer: crate::engine::Offer| pb::LegalAction {
         action: offer.action.code(),
@@ -86,7 +86,7 @@ fn to_act(player: &str, wager: Chips, legal: &Legal, clock: Option<TurnClock>) -
     };
     pb::Turn {
         player_id: player.to_owned(),
-        seat: legal.seat.map_or(0, number),
+        seat: legal.seat.map_or(0, seat_number),
         legal_actions: legal.offers().map(action).collect(),
         deadline: clock.map(|clock| timestamp(clock.deadline)),
         time_left: clock.and_then(|clock| duration(clock.left)),
@@ -94,17 +94,17 @@ fn to_act(player: &str, wager: Chips, legal: &Legal, clock: Option<TurnClock>) -
     }
 }
 
-fn player(answer: &HandAnswer, seat: &SeatView) -> pb::HandPlayer {
+fn hand_player(answer: &HandAnswer, seat: &SeatView) -> pb::HandPlayer {
     let shares = answer.view.awards.iter().flat_map(|award| &award.shares);
     let sealed = answer.sealed.as_ref().filter(|(at, _)| *at == seat.seat);
     pb::HandPlayer {
-        seat: number(seat.seat),
+        seat: seat_number(seat.seat),
         player_id: seat.player.as_str().to_owned(),
         display_name: display_name(seat.name.as_ref()),
         status: player_status(seat).into(),
         stack: chips(seat.stack),
         bet: chips(seat.wager),
-        cards: cards(seat),
+        cards: cards_in_deal_order(seat),
         best_hand: seat.best_hand.clone().unwrap_or_default(),
         low_cards: low_cards(seat, answer.view.common),
         starting_stack: chips(seat.brought),
@@ -124,27 +124,27 @@ const fn player_status(seat: &SeatView) -> pb::HandPlayerStatus {
 }
 
 /// Returns a seat's cards in dealing order: two down, up to four up, and one down.
-fn cards(seat: &SeatView) -> Vec<String> {
-    let down = |index: usize| seat.down.get(index).map_or_else(|| HIDDEN.to_owned(), Card::to_string);
-    let (first, last) = (0..seat.down_count.min(FIRST_DOWN), FIRST_DOWN..seat.down_count);
+fn cards_in_deal_order(seat: &SeatView) -> Vec<String> {
+    let down = |index: usize| seat.down.get(index).map_or_else(|| HIDDEN_CARD.to_owned(), Card::to_string);
+    let (first, last) = (0..seat.down_count.min(INITIAL_DOWN_CARDS), INITIAL_DOWN_CARDS..seat.down_count);
     first.map(down).chain(seat.board.iter().map(Card::to_string)).chain(last.map(down)).collect()
 }
 
 /// Returns the cards of a seat's best low. Only visible cards are used, so the result reveals nothing about hidden
 /// ones.
 fn low_cards(seat: &SeatView, common: Option<Card>) -> Vec<String> {
-    let (first, last) = seat.down.split_at(seat.down.len().min(FIRST_DOWN));
+    let (first, last) = seat.down.split_at(seat.down.len().min(INITIAL_DOWN_CARDS));
     let visible = first.iter().chain(&seat.board).chain(last).copied().chain(common);
     Low::best_cards(visible).map(|card| card.to_string()).collect()
 }
 
 fn pots(view: &View) -> Vec<pb::Pot> {
     let award = |index: usize| view.awards.iter().find(|award| usize::from(award.pot) == index);
-    let winner = |&(seat, amount): &(Seat, Chips)| pb::PotWinner { seat: number(seat), amount: chips(amount) };
+    let winner = |&(seat, amount): &(Seat, Chips)| pb::PotWinner { seat: seat_number(seat), amount: chips(amount) };
     let winners = |award: &Award| award.shares.iter().map(winner).collect();
     let pots = view.pots.iter().enumerate().map(|(index, pot)| pb::Pot {
         amount: chips(pot.amount),
-        seats: pot.seats.iter().map(number).collect(),
+        seats: pot.seats.iter().map(seat_number).collect(),
         rake: award(index).map_or(0, |award| chips(award.rake)),
         winners: award(index).map(winners).unwrap_or_default(),
     });

@@ -1,39 +1,39 @@
 //! Converts past hands into API messages, and parses the filters and page tokens of hand lists.
 
 use super::actor::actor;
-use super::answer::{chips, number};
 use super::event::event;
-use super::fields::{All, BadRequest};
+use super::fields::{BadRequest, ValidateAll};
 use super::hand::hand;
-use super::ids::{player_id, uuid};
-use super::pages::{currencies, given, micros, token, token_bytes};
+use super::ids::{parse_uuid, player_id};
+use super::pages::{decode_token, encode_token, parse_currencies, parse_optional, parse_timestamp};
+use super::tables::{chips, seat_number};
 use crate::dealer::{HandActors, HandHistory, ListedHand};
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::pb;
 use crate::store::HandQuery;
 
-pub fn hand_filter(filter: Option<&pb::HandFilter>) -> Result<HandQuery, BadRequest> {
+pub fn parse_hand_filter(filter: Option<&pb::HandFilter>) -> Result<HandQuery, BadRequest> {
     let Some(filter) = filter else { return Ok(HandQuery::default()) };
-    let time = |field, time: Option<&prost_types::Timestamp>| time.map(|time| micros(field, time)).transpose();
+    let time = |field, time: Option<&prost_types::Timestamp>| time.map(|time| parse_timestamp(field, time)).transpose();
     let (player, table, from, until, currencies) = (
-        given(&filter.player_id, |text| player_id("filter.player_id", text)),
-        given(&filter.table_id, |text| uuid("filter.table_id", text).map(TableId)),
+        parse_optional(&filter.player_id, |text| player_id("filter.player_id", text)),
+        parse_optional(&filter.table_id, |text| parse_uuid("filter.table_id", text).map(TableId)),
         time("filter.start_time", filter.start_time.as_ref()),
         time("filter.end_time", filter.end_time.as_ref()),
-        currencies("filter.", &filter.currency, filter.all_currencies),
+        parse_currencies("filter.", &filter.currency, filter.all_currencies),
     )
         .all()?;
     Ok(HandQuery { player, table, from, until, currencies })
 }
 
 /// Decodes a page token into the ID of the hand after which the page starts.
-pub fn hand_page(token: &str) -> Result<Option<HandId>, BadRequest> {
-    given(token, |token| token_bytes::<16>(token, 'h').map(HandId))
+pub fn decode_hand_token(token: &str) -> Result<Option<HandId>, BadRequest> {
+    parse_optional(token, |token| decode_token::<16>(token, 'h').map(HandId))
 }
 
 /// Encodes the token of the page that starts after `hand`.
-pub fn hand_token(hand: HandId) -> String {
-    token('h', &hand.0)
+pub fn encode_hand_token(hand: HandId) -> String {
+    encode_token('h', &hand.0)
 }
 
 pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
@@ -45,9 +45,9 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
     };
     let name_at = |seat| hand.players.iter().find(|player| player.seat == seat).map(|found| found.display_name.clone());
     let player = |result: &PlayerResult| pb::HandSummaryPlayer {
-        seat: number(result.seat),
+        seat: seat_number(result.seat),
         player_id: result.player.to_string(),
-        display_name: name_at(number(result.seat)).unwrap_or_default(),
+        display_name: name_at(seat_number(result.seat)).unwrap_or_default(),
         paid_in: chips(result.put_in),
         won: chips(result.won),
         rake: chips(result.rake),
@@ -73,7 +73,7 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
 pub fn hand_history(history: &HandHistory) -> pb::GetHandHistoryResponse {
     pb::GetHandHistoryResponse {
         hand: Some(hand(&history.hand)),
-        events: history.events.iter().map(|told| event(told, &history.known)).collect(),
+        events: history.events.iter().map(|game_event| event(game_event, &history.known)).collect(),
         rules: Some(pb::house_rules(history.played.rules())),
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::codegen::http::HeaderMap;
 
-use super::fields::{BadRequest, wrong};
+use super::fields::{BadRequest, invalid_field};
 use crate::dealer::RequestId;
 use crate::engine::{Action, CardKey, Chips, Currency, Cut, PlayerId, PlayerName, Pledge, Seat, Viewer};
 use crate::fairness::usable;
@@ -19,7 +19,7 @@ const NAME_MAX: usize = 64;
 
 pub fn request_id(text: &str) -> Result<RequestId, BadRequest> {
     let expected = "1 to 64 printable ASCII characters: a new ID for each call, and the same ID for its retries";
-    RequestId::new(text).ok_or_else(|| wrong("request_id", expected))
+    RequestId::new(text).ok_or_else(|| invalid_field("request_id", expected))
 }
 
 /// Returns the caller's span, if the request has exactly one valid `traceparent` header.
@@ -30,108 +30,116 @@ pub fn trace_parent(headers: &HeaderMap) -> Option<telemetry::Caller> {
 }
 
 /// Parses a non-nil UUID. Only the canonical spelling is accepted, so that callers can compare IDs as strings.
-pub(super) fn uuid(field: &str, text: &str) -> Result<[u8; 16], BadRequest> {
+pub(super) fn parse_uuid(field: &str, text: &str) -> Result<[u8; 16], BadRequest> {
     let id = uuid::Uuid::try_parse(text).ok().filter(|id| !id.is_nil() && id.to_string() == text);
     let expected = "a UUID in lower case, such as 0198c0de-0000-7000-8000-00000000000a";
-    id.map(uuid::Uuid::into_bytes).ok_or_else(|| wrong(field, expected))
+    id.map(uuid::Uuid::into_bytes).ok_or_else(|| invalid_field(field, expected))
 }
 
 pub fn table_id(text: &str) -> Result<TableId, BadRequest> {
-    uuid("table_id", text).map(TableId)
+    parse_uuid("table_id", text).map(TableId)
 }
 
 pub fn hand_id(text: &str) -> Result<HandId, BadRequest> {
-    uuid("hand_id", text).map(HandId)
+    parse_uuid("hand_id", text).map(HandId)
 }
 
 pub fn player_id(field: &str, text: &str) -> Result<PlayerId, BadRequest> {
-    PlayerId::new(text).ok_or_else(|| wrong(field, "1 to 64 printable ASCII characters without spaces"))
+    PlayerId::new(text).ok_or_else(|| invalid_field(field, "1 to 64 printable ASCII characters without spaces"))
 }
 
 /// Parses a currency. An empty string means the default currency.
 pub fn currency(field: &str, text: &str) -> Result<Currency, BadRequest> {
-    Currency::new(text).ok_or_else(|| wrong(field, Currency::EXPECTED))
+    Currency::new(text).ok_or_else(|| invalid_field(field, Currency::EXPECTED))
 }
 
 /// Parses a player's display name. Returns `None` for an empty string.
-pub fn player_name(text: &str) -> Result<Option<PlayerName>, BadRequest> {
+pub fn parse_display_name(text: &str) -> Result<Option<PlayerName>, BadRequest> {
     if text.is_empty() {
         return Ok(None);
     }
-    PlayerName::new(text).map(Some).ok_or_else(|| wrong("display_name", PlayerName::EXPECTED))
+    PlayerName::new(text).map(Some).ok_or_else(|| invalid_field("display_name", PlayerName::EXPECTED))
 }
 
 /// Parses the ID of a player who can take a seat, which excludes the house.
 pub fn seated_player(text: &str) -> Result<PlayerId, BadRequest> {
     let player = player_id("player_id", text)?;
-    if text == HOUSE { Err(wrong("player_id", "a player; \"house\" is the wallet of the house")) } else { Ok(player) }
+    if text == HOUSE {
+        Err(invalid_field("player_id", "a player; \"house\" is the wallet of the house"))
+    } else {
+        Ok(player)
+    }
 }
 
 /// Parses a seat number. Returns `None` for 0, which lets the dealer choose the seat.
-pub fn seat(number: i32) -> Result<Option<Seat>, BadRequest> {
+pub fn parse_seat(number: i32) -> Result<Option<Seat>, BadRequest> {
     if number == 0 {
         return Ok(None);
     }
     let seat = u8::try_from(number).ok().and_then(Seat::new);
-    seat.map(Some).ok_or_else(|| wrong("seat", "a seat from 1 to 8, or no value for the lowest free seat"))
+    seat.map(Some).ok_or_else(|| invalid_field("seat", "a seat from 1 to 8, or no value for the lowest free seat"))
 }
 
-/// Parses an amount of chips from `least` to 10^15.
-pub fn chips(field: &str, units: i64, least: i64) -> Result<Chips, BadRequest> {
-    let chips = Chips::new(units).filter(|chips| chips.units() >= least);
-    chips.ok_or_else(|| wrong(field, format!("from {least} to {} chips, not {units}", Chips::MAX)))
+/// Parses an amount of chips from `min` to 10^15.
+pub fn parse_chips(field: &str, units: i64, min: i64) -> Result<Chips, BadRequest> {
+    let chips = Chips::new(units).filter(|chips| chips.units() >= min);
+    chips.ok_or_else(|| invalid_field(field, format!("from {min} to {} chips, not {units}", Chips::MAX)))
 }
 
 pub fn hand_number(number: i32) -> Result<u64, BadRequest> {
     let number = u64::try_from(number).ok().filter(|number| *number > 0);
-    number.ok_or_else(|| wrong("hand_number", "the table's next_hand_number"))
+    number.ok_or_else(|| invalid_field("hand_number", "the table's next_hand_number"))
 }
 
-pub fn seq(number: i32) -> Result<u64, BadRequest> {
+pub fn parse_expected_seq(number: i32) -> Result<u64, BadRequest> {
     let seq = u64::try_from(number).ok().filter(|seq| *seq > 0);
-    seq.ok_or_else(|| wrong("expected_seq", "the seq of the hand that the player saw"))
+    seq.ok_or_else(|| invalid_field("expected_seq", "the seq of the hand that the player saw"))
 }
 
-pub fn action(code: i32) -> Result<Action, BadRequest> {
+pub fn parse_action(code: i32) -> Result<Action, BadRequest> {
     Action::of_code(code).ok_or_else(|| {
         let names = (1..).map_while(|code| ActionType::try_from(code).ok()).map(|action| action.as_str_name());
-        wrong("action", format!("one of {}", names.collect::<Vec<_>>().join(", ")))
+        invalid_field("action", format!("one of {}", names.collect::<Vec<_>>().join(", ")))
     })
 }
 
-pub(super) fn text(field: &str, text: &str, most: usize) -> Result<Arc<str>, BadRequest> {
-    let fits = (1..=most).contains(&text.chars().count()) && !text.chars().any(char::is_control);
-    if fits { Ok(text.into()) } else { Err(wrong(field, format!("1 to {most} characters without control characters"))) }
+pub(super) fn parse_text(field: &str, text: &str, max_chars: usize) -> Result<Arc<str>, BadRequest> {
+    let fits = (1..=max_chars).contains(&text.chars().count()) && !text.chars().any(char::is_control);
+    if fits {
+        Ok(text.into())
+    } else {
+        Err(invalid_field(field, format!("1 to {max_chars} characters without control characters")))
+    }
 }
 
 /// Validates the name by which the platform identifies a member of its staff.
-pub fn name(field: &str, name: &str) -> Result<Arc<str>, BadRequest> {
-    text(field, name, NAME_MAX)
+pub fn parse_staff_name(field: &str, name: &str) -> Result<Arc<str>, BadRequest> {
+    parse_text(field, name, NAME_MAX)
 }
 
 /// Validates the reason that is recorded with a command.
-pub fn reason(reason: &str) -> Result<Arc<str>, BadRequest> {
-    text("reason", reason, REASON_MAX)
+pub fn parse_reason(reason: &str) -> Result<Arc<str>, BadRequest> {
+    parse_text("reason", reason, REASON_MAX)
 }
 
 /// Parses a player's card key. Returns `None` if `bytes` is empty.
-pub fn card_key(bytes: &[u8]) -> Result<Option<CardKey>, BadRequest> {
+pub fn parse_card_key(bytes: &[u8]) -> Result<Option<CardKey>, BadRequest> {
     if bytes.is_empty() {
         return Ok(None);
     }
     let key = bytes.try_into().map(CardKey::new);
-    let key = key.map_err(|_| wrong("card_key", "a public X25519 key of 32 bytes, or none"))?;
-    usable(&key).map_err(|why| wrong("card_key", format!("a usable key ({why})")))?;
+    let key = key.map_err(|_| invalid_field("card_key", "a public X25519 key of 32 bytes, or none"))?;
+    usable(&key).map_err(|why| invalid_field("card_key", format!("a usable key ({why})")))?;
     Ok(Some(key))
 }
 
-pub fn cut(bytes: &[u8]) -> Result<Cut, BadRequest> {
-    bytes.try_into().map(Cut).map_err(|_| wrong("cut", format!("the 32 pledged bytes, not {}", bytes.len())))
+pub fn parse_cut(bytes: &[u8]) -> Result<Cut, BadRequest> {
+    bytes.try_into().map(Cut).map_err(|_| invalid_field("cut", format!("the 32 pledged bytes, not {}", bytes.len())))
 }
 
-pub fn pledge(field: &str, bytes: &[u8]) -> Result<Pledge, BadRequest> {
+pub fn parse_pledge(field: &str, bytes: &[u8]) -> Result<Pledge, BadRequest> {
     let expected = || format!("the SHA-256 of \"razz.pledge.v1\" and a new cut: 32 bytes, not {}", bytes.len());
-    bytes.try_into().map(Pledge::new).map_err(|_| wrong(field, expected()))
+    bytes.try_into().map(Pledge::new).map_err(|_| invalid_field(field, expected()))
 }
 
 /// Parses `as_player` into the viewer of the response. An empty string selects the public view.
@@ -140,6 +148,6 @@ pub fn viewer(as_player: &str) -> Result<Viewer, BadRequest> {
 }
 
 /// Requires `connected` to be set explicitly, so that omitting the field cannot mark a player as disconnected.
-pub fn connected(given: Option<bool>) -> Result<bool, BadRequest> {
-    given.ok_or_else(|| wrong("connected", "true or false"))
+pub fn require_connected(given: Option<bool>) -> Result<bool, BadRequest> {
+    given.ok_or_else(|| invalid_field("connected", "true or false"))
 }

@@ -2,9 +2,8 @@
 //! invalid field together with the expected value.
 
 mod actor;
-mod answer;
 mod audit;
-pub(crate) mod audit_words;
+pub(crate) mod audit_coverage;
 mod checkpoint;
 mod clock;
 mod event;
@@ -25,40 +24,46 @@ mod server;
 mod settings;
 pub(super) mod staff;
 mod table_changes;
+mod tables;
 mod tournament;
 mod update;
 mod wallets;
 
 pub(super) use actor::actor;
-pub(super) use answer::{table, table_summary, transfer, wallet};
 pub(crate) use audit::{audit_findings, audit_summary};
-pub(super) use audit::{audit_request, currency_totals, progress};
-pub(super) use checkpoint::{checkpoint, old_size};
+pub(super) use audit::{currency_totals, parse_audit_request, progress_response};
+pub(super) use checkpoint::{checkpoint_response, parse_old_size};
 pub(super) use event::event;
-pub(super) use export::{Cut, ExportCursor, Skipped, export_cursor, export_format, export_token};
+pub(super) use export::{
+    ExportCursor, PartialHand, SkippedHands, decode_export_token, encode_export_token, parse_export_format,
+};
 pub use export::{ended_hand, hands_in_format, head_of_format};
 pub(crate) use feed::feed_page;
 pub(super) use feed::feed_start;
-pub(super) use fields::All;
 pub use fields::BadRequest;
+pub(super) use fields::ValidateAll;
 pub(super) use hand::{hand, turn};
 pub(crate) use history::attributed_history;
 pub use history::hand_history;
-pub(super) use history::{hand_filter, hand_page, hand_summary, hand_token};
+pub(super) use history::{decode_hand_token, encode_hand_token, hand_summary, parse_hand_filter};
 pub(super) use ids::{
-    action, card_key, chips, connected, currency, cut, hand_id, hand_number, name, player_id, player_name, pledge,
-    reason, request_id, seat, seated_player, seq, table_id, trace_parent, viewer,
+    currency, hand_id, hand_number, parse_action, parse_card_key, parse_chips, parse_cut, parse_display_name,
+    parse_expected_seq, parse_pledge, parse_reason, parse_seat, parse_staff_name, player_id, request_id,
+    require_connected, seated_player, table_id, trace_parent, viewer,
 };
-pub(super) use openings::{deck_openings, hand_records, opening_filter, opening_page, record_page};
-pub(super) use pages::{lobby_filter, lobby_page, lobby_token, page_size, transfer_token};
+pub(super) use openings::{
+    deck_openings, decode_opening_token, decode_record_token, hand_records, parse_opening_filter,
+};
+pub(super) use pages::{decode_lobby_token, encode_lobby_token, encode_transfer_token, page_size, parse_lobby_filter};
 pub(super) use proofs::{card_proofs, opened_deck};
-pub(super) use resume::{hand_cursor, resume_hand_token, resume_table_token, table_cursor};
-pub(super) use script::script;
-pub(super) use server::{deck_keys, key_page, server_info};
-pub(super) use settings::{hashed_settings, settings};
-pub(super) use table_changes::{change_page, table_changes};
-pub(super) use update::update;
+pub(super) use resume::{decode_hand_cursor, decode_table_cursor, resume_hand_token, resume_table_token};
+pub(super) use script::parse_script;
+pub(super) use server::{deck_keys, decode_key_token, server_info};
+pub(super) use settings::{hashed_settings, parse_settings};
+pub(super) use table_changes::{decode_change_token, table_changes};
+pub(super) use tables::{table, table_summary, transfer, wallet};
+pub(super) use update::parse_update;
 pub(super) use wallets::{
-    TransferList, deposit, transfer_cursor_token, transfer_list, wallet_filter, wallet_key, wallet_page, wallet_token,
-    withdrawal,
+    TransferList, decode_wallet_token, encode_transfer_cursor, encode_wallet_token, parse_deposit, parse_transfer_list,
+    parse_wallet_filter, parse_withdrawal, wallet_key,
 };

@@ -1,33 +1,37 @@
 //! Converts the requests and responses of `ListDeckOpenings` and `GetHandRecords`.
 
-use super::answer::{int, timestamp};
-use super::fields::{All, BadRequest};
+use super::fields::{BadRequest, ValidateAll};
 use super::ids::{hand_id, table_id};
-use super::pages::{given, token, token_bytes};
+use super::pages::{decode_token, encode_token, parse_optional};
+use super::tables::{saturating_i32, timestamp};
 use crate::dealer::{DeckOpening, OpeningFilter, OpeningPage, RecordPage};
 use crate::pb;
 use crate::record::Sealed;
 
-pub fn opening_filter(request: &pb::ListDeckOpeningsRequest) -> Result<OpeningFilter, BadRequest> {
-    let (table, hand) = (given(&request.table_id, table_id), given(&request.hand_id, hand_id)).all()?;
+pub fn parse_opening_filter(request: &pb::ListDeckOpeningsRequest) -> Result<OpeningFilter, BadRequest> {
+    let (table, hand) =
+        (parse_optional(&request.table_id, table_id), parse_optional(&request.hand_id, hand_id)).all()?;
     Ok(OpeningFilter { table, hand })
 }
 
 /// Returns the prefix of the page token. The cursor is an index in the signed log without a filter, and a table's
 /// sequence number with one, so the two cases use different prefixes.
-fn token_kind(request: &pb::ListDeckOpeningsRequest) -> char {
+fn token_prefix(request: &pb::ListDeckOpeningsRequest) -> char {
     if request.table_id.is_empty() && request.hand_id.is_empty() { 'o' } else { 'p' }
 }
 
 /// Decodes the page token into a cursor. The page contains the openings before that cursor.
-pub fn opening_page(request: &pb::ListDeckOpeningsRequest) -> Result<Option<u64>, BadRequest> {
-    given(&request.page_token, |token| token_bytes(token, token_kind(request)).map(u64::from_be_bytes))
+pub fn decode_opening_token(request: &pb::ListDeckOpeningsRequest) -> Result<Option<u64>, BadRequest> {
+    parse_optional(&request.page_token, |token| decode_token(token, token_prefix(request)).map(u64::from_be_bytes))
 }
 
 pub fn deck_openings(request: &pb::ListDeckOpeningsRequest, page: OpeningPage) -> pb::ListDeckOpeningsResponse {
     pb::ListDeckOpeningsResponse {
         openings: page.openings.into_iter().map(deck_opening).collect(),
-        next_page_token: page.next.map(|next| token(token_kind(request), &next.to_be_bytes())).unwrap_or_default(),
+        next_page_token: page
+            .next
+            .map(|next| encode_token(token_prefix(request), &next.to_be_bytes()))
+            .unwrap_or_default(),
         quiet_available: page.allows_quiet,
         damaged_table_ids: page.damaged.iter().map(ToString::to_string).collect(),
     }
@@ -37,27 +41,30 @@ fn deck_opening(opening: DeckOpening) -> pb::DeckOpening {
     pb::DeckOpening {
         hand_id: opening.hand.map(|hand| hand.to_string()).unwrap_or_default(),
         table_id: opening.table.to_string(),
-        hand_number: int(opening.number),
+        hand_number: saturating_i32(opening.number),
         time: Some(timestamp(opening.origin.at)),
         opened_by: opening.auditor.to_string(),
         caller_name: opening.origin.caller,
         reason: opening.reason.to_string(),
         quiet: opening.quiet,
         request_id: opening.origin.request_id,
-        seq: int(opening.seq.0),
+        seq: saturating_i32(opening.seq.0),
     }
 }
 
 /// Decodes a page token into the number of the hand's records to skip.
-pub fn record_page(token: &str) -> Result<u64, BadRequest> {
-    given(token, |token| token_bytes(token, 'r').map(u64::from_be_bytes)).map(Option::unwrap_or_default)
+pub fn decode_record_token(token: &str) -> Result<u64, BadRequest> {
+    parse_optional(token, |token| decode_token(token, 'r').map(u64::from_be_bytes)).map(Option::unwrap_or_default)
 }
 
 pub fn hand_records(page: RecordPage) -> pb::GetHandRecordsResponse {
-    let record =
-        |Sealed { seq, hash, bytes }| pb::StoredRecord { seq: int(seq.0), record_hash: hash.0.to_vec(), record: bytes };
+    let record = |Sealed { seq, hash, bytes }| pb::StoredRecord {
+        seq: saturating_i32(seq.0),
+        record_hash: hash.0.to_vec(),
+        record: bytes,
+    };
     pb::GetHandRecordsResponse {
         records: page.records.into_iter().map(record).collect(),
-        next_page_token: page.next.map(|next| token('r', &next.to_be_bytes())).unwrap_or_default(),
+        next_page_token: page.next.map(|next| encode_token('r', &next.to_be_bytes())).unwrap_or_default(),
     }
 }

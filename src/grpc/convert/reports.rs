@@ -3,62 +3,70 @@
 use jiff::tz::TimeZone;
 use prost_types::Timestamp;
 
-use super::answer::{int, timestamp};
-use super::fields::{All, BadRequest, wrong};
+use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::{currency, player_id, table_id};
-use super::pages::{given, micros, page_size, token, token_bytes};
+use super::pages::{decode_token, encode_token, page_size, parse_optional, parse_timestamp};
+use super::tables::{saturating_i32, timestamp};
 use crate::dealer::{NamedResults, ReportPage, ReportQuery};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::pb;
 use crate::reports::quick_losses::{QuickLoss, QuickLosses};
 use crate::reports::suspicion::{Kind, Suspicion, SuspiciousPair, Verdict};
-use crate::reports::{Coverage, Figures, Grouping, PairReport, Period, RakeReport, RakeRow, Session, SharedHand};
-use crate::store::reports::{Books, saturate};
+use crate::reports::{Coverage, Grouping, PairReport, Period, PlayerTotals, RakeReport, RakeRow, Session, SharedHand};
+use crate::store::reports::{Books, saturating_i64};
 
 /// Parses the request fields that all reports share.
-pub fn query(name: &str, times: [Option<Timestamp>; 2], size: i32, token: &str) -> Result<ReportQuery, BadRequest> {
+pub fn parse_query(
+    name: &str,
+    times: [Option<Timestamp>; 2],
+    size: i32,
+    token: &str,
+) -> Result<ReportQuery, BadRequest> {
     let (currency, period, size, page) =
-        (currency("currency", name), period(times), page_size(size), given(token, page)).all()?;
+        (currency("currency", name), parse_period(times), page_size(size), parse_optional(token, decode_page_token))
+            .all()?;
     Ok(ReportQuery { currency, period, page, size: size as usize })
 }
 
-fn period([start, end]: [Option<Timestamp>; 2]) -> Result<Period, BadRequest> {
-    let time = |field, time: Option<Timestamp>| time.map(|time| micros(field, &time)).transpose();
+fn parse_period([start, end]: [Option<Timestamp>; 2]) -> Result<Period, BadRequest> {
+    let time = |field, time: Option<Timestamp>| time.map(|time| parse_timestamp(field, &time)).transpose();
     match (time("start_time", start), time("end_time", end)).all()? {
-        (Some(start), Some(end)) if end < start => Err(wrong("end_time", "a time that is not before start_time")),
+        (Some(start), Some(end)) if end < start => {
+            Err(invalid_field("end_time", "a time that is not before start_time"))
+        }
         (start, end) => Ok(Period::new(start, end)),
     }
 }
 
 /// Decodes a report's page token, which has up to three dot-separated parts: the position, the generation and the last
 /// table.
-fn page(token: &str) -> Result<ReportPage, BadRequest> {
+fn decode_page_token(token: &str) -> Result<ReportPage, BadRequest> {
     let mut parts = token.splitn(3, '.');
-    let bytes = token_bytes::<32>(parts.next().unwrap_or_default(), 'p')?;
-    let generation = parts.next().map(|part| token_bytes(part, 'g')).transpose()?.map(i64::from_be_bytes);
-    let after = parts.next().map(|part| token_bytes(part, 't')).transpose()?.map(TableId);
+    let bytes = decode_token::<32>(parts.next().unwrap_or_default(), 'p')?;
+    let generation = parts.next().map(|part| decode_token(part, 'g')).transpose()?.map(i64::from_be_bytes);
+    let after = parts.next().map(|part| decode_token(part, 't')).transpose()?.map(TableId);
     let [entries, pending, unreadable, offset] = std::array::from_fn(|at| u64::from_be_bytes(bytes.as_chunks().0[at]));
     let offset = usize::try_from(offset).unwrap_or(usize::MAX);
     Ok(ReportPage { coverage: Coverage { entries, pending, unreadable, generation }, offset, after })
 }
 
-fn page_token(page: Option<ReportPage>) -> String {
+fn encode_page_token(page: Option<ReportPage>) -> String {
     let Some(ReportPage { coverage, offset, after }) = page else { return String::new() };
     let position = [coverage.entries, coverage.pending, coverage.unreadable, offset as u64].map(u64::to_be_bytes);
-    let mut parts = vec![token('p', &position.concat())];
-    parts.extend(coverage.generation.map(|generation| token('g', &generation.to_be_bytes())));
-    parts.extend(after.map(|table| token('t', &table.0)));
+    let mut parts = vec![encode_token('p', &position.concat())];
+    parts.extend(coverage.generation.map(|generation| encode_token('g', &generation.to_be_bytes())));
+    parts.extend(after.map(|table| encode_token('t', &table.0)));
     parts.join(".")
 }
 
-pub fn grouping(request: &pb::GetRakeReportRequest) -> Result<Grouping, BadRequest> {
-    let zone = given(&request.time_zone, |name| {
+pub fn parse_grouping(request: &pb::GetRakeReportRequest) -> Result<Grouping, BadRequest> {
+    let zone = parse_optional(&request.time_zone, |name| {
         let zone = TimeZone::get(name).ok().filter(|zone| !zone.is_unknown());
-        zone.ok_or_else(|| wrong("time_zone", "an IANA name such as Europe/Berlin, or no value for UTC"))
+        zone.ok_or_else(|| invalid_field("time_zone", "an IANA name such as Europe/Berlin, or no value for UTC"))
     });
     let expected = "RAKE_GROUPING_DAY, RAKE_GROUPING_TABLE or RAKE_GROUPING_PLAYER, or no value for the totals";
-    let (by, zone) = (request.group_by.try_into().map_err(|_| wrong("group_by", expected)), zone).all()?;
+    let (by, zone) = (request.group_by.try_into().map_err(|_| invalid_field("group_by", expected)), zone).all()?;
     Ok(match by {
         pb::RakeGrouping::Unspecified => Grouping::Total,
         pb::RakeGrouping::Day => Grouping::Day(zone.unwrap_or(TimeZone::UTC)),
@@ -67,14 +75,14 @@ pub fn grouping(request: &pb::GetRakeReportRequest) -> Result<Grouping, BadReque
     })
 }
 
-pub fn players(request: &pb::GetPairReportRequest) -> Result<[PlayerId; 2], BadRequest> {
+pub fn parse_player_pair(request: &pb::GetPairReportRequest) -> Result<[PlayerId; 2], BadRequest> {
     let (one, other) =
         (player_id("player_id", &request.player_id), player_id("other_player_id", &request.other_player_id)).all()?;
-    if one == other { Err(wrong("other_player_id", super::expected::SAME_PLAYER)) } else { Ok([one, other]) }
+    if one == other { Err(invalid_field("other_player_id", super::expected::SAME_PLAYER)) } else { Ok([one, other]) }
 }
 
-pub fn table(request: &pb::ListResultsRequest) -> Result<Option<TableId>, BadRequest> {
-    given(&request.table_id, table_id)
+pub fn parse_table_filter(request: &pb::ListResultsRequest) -> Result<Option<TableId>, BadRequest> {
+    parse_optional(&request.table_id, table_id)
 }
 
 const fn coverage(counted: Coverage) -> pb::ReportCoverage {
@@ -85,7 +93,7 @@ const fn coverage(counted: Coverage) -> pb::ReportCoverage {
     }
 }
 
-pub fn rake(
+pub fn rake_response(
     mut query: ReportQuery,
     by: &Grouping,
     mut report: RakeReport,
@@ -97,50 +105,50 @@ pub fn rake(
             day: name_if(matches!(by, Grouping::Day(_))),
             table_id: name_if(matches!(by, Grouping::Table)),
             player_id: name_if(matches!(by, Grouping::Player)),
-            rake: saturate(row.sum.rake),
+            rake: saturating_i64(row.sum.rake),
             hand_count: row.sum.hands,
             uncollected_rake: row.uncollected,
         }
     };
     query.seek(&report);
-    let last = query.page_of(&mut report.rows).last().filter(|row| row.sum.hands == 0);
+    let last = query.page_rows(&mut report.rows).last().filter(|row| row.sum.hands == 0);
     let after = last.and_then(|row| table_id(&row.name).ok());
     let next = query.next_page(report.rows.len(), counted).map(|page| ReportPage { after, ..page });
     pb::GetRakeReportResponse {
-        rows: query.page_of(&mut report.rows).iter().map(row).collect(),
-        total_rake: saturate(report.total.rake),
+        rows: query.page_rows(&mut report.rows).iter().map(row).collect(),
+        total_rake: saturating_i64(report.total.rake),
         hand_count: report.total.hands,
-        uncollected_rake: saturate(report.uncollected),
-        next_page_token: page_token(next),
+        uncollected_rake: saturating_i64(report.uncollected),
+        next_page_token: encode_page_token(next),
         coverage: Some(coverage(counted)),
     }
 }
 
-pub fn results(query: &ReportQuery, named: &NamedResults, counted: Coverage) -> pb::ListResultsResponse {
-    let row = |(player, own): &(String, Figures)| pb::PlayerResult {
+pub fn results_response(query: &ReportQuery, named: &NamedResults, counted: Coverage) -> pb::ListResultsResponse {
+    let row = |(player, totals): &(String, PlayerTotals)| pb::PlayerResult {
         player_id: player.clone(),
         display_name: named.names.get(player).cloned().unwrap_or_default(),
-        bought_in: saturate(own.bought_in),
-        cashed_out: saturate(own.cashed_out),
-        result: saturate(own.result),
-        hand_count: own.played.hands,
-        rake: saturate(own.played.rake),
+        bought_in: saturating_i64(totals.bought_in),
+        cashed_out: saturating_i64(totals.cashed_out),
+        result: saturating_i64(totals.result),
+        hand_count: totals.played.hands,
+        rake: saturating_i64(totals.played.rake),
     };
     let (rows, total) = (&named.results.rows, named.results.total);
     pb::ListResultsResponse {
         results: rows[query.range(rows.len())].iter().map(row).collect(),
-        next_page_token: page_token(query.next_page(rows.len(), counted)),
+        next_page_token: encode_page_token(query.next_page(rows.len(), counted)),
         currency: named.currency.to_string(),
         hand_count: total.played.hands,
-        total_bought_in: saturate(total.bought_in),
-        total_cashed_out: saturate(total.cashed_out),
-        total_result: saturate(total.result),
-        total_rake: saturate(total.played.rake),
+        total_bought_in: saturating_i64(total.bought_in),
+        total_cashed_out: saturating_i64(total.cashed_out),
+        total_result: saturating_i64(total.result),
+        total_rake: saturating_i64(total.played.rake),
         coverage: Some(coverage(counted)),
     }
 }
 
-pub fn sessions(
+pub fn sessions_response(
     query: &ReportQuery,
     player: &PlayerId,
     mut sessions: Vec<Session>,
@@ -151,20 +159,20 @@ pub fn sessions(
         table_id: session.table.to_string(),
         start_time: Some(timestamp(session.began_at)),
         end_time: session.ended_at.map(timestamp),
-        bought_in: saturate(session.bought_in),
+        bought_in: saturating_i64(session.bought_in),
         cashed_out: session.cashed_out,
         hand_count: session.played.hands,
-        rake: saturate(session.played.rake),
-        result: saturate(session.result),
+        rake: saturating_i64(session.played.rake),
+        result: saturating_i64(session.result),
     };
     pb::ListSessionsResponse {
-        sessions: query.page_of(&mut sessions).iter().map(session).collect(),
-        next_page_token: page_token(query.next_page(sessions.len(), counted)),
+        sessions: query.page_rows(&mut sessions).iter().map(session).collect(),
+        next_page_token: encode_page_token(query.next_page(sessions.len(), counted)),
         coverage: Some(coverage(counted)),
     }
 }
 
-pub fn pair(
+pub fn pair_response(
     query: &ReportQuery,
     players: [&PlayerId; 2],
     mut report: PairReport,
@@ -173,40 +181,44 @@ pub fn pair(
     let hand = |hand: &SharedHand| pb::SharedHand {
         hand_id: hand.hand.to_string(),
         table_id: hand.stamp.table.to_string(),
-        hand_number: int(hand.number),
+        hand_number: saturating_i32(hand.number),
         end_time: Some(timestamp(hand.stamp.at)),
-        net_flow: saturate(hand.net_flow),
+        net_flow: saturating_i64(hand.net_flow),
     };
     pb::GetPairReportResponse {
-        pair: Some(figures(players.map(PlayerId::as_str), report.hands.len() as u64, report.lost, report.won)),
-        hands: query.page_of(&mut report.hands).iter().map(hand).collect(),
-        next_page_token: page_token(query.next_page(report.hands.len(), counted)),
+        pair: Some(player_pair(players.map(PlayerId::as_str), report.hands.len() as u64, report.lost, report.won)),
+        hands: query.page_rows(&mut report.hands).iter().map(hand).collect(),
+        next_page_token: encode_page_token(query.next_page(report.hands.len(), counted)),
         coverage: Some(coverage(counted)),
     }
 }
 
-fn figures([one, other]: [&str; 2], hands: u64, lost: i128, won: i128) -> pb::PlayerPair {
+fn player_pair([one, other]: [&str; 2], hands: u64, lost: i128, won: i128) -> pb::PlayerPair {
     pb::PlayerPair {
         player_id: one.to_owned(),
         other_player_id: other.to_owned(),
         hand_count: hands.cast_signed(),
-        net_flow: saturate(lost - won),
-        chips_lost: saturate(lost),
-        chips_won: saturate(won),
+        net_flow: saturating_i64(lost - won),
+        chips_lost: saturating_i64(lost),
+        chips_won: saturating_i64(won),
         suspicions: Vec::new(),
     }
 }
 
-pub fn suspicious(query: &ReportQuery, mut verdict: Verdict, counted: Coverage) -> pb::ListSuspiciousPairsResponse {
+pub fn suspicious_pairs_response(
+    query: &ReportQuery,
+    mut verdict: Verdict,
+    counted: Coverage,
+) -> pb::ListSuspiciousPairsResponse {
     let pair = |pair: &SuspiciousPair| pb::PlayerPair {
         suspicions: pair.suspicions.iter().map(suspicion).collect(),
-        ..figures([&pair.player, &pair.other], pair.hands, pair.lost.into(), pair.won.into())
+        ..player_pair([&pair.player, &pair.other], pair.hands, pair.lost.into(), pair.won.into())
     };
     pb::ListSuspiciousPairsResponse {
-        pairs: query.page_of(&mut verdict.pairs).iter().map(pair).collect(),
+        pairs: query.page_rows(&mut verdict.pairs).iter().map(pair).collect(),
         hand_count: verdict.hands.cast_signed(),
         tested_pair_count: verdict.tested_pairs.cast_signed(),
-        next_page_token: page_token(query.next_page(verdict.pairs.len(), counted)),
+        next_page_token: encode_page_token(query.next_page(verdict.pairs.len(), counted)),
         coverage: Some(coverage(counted)),
     }
 }
@@ -227,36 +239,40 @@ fn suspicion(suspicion: &Suspicion) -> pb::Suspicion {
     }
 }
 
-pub fn quick_losses(query: &ReportQuery, mut found: QuickLosses, counted: Coverage) -> pb::ListQuickLossesResponse {
+pub fn quick_losses_response(
+    query: &ReportQuery,
+    mut found: QuickLosses,
+    counted: Coverage,
+) -> pb::ListQuickLossesResponse {
     let row = |QuickLoss { player, receivers, loss }: &QuickLoss| pb::QuickLoss {
         player_id: player.clone(),
         receiver_ids: receivers.clone(),
         start_time: Some(timestamp(loss.began_at)),
         end_time: Some(timestamp(loss.ended_at)),
         hand_count: loss.hands.into(),
-        bought_in: saturate(loss.bought_in),
-        chips_lost: saturate(loss.chips),
+        bought_in: saturating_i64(loss.bought_in),
+        chips_lost: saturating_i64(loss.chips),
         small_bets_lost: loss.bets,
         receiver_share: loss.share,
         steadiness: loss.steadiness,
         hand_ids: loss.examples.iter().map(ToString::to_string).collect(),
     };
     pb::ListQuickLossesResponse {
-        losses: query.page_of(&mut found.losses).iter().map(row).collect(),
-        next_page_token: page_token(query.next_page(found.losses.len(), counted)),
+        losses: query.page_rows(&mut found.losses).iter().map(row).collect(),
+        next_page_token: encode_page_token(query.next_page(found.losses.len(), counted)),
         hand_count: found.hands,
         coverage: Some(coverage(counted)),
     }
 }
 
-pub fn books(books: &Books) -> pb::GetBooksResponse {
+pub fn books_response(books: &Books) -> pb::GetBooksResponse {
     pb::GetBooksResponse {
-        deposits: saturate(books.deposits),
-        withdrawals: saturate(books.withdrawals),
-        in_wallets: saturate(books.in_wallets),
-        at_seats: saturate(books.at_seats),
-        uncollected_rake: saturate(books.uncollected_rake),
-        in_house_wallet: saturate(books.in_house_wallet),
-        difference: saturate(books.difference()),
+        deposits: saturating_i64(books.deposits),
+        withdrawals: saturating_i64(books.withdrawals),
+        in_wallets: saturating_i64(books.in_wallets),
+        at_seats: saturating_i64(books.at_seats),
+        uncollected_rake: saturating_i64(books.uncollected_rake),
+        in_house_wallet: saturating_i64(books.in_house_wallet),
+        difference: saturating_i64(books.difference()),
     }
 }

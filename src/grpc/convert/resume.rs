@@ -9,59 +9,67 @@ use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Seq, Tip};
 
 /// The first byte of a feed token.
-const LOG: [u8; 1] = *b"L";
+const FEED_TOKEN_PREFIX: [u8; 1] = *b"L";
 
 /// Encodes the token that resumes a table's stream after `cursor`.
 pub fn resume_table_token(table: TableId, cursor: &TablePlace) -> String {
     let hand = cursor.hand.map_or([0; 16], |hand| hand.0);
-    write(&[&table.0, &tip(cursor.table), &number(cursor.hands), &hand, &tip(cursor.hand_tip)])
+    encode_resume_token(&[
+        &table.0,
+        &encode_tip(cursor.table),
+        &encode_number(cursor.hands),
+        &hand,
+        &encode_tip(cursor.hand_tip),
+    ])
 }
 
 /// Encodes the token that resumes a hand's stream after the given record.
 pub fn resume_hand_token(hand: HandId, after: Tip) -> String {
-    write(&[&hand.0, &tip(after)])
+    encode_resume_token(&[&hand.0, &encode_tip(after)])
 }
 
 /// Encodes the token that resumes the feed after the last leaf of the tree `cursor`.
 pub(super) fn resume_log_token(cursor: Head) -> String {
-    write(&[&LOG, &cursor.size.to_be_bytes(), &cursor.root.0])
+    encode_resume_token(&[&FEED_TOKEN_PREFIX, &cursor.size.to_be_bytes(), &cursor.root.0])
 }
 
 /// Decodes the resume token of the feed. Returns `None` if `token` is not a feed token.
-pub(super) fn log_cursor(token: &str) -> Option<Head> {
-    let head = |rest: &mut &[u8]| Some(Head { size: u64::from_be_bytes(take(rest)?), root: TreeHash(take(rest)?) });
-    read(token, LOG, head).ok()?
+pub(super) fn decode_log_cursor(token: &str) -> Option<Head> {
+    let head = |rest: &mut &[u8]| {
+        Some(Head { size: u64::from_be_bytes(take_bytes(rest)?), root: TreeHash(take_bytes(rest)?) })
+    };
+    decode_resume_token(token, FEED_TOKEN_PREFIX, head).ok()?
 }
 
 /// Decodes the resume token of a table's stream. Returns `None` if the token is empty.
-pub fn table_cursor(token: &str, table: TableId) -> Result<Option<TablePlace>, DealerError> {
-    read(token, table.0, |rest| {
+pub fn decode_table_cursor(token: &str, table: TableId) -> Result<Option<TablePlace>, DealerError> {
+    decode_resume_token(token, table.0, |rest| {
         let (table, hands) = (take_tip(rest)?, take_number(rest)?);
-        let hand = take(rest)?;
+        let hand = take_bytes(rest)?;
         Some(TablePlace { table, hands, hand: (hand != [0; 16]).then_some(HandId(hand)), hand_tip: take_tip(rest)? })
     })
 }
 
 /// Decodes the resume token of a hand's stream. Returns `None` if the token is empty.
-pub fn hand_cursor(token: &str, hand: HandId) -> Result<Option<Tip>, DealerError> {
-    read(token, hand.0, take_tip)
+pub fn decode_hand_cursor(token: &str, hand: HandId) -> Result<Option<Tip>, DealerError> {
+    decode_resume_token(token, hand.0, take_tip)
 }
 
-fn write(parts: &[&[u8]]) -> String {
+fn encode_resume_token(parts: &[&[u8]]) -> String {
     URL_SAFE_NO_PAD.encode(parts.concat())
 }
 
 /// Encodes a number in four bytes, which is enough for the records of any stream and the hands of any table.
-fn number(number: u64) -> [u8; 4] {
+fn encode_number(number: u64) -> [u8; 4] {
     u32::try_from(number).unwrap_or(u32::MAX).to_be_bytes()
 }
 
-fn tip(tip: Tip) -> Vec<u8> {
-    [&number(tip.seq.0)[..], &tip.hash.0].concat()
+fn encode_tip(tip: Tip) -> Vec<u8> {
+    [&encode_number(tip.seq.0)[..], &tip.hash.0].concat()
 }
 
 /// Decodes a token with `parts`. The token must begin with the stream's `id` and have no trailing bytes.
-fn read<T, const N: usize>(
+fn decode_resume_token<T, const N: usize>(
     token: &str,
     id: [u8; N],
     parts: impl FnOnce(&mut &[u8]) -> Option<T>,
@@ -71,20 +79,20 @@ fn read<T, const N: usize>(
     }
     let bytes = URL_SAFE_NO_PAD.decode(token).map_err(|_| DealerError::PlaceUnknown)?;
     let mut rest = &bytes[..];
-    let cursor = (take(&mut rest) == Some(id)).then(|| parts(&mut rest)).flatten();
+    let cursor = (take_bytes(&mut rest) == Some(id)).then(|| parts(&mut rest)).flatten();
     cursor.filter(|_| rest.is_empty()).map(Some).ok_or(DealerError::PlaceUnknown)
 }
 
-fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
+fn take_bytes<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
     let (first, after) = rest.split_first_chunk()?;
     *rest = after;
     Some(*first)
 }
 
 fn take_number(rest: &mut &[u8]) -> Option<u64> {
-    take(rest).map(|bytes| u64::from(u32::from_be_bytes(bytes)))
+    take_bytes(rest).map(|bytes| u64::from(u32::from_be_bytes(bytes)))
 }
 
 fn take_tip(rest: &mut &[u8]) -> Option<Tip> {
-    Some(Tip { seq: Seq(take_number(rest)?), hash: Hash(take(rest)?) })
+    Some(Tip { seq: Seq(take_number(rest)?), hash: Hash(take_bytes(rest)?) })
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::fields::{BadRequest, wrong};
+use super::fields::{BadRequest, invalid_field};
 use crate::dealer::Script;
 use crate::engine::{Card, Deck, Seat};
 use crate::pb;
@@ -15,53 +15,53 @@ const MAX_QUOTED: usize = 8;
 const MAX_ERRORS: usize = 8;
 
 /// The scripted cards of each seat. `None` means any card.
-type Hands = BTreeMap<Seat, Vec<Option<Card>>>;
+type CardsBySeat = BTreeMap<Seat, Vec<Option<Card>>>;
 
-pub fn script(request: &pb::ScriptHandRequest) -> Result<Script, BadRequest> {
+pub fn parse_script(request: &pb::ScriptHandRequest) -> Result<Script, BadRequest> {
     if !(2..=Seat::COUNT).contains(&request.seats.len()) {
-        return Err(wrong("seats", format!("all 2 to 8 seats that are dealt in, not {}", request.seats.len())));
+        return Err(invalid_field("seats", format!("all 2 to 8 seats that are dealt in, not {}", request.seats.len())));
     }
-    let mut reader = Reader::default();
+    let mut parser = ScriptParser::default();
     for (index, seat) in request.seats.iter().enumerate() {
-        reader.seat(&format!("seats[{index}]"), seat);
+        parser.parse_seat(&format!("seats[{index}]"), seat);
     }
     let common = Some(&request.common_card).filter(|text| !text.is_empty());
-    let common = common.and_then(|text| reader.card("common_card".to_owned(), text));
-    let hands = reader.finish()?;
+    let common = common.and_then(|text| parser.parse_card("common_card".to_owned(), text));
+    let hands = parser.finish()?;
     let round = |round| hands.values().filter_map(move |cards: &Vec<_>| cards.get::<usize>(round).copied());
     let mut top: Vec<Option<Card>> = (0..MAX_CARDS).flat_map(round).collect();
     if let Some(card) = common {
         let [sixth, seventh] = [MAX_CARDS - 2, MAX_CARDS - 1].map(|index| round(index).count());
         if seventh > 0 || top.len() + sixth <= Card::COUNT {
             let when = "a common card is dealt only if the deck has no seventh card for every seat that lists six";
-            return Err(wrong("common_card", format!("no value, not {card}: {when}, and no seat lists seven")));
+            return Err(invalid_field("common_card", format!("no value, not {card}: {when}, and no seat lists seven")));
         }
         top.push(common);
     }
     let deck = Deck::starting_with(&top).ok_or_else(|| {
         let advice = "if the deck runs short on seventh street, list six cards for each seat, and set common_card";
-        wrong("seats", format!("at most 52 cards, not {}: {advice}", top.len()))
+        invalid_field("seats", format!("at most 52 cards, not {}: {advice}", top.len()))
     })?;
     Ok(Script { seats: hands.into_keys().collect(), deck })
 }
 
 #[derive(Default)]
-struct Reader {
-    hands: Hands,
+struct ScriptParser {
+    hands: CardsBySeat,
     /// The path of the request field in which each card appears.
     fields: BTreeMap<Card, String>,
     /// The path of each invalid field, with a description of the expected value.
     errors: Vec<(String, String)>,
 }
 
-impl Reader {
-    fn seat(&mut self, path: &str, given: &pb::ScriptedSeat) {
+impl ScriptParser {
+    fn parse_seat(&mut self, path: &str, given: &pb::ScriptedSeat) {
         if !(3..=MAX_CARDS).contains(&given.cards.len()) {
             let expected = format!("3 to 7 cards, with \"??\" for any card, not {}", given.cards.len());
             self.errors.push((format!("{path}.cards"), expected));
         }
         let texts = given.cards.iter().take(MAX_CARDS).enumerate();
-        let cards = texts.map(|(index, text)| self.card(format!("{path}.cards[{index}]"), text)).collect();
+        let cards = texts.map(|(index, text)| self.parse_card(format!("{path}.cards[{index}]"), text)).collect();
         let expected = match u8::try_from(given.seat).ok().and_then(Seat::new) {
             Some(seat) => {
                 self.hands.insert(seat, cards).map(|_| format!("each seat once, but seat {seat} is repeated"))
@@ -72,7 +72,7 @@ impl Reader {
     }
 
     /// Parses a card. Returns `None` for `??`. For an invalid or duplicate card, records an error and returns `None`.
-    fn card(&mut self, field: String, text: &str) -> Option<Card> {
+    fn parse_card(&mut self, field: String, text: &str) -> Option<Card> {
         if text == "??" {
             return None;
         }
@@ -91,8 +91,8 @@ impl Reader {
         Some(card)
     }
 
-    fn finish(self) -> Result<Hands, BadRequest> {
-        let Reader { hands, mut errors, .. } = self;
+    fn finish(self) -> Result<CardsBySeat, BadRequest> {
+        let ScriptParser { hands, mut errors, .. } = self;
         let count = errors.len();
         if count > MAX_ERRORS {
             errors.truncate(MAX_ERRORS);

@@ -1,8 +1,8 @@
 //! Builds the responses of `ServerService`.
 
-use super::answer::timestamp;
 use super::fields::BadRequest;
-use super::pages::{given, token, token_bytes};
+use super::pages::{decode_token, encode_token, parse_optional};
+use super::tables::timestamp;
 use crate::dealer::DeckKey;
 use crate::identity::{Caller, Role};
 use crate::pb;
@@ -29,8 +29,8 @@ const fn caller_role(role: Role) -> pb::CallerRole {
 }
 
 /// Decodes a page token into the ID of the key after which the page starts.
-pub fn key_page(token: &str) -> Result<Option<[u8; 16]>, BadRequest> {
-    given(token, |token| token_bytes(token, 'k'))
+pub fn decode_key_token(token: &str) -> Result<Option<[u8; 16]>, BadRequest> {
+    parse_optional(token, |token| decode_token(token, 'k'))
 }
 
 /// Returns the page of at most `size` keys that follows the key with the ID `after`.
@@ -43,6 +43,6 @@ pub fn deck_keys(keys: &[DeckKey], after: Option<[u8; 16]>, size: u32) -> pb::Li
     let next = page.last().filter(|_| page.len() < rest.len());
     pb::ListDeckKeysResponse {
         keys: page.iter().map(key).collect(),
-        next_page_token: next.map(|last| token('k', &last.id)).unwrap_or_default(),
+        next_page_token: next.map(|last| encode_token('k', &last.id)).unwrap_or_default(),
     }
 }

@@ -2,53 +2,56 @@
 
 use std::sync::Arc;
 
-use super::answer::timestamp;
-use super::fields::{BadRequest, wrong};
-use super::ids::{self, text};
-use super::pages::{given, token, token_bytes};
+use super::fields::{BadRequest, invalid_field};
+use super::ids::{self, parse_text};
+use super::pages::{decode_token, encode_token, parse_optional};
+use super::tables::timestamp;
 use crate::identity::NAME_MAX;
 use crate::pb::{self, StaffRecordKind as Kind};
 use crate::store::staff::{StaffKind, StaffRecord};
 
 /// Validates the reason for a staff action. It is optional only when ending a suspension, revocation or pause.
-pub fn reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
+pub fn parse_reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
     match kind {
-        _ if !reason.trim().is_empty() => ids::reason(reason),
+        _ if !reason.trim().is_empty() => ids::parse_reason(reason),
         StaffKind::Reinstate | StaffKind::Restore | StaffKind::Resume => Ok(Arc::default()),
-        _ => Err(wrong("reason", "a short explanation for the staff record")),
+        _ => Err(invalid_field("reason", "a short explanation for the staff record")),
     }
 }
 
 /// Validates a case ID. An empty ID refers to the shared case.
-pub fn case_id(id: &str) -> Result<&str, BadRequest> {
+pub fn parse_case_id(id: &str) -> Result<&str, BadRequest> {
     let fits = id.len() <= 64 && id.bytes().all(|byte| byte.is_ascii_graphic());
-    if fits { Ok(id) } else { Err(wrong("case_id", "up to 64 printable ASCII characters without spaces")) }
+    if fits { Ok(id) } else { Err(invalid_field("case_id", "up to 64 printable ASCII characters without spaces")) }
 }
 
-pub fn caller_name(name: &str) -> Result<Arc<str>, BadRequest> {
-    text("name", name, NAME_MAX)
+pub fn parse_caller_name(name: &str) -> Result<Arc<str>, BadRequest> {
+    parse_text("name", name, NAME_MAX)
 }
 
 /// Validates the subject filter. An empty string matches all subjects.
-pub fn subject(subject: &str) -> Result<Arc<str>, BadRequest> {
-    given(subject, |subject| text("subject", subject, NAME_MAX)).map(Option::unwrap_or_default)
+pub fn parse_subject(subject: &str) -> Result<Arc<str>, BadRequest> {
+    parse_optional(subject, |subject| parse_text("subject", subject, NAME_MAX)).map(Option::unwrap_or_default)
 }
 
 /// Decodes a page token into a record number. The page contains the records before that number.
-pub fn cursor(page_token: &str) -> Result<i64, BadRequest> {
-    Ok(given(page_token, |token| token_bytes(token, 'f'))?.map_or(i64::MAX, i64::from_be_bytes))
+pub fn decode_page_token(page_token: &str) -> Result<i64, BadRequest> {
+    Ok(parse_optional(page_token, |token| decode_token(token, 'f'))?.map_or(i64::MAX, i64::from_be_bytes))
 }
 
-pub fn page((records, next): (Vec<StaffRecord>, Option<i64>), open: Vec<StaffRecord>) -> pb::ListStaffRecordsResponse {
+pub fn records_response(
+    (records, next): (Vec<StaffRecord>, Option<i64>),
+    open: Vec<StaffRecord>,
+) -> pb::ListStaffRecordsResponse {
     pb::ListStaffRecordsResponse {
         records: records.into_iter().map(record).collect(),
-        open_cases: cases(open),
-        next_page_token: next.map(|next| token('f', &next.to_be_bytes())).unwrap_or_default(),
+        open_cases: open_cases(open),
+        next_page_token: next.map(|next| encode_token('f', &next.to_be_bytes())).unwrap_or_default(),
     }
 }
 
 /// Converts open cases into API messages. `open` holds the newest record of each case.
-pub fn cases(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
+pub fn open_cases(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
     let case = |StaffRecord { at, request, .. }| pb::OpenCase {
         case_id: request.case_id,
         reason: request.reason,
@@ -59,14 +62,14 @@ pub fn cases(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
     open.into_iter().map(case).collect()
 }
 
-pub fn record(StaffRecord { number, at, request, standing }: StaffRecord) -> pb::StaffRecord {
+pub fn record(StaffRecord { number, at, request, effective_kind }: StaffRecord) -> pb::StaffRecord {
     let case_status = match request.kind {
         StaffKind::Suspend => pb::CaseStatus::Open,
         StaffKind::Freeze => pb::CaseStatus::Blocking,
         StaffKind::Reinstate => pb::CaseStatus::Ended,
         _ => pb::CaseStatus::Unspecified,
     };
-    let kind = match standing {
+    let kind = match effective_kind {
         StaffKind::Suspend | StaffKind::Freeze => Kind::PlayerSuspended,
         StaffKind::Reinstate => Kind::PlayerReinstated,
         StaffKind::Revoke => Kind::TokensRevoked,
@@ -82,7 +85,7 @@ pub fn record(StaffRecord { number, at, request, standing }: StaffRecord) -> pb:
         caller_name: request.caller,
         time: Some(timestamp(at)),
         request_id: request.id,
-        block_withdrawals: standing == StaffKind::Freeze,
+        block_withdrawals: effective_kind == StaffKind::Freeze,
         case_id: request.case_id,
         case_status: case_status.into(),
     }

@@ -10,54 +10,55 @@ use serde_json::Value;
 use super::actor::actor;
 use super::feed::table_change;
 use super::fields::BadRequest;
-use super::pages::{given, token, token_bytes};
+use super::pages::{decode_token, encode_token, parse_optional};
 use crate::dealer::{ChangePage, ListedChange};
 use crate::engine::{TableEvent, TableSettings};
 use crate::ledger::{Seq, TableId};
 use crate::pb;
 
-static SETTINGS: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
+static SETTINGS_DESCRIPTOR: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
     DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).ok()?.get_message_by_name("razz.dealer.v1.TableSettings")
 });
 
 /// Decodes a page token into the sequence number of the page's first record.
-pub fn change_page(token: &str) -> Result<Option<Seq>, BadRequest> {
-    given(token, |token| token_bytes(token, 'c').map(u64::from_be_bytes).map(Seq))
+pub fn decode_change_token(token: &str) -> Result<Option<Seq>, BadRequest> {
+    parse_optional(token, |token| decode_token(token, 'c').map(u64::from_be_bytes).map(Seq))
 }
 
 pub fn table_changes(table: TableId, page: &ChangePage, is_auditor: bool) -> pb::ListTableChangesResponse {
     let convert = |listed: &ListedChange| {
         let mut change = table_change(table, listed.seq, &listed.record, Some(actor(&listed.actor)), is_auditor)?;
         if let (TableEvent::SettingsChanged(new), Some(previous)) = (&listed.record.event, &listed.previous) {
-            change.changed_settings = differences(&previous.state.settings, new);
+            change.changed_settings = describe_differences(&previous.state.settings, new);
         }
         Some(change)
     };
     pb::ListTableChangesResponse {
         changes: page.changes.iter().filter_map(convert).collect(),
-        next_page_token: page.next.map(|seq| token('c', &seq.0.to_be_bytes())).unwrap_or_default(),
+        next_page_token: page.next.map(|seq| encode_token('c', &seq.0.to_be_bytes())).unwrap_or_default(),
         damaged_records: page.damaged.iter().map(|seq| format!("record {}", seq.0)).collect(),
     }
 }
 
-fn differences(old: &TableSettings, new: &TableSettings) -> Vec<String> {
+fn describe_differences(old: &TableSettings, new: &TableSettings) -> Vec<String> {
     let mut lines = Vec::new();
-    compare("", &to_json(old).unwrap_or_default(), &to_json(new).unwrap_or_default(), &mut lines);
+    collect_differences("", &to_json(old).unwrap_or_default(), &to_json(new).unwrap_or_default(), &mut lines);
     lines
 }
 
 fn to_json(settings: &TableSettings) -> Option<Value> {
-    let message = DynamicMessage::decode(SETTINGS.clone()?, &*pb::table_settings(settings).encode_to_vec()).ok()?;
+    let message =
+        DynamicMessage::decode(SETTINGS_DESCRIPTOR.clone()?, &*pb::table_settings(settings).encode_to_vec()).ok()?;
     let options =
         SerializeOptions::new().use_proto_field_name(true).stringify_64_bit_integers(false).skip_default_fields(false);
     message.serialize_with_options(serde_json::value::Serializer, &options).ok()
 }
 
 /// Adds a line such as `rake.amount from 1 to 2` for each value that differs.
-fn compare(path: &str, old: &Value, new: &Value, lines: &mut Vec<String>) {
+fn collect_differences(path: &str, old: &Value, new: &Value, lines: &mut Vec<String>) {
     if let (Value::Object(before), Value::Object(after)) = (old, new) {
         for key in before.keys().chain(after.keys()).collect::<BTreeSet<_>>() {
-            compare(format!("{path}.{key}").trim_start_matches('.'), &old[key], &new[key], lines);
+            collect_differences(format!("{path}.{key}").trim_start_matches('.'), &old[key], &new[key], lines);
         }
     } else if old != new {
         lines.push(format!("{path} from {old} to {new}"));

@@ -18,11 +18,11 @@ use tonic::codegen::{Bytes, Service, StdError};
 use tower::Layer;
 
 use super::deadline;
-use super::limits::{CallerLimits, Counted, Exceeded};
+use super::limits::{CallGuard, CallerLimits, LimitExceeded};
 use crate::dealer::to_the_end;
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
-use crate::grpc::net::memory::{Budget, Cancellable, MAX_REQUEST_BYTES, Permit, SHORT_REQUEST_BYTES, TooManyStreams};
+use crate::grpc::net::memory::{Budget, CancelGuard, MAX_REQUEST_BYTES, Permit, SHORT_REQUEST_BYTES, TooManyStreams};
 use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
 use crate::identity::Caller;
@@ -51,7 +51,7 @@ pub(in crate::grpc) struct BudgetService<S> {
 
 impl<S> BudgetService<S> {
     /// Counts the call against its caller's limits.
-    fn count<B>(&self, request: &Request<B>, peer: &Peer, kind: Kind) -> Result<Option<Counted>, Exceeded> {
+    fn count_call<B>(&self, request: &Request<B>, peer: &Peer, kind: Kind) -> Result<Option<CallGuard>, LimitExceeded> {
         // Health checks are exempt from the limits.
         let callers = self.callers.as_ref().filter(|_| !kind.is_health());
         let caller = request.extensions().get::<Arc<Caller>>().map(|caller| &**caller);
@@ -77,18 +77,18 @@ where
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
-        let kind = methods::at(request.uri().path()).kind;
-        let counted = self.count(&request, &peer, kind);
+        let kind = methods::lookup(request.uri().path()).kind;
+        let counted = self.count_call(&request, &peer, kind);
         // Use the service on which `poll_ready` was called, and leave the clone in its place.
         let clone = self.inner.clone();
         let mut inner = mem::replace(&mut self.inner, clone);
         let Peer { budget, closing, ticket, .. } = peer;
-        let time = deadline::time_of(request.headers());
-        let call = Cancellable::new(&budget);
-        let answer = async move {
+        let time = deadline::parse_timeout(request.headers());
+        let call = CancelGuard::new(&budget);
+        let respond = async move {
             let counted = match counted {
                 Ok(counted) => counted,
-                Err(Exceeded { what, limit, retry_after }) => {
+                Err(LimitExceeded { what, limit, retry_after }) => {
                     return Ok(status::rate_limited(what, limit, retry_after).into_http());
                 }
             };
@@ -96,7 +96,7 @@ where
                 Ok(permit) => permit,
                 Err(TooManyStreams(limit)) => return Ok(status::too_many_streams(limit).into_http()),
             };
-            let last = move |()| {
+            let final_status = move |()| {
                 // A health stream has already reported the shutdown, so it ends with `OK`.
                 if kind.is_health() {
                     Status::ok("")
@@ -104,35 +104,35 @@ where
                     status::stream_closed(ticket.and_then(|it| it.evicted_for()))
                 }
             };
-            let end = kind.is_endless().then(|| Box::pin(closing.begun().map(last)) as BoxFuture<Status>);
+            let end = kind.is_endless().then(|| Box::pin(closing.wait().map(final_status)) as BoxFuture<Status>);
             // Reflection's request stream may stay open, so it has no timeout. The size limit covers all its messages.
             let request = request.map(|body| RequestBody::limit(body, &budget, kind != Kind::Reflection));
-            let answered = match (kind, &counted) {
-                (Kind::Lobby | Kind::List | Kind::Figures, Some(counted)) => {
+            let response = match (kind, &counted) {
+                (Kind::Lobby | Kind::List | Kind::SlowReport, Some(counted)) => {
                     // Read the request before taking a permit, so that a slow client cannot block others with the same
                     // name or address.
-                    let request = match whole(request).await {
+                    let request = match buffer_request(request).await {
                         Ok(request) => request,
                         Err(status) => return Ok(status::with_reason(status.into_http())),
                     };
                     let permit = counted.begin_list(kind).await;
-                    run(kind, inner.call(request).inspect(move |_| drop(permit))).await
+                    run_call(kind, inner.call(request).inspect(move |_| drop(permit))).await
                 }
-                _ => run(kind, inner.call(request)).await,
+                _ => run_call(kind, inner.call(request)).await,
             };
-            let Some(answered) = answered.transpose()? else {
-                return Ok(status::fault().into_http());
+            let Some(response) = response.transpose()? else {
+                return Ok(status::internal_error().into_http());
             };
-            let answer = |body| ResponseBody { body: Body::new(body), budget, permit, end, _counted: counted };
-            Ok(answered.map(|body| Body::new(answer(body))))
+            let respond = |body| ResponseBody { body: Body::new(body), budget, permit, end, _counted: counted };
+            Ok(response.map(|body| Body::new(respond(body))))
         };
         // Box the future, because each enclosing future would otherwise hold and move a copy of it.
-        let answer = Box::pin(answer);
+        let respond = Box::pin(respond);
         Box::pin(async move {
             // The deadline includes the wait for permits, so a call that has waited too long never starts.
-            let answered = deadline::within(time, answer).await;
-            call.answered();
-            answered.unwrap_or_else(|| Ok(status::deadline_exceeded().into_http()))
+            let response = deadline::with_timeout(time, respond).await;
+            call.mark_completed();
+            response.unwrap_or_else(|| Ok(status::deadline_exceeded().into_http()))
         })
     }
 }
@@ -140,7 +140,7 @@ where
 /// Runs a call, and returns `None` if its task panics. `Read` and `Lobby` calls run in their own task, so that they
 /// hold their permits until the database is done, even if the client cancels. Slower reads are dropped with the call,
 /// and the store cancels their statements.
-async fn run<T: Send + 'static>(kind: Kind, call: impl Future<Output = T> + Send + 'static) -> Option<T> {
+async fn run_call<T: Send + 'static>(kind: Kind, call: impl Future<Output = T> + Send + 'static) -> Option<T> {
     match kind {
         Kind::Read | Kind::Lobby => to_the_end(async move { Ok(call.await) }).await.ok(),
         _ => Some(call.await),
@@ -148,7 +148,7 @@ async fn run<T: Send + 'static>(kind: Kind, call: impl Future<Output = T> + Send
 }
 
 /// Buffers the whole request body.
-async fn whole(request: Request<Body>) -> Result<Request<Body>, Status> {
+async fn buffer_request(request: Request<Body>) -> Result<Request<Body>, Status> {
     let (head, body) = request.into_parts();
     Ok(Request::from_parts(head, Body::new(Full::<Bytes>::from(read_to_end(body).await?))))
 }
@@ -158,7 +158,7 @@ async fn whole(request: Request<Body>) -> Result<Request<Body>, Status> {
 pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
     // Reject by the declared length first, so that a client waiting for `100 Continue` never sends the body.
     if body.size_hint().lower() > (MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES) as u64 {
-        return Err(too_long());
+        return Err(request_too_long());
     }
     let mut bytes = Vec::new();
     while let Some(frame) = body.frame().await {
@@ -168,7 +168,7 @@ pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
 }
 
 /// Returns the error for an oversized request. [`status::with_reason`] adds the limit to it later.
-fn too_long() -> Status {
+fn request_too_long() -> Status {
     Status::out_of_range("the request is too long")
 }
 
@@ -187,11 +187,11 @@ impl RequestBody {
         Body::new(RequestBody { body, budget: Arc::clone(budget), bytes: 0, has_timeout, timeout: None })
     }
 
-    fn count(&mut self, bytes: usize) -> Result<(), Status> {
+    fn count_bytes(&mut self, bytes: usize) -> Result<(), Status> {
         self.bytes += bytes;
         let has_room = self.budget.add_partial_request(bytes);
         if self.bytes > MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES {
-            return Err(too_long());
+            return Err(request_too_long());
         }
         // Always accept short requests, because other clients may share this connection, for example behind a proxy.
         if has_room || self.bytes <= SHORT_REQUEST_BYTES { Ok(()) } else { Err(status::too_many_partial_requests()) }
@@ -205,7 +205,7 @@ impl HttpBody for RequestBody {
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         if let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(cx) {
             let Some(Ok(frame)) = frame else { return Poll::Ready(frame) };
-            let counted = self.count(frame.data_ref().map_or(0, Bytes::len));
+            let counted = self.count_bytes(frame.data_ref().map_or(0, Bytes::len));
             return Poll::Ready(Some(counted.map(|()| frame)));
         }
         if !self.has_timeout {
@@ -213,7 +213,7 @@ impl HttpBody for RequestBody {
         }
         let timeout = self.timeout.get_or_insert_with(|| Box::pin(sleep(REQUEST_TIMEOUT)));
         ready!(timeout.as_mut().poll(cx));
-        Poll::Ready(Some(Err(status::request_late(REQUEST_TIMEOUT))))
+        Poll::Ready(Some(Err(status::request_timed_out(REQUEST_TIMEOUT))))
     }
 
     fn is_end_stream(&self) -> bool {
@@ -238,7 +238,7 @@ struct ResponseBody {
     permit: Permit,
     /// For an endless stream, resolves to the final status when the connection begins to close.
     end: Option<BoxFuture<Status>>,
-    _counted: Option<Counted>,
+    _counted: Option<CallGuard>,
 }
 
 impl HttpBody for ResponseBody {
@@ -288,7 +288,7 @@ mod tests {
 
     /// Without this charge, a client could start and cancel calls indefinitely.
     #[tokio::test]
-    async fn a_cancelled_call_counts_as_sent_bytes() {
+    async fn cancelled_call_counts_against_read_rate() {
         let peer = Peer::default();
         let silent = BudgetLayer::default().layer(service_fn(|_| pending::<Result<Response<Body>, Infallible>>()));
         assert!(silent.oneshot(request("/any", &peer)).now_or_never().is_none());
@@ -301,7 +301,7 @@ mod tests {
 
     /// With a limit of three lists, three start although none finishes, and the fourth waits.
     #[tokio::test(start_paused = true)]
-    async fn a_caller_has_a_limited_number_of_lists_at_a_time() {
+    async fn concurrent_lists_are_limited_per_caller() {
         let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
         let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 3 }));
         let (begun, mut lists) = tokio::sync::mpsc::unbounded_channel();
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_list_that_has_ended_releases_its_permit() {
+    async fn finished_list_releases_its_permit() {
         let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
         let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 1 }));
         let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));

@@ -78,6 +78,6 @@ where
         }
         let message = "calls from this origin are not allowed: add the origin to --grpc-web-origin";
         let error = status::access::not_allowed("WRONG_ORIGIN", message.to_owned());
-        Box::pin(connect::refuse(request, StatusCode::FORBIDDEN, error).map(Ok))
+        Box::pin(connect::reject(request, StatusCode::FORBIDDEN, error).map(Ok))
     }
 }

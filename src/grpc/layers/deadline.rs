@@ -8,7 +8,7 @@ use tonic::codegen::http::HeaderMap;
 const MARGIN: Duration = Duration::from_millis(5);
 
 /// Parses the caller's `grpc-timeout` header, which has up to eight digits and a unit.
-pub(super) fn time_of(headers: &HeaderMap) -> Option<Duration> {
+pub(super) fn parse_timeout(headers: &HeaderMap) -> Option<Duration> {
     let text = headers.get("grpc-timeout")?.to_str().ok()?;
     let (number, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     let number: u32 = number.parse().ok()?;
@@ -24,7 +24,7 @@ pub(super) fn time_of(headers: &HeaderMap) -> Option<Duration> {
 }
 
 /// Runs `call` with an optional timeout. Returns `None` if it times out.
-pub(super) async fn within<T>(time: Option<Duration>, call: impl Future<Output = T>) -> Option<T> {
+pub(super) async fn with_timeout<T>(time: Option<Duration>, call: impl Future<Output = T>) -> Option<T> {
     match time {
         Some(time) => tokio::time::timeout(time.saturating_sub(MARGIN.min(time / 4)), call).await.ok(),
         None => Some(call.await),

@@ -67,18 +67,18 @@ impl Usage {
 pub(in crate::grpc) struct CallerLimits {
     allowances: Allowances,
     clock: Stopwatch,
-    usages: Mutex<Usages>,
+    usages: Mutex<UsageMap>,
 }
 
 #[derive(Default)]
-struct Usages {
+struct UsageMap {
     by_caller: HashMap<Owner, Arc<Usage>>,
     /// The map size at which idle callers are next removed.
     next_sweep: usize,
 }
 
 /// A guard that counts a call as in progress until it is dropped.
-pub(super) struct Counted {
+pub(super) struct CallGuard {
     usage: Arc<Usage>,
     is_stream: bool,
 }
@@ -90,13 +90,13 @@ pub(super) struct ListPermit {
     _usage: Arc<Usage>,
 }
 
-impl Counted {
+impl CallGuard {
     /// Waits until the caller may start another list of this kind.
     pub async fn begin_list(&self, kind: Kind) -> ListPermit {
-        let [lobby, figures, others] = &self.usage.lists;
+        let [lobby, reports, others] = &self.usage.lists;
         let limit = match kind {
             Kind::Lobby => lobby,
-            Kind::Figures => figures,
+            Kind::SlowReport => reports,
             _ => others,
         };
         // The semaphore is never closed.
@@ -105,7 +105,7 @@ impl Counted {
     }
 }
 
-impl Drop for Counted {
+impl Drop for CallGuard {
     fn drop(&mut self) {
         self.usage.in_progress(self.is_stream).fetch_sub(1, Ordering::Relaxed);
     }
@@ -113,7 +113,7 @@ impl Drop for Counted {
 
 /// A limit that a caller has reached, and when to retry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Exceeded {
+pub(super) struct LimitExceeded {
     /// The name of the limited quantity, such as "open streams".
     pub what: &'static str,
     pub limit: u32,
@@ -126,24 +126,24 @@ impl Usage {
     }
 
     /// Counts a call if `allowance` permits it. The map is locked, so the only concurrent change is a call ending.
-    fn begin(self: &Arc<Usage>, allowance: &Allowance, now: u64, is_stream: bool) -> Result<Counted, Exceeded> {
+    fn begin(self: &Arc<Usage>, allowance: &Allowance, now: u64, is_stream: bool) -> Result<CallGuard, LimitExceeded> {
         let (what, limit) =
             if is_stream { ("open streams", allowance.streams) } else { ("concurrent calls", allowance.calls) };
         let in_progress = self.in_progress(is_stream);
         if in_progress.load(Ordering::Relaxed) >= limit {
-            return Err(Exceeded { what, limit, retry_after: RETRY_AFTER });
+            return Err(LimitExceeded { what, limit, retry_after: RETRY_AFTER });
         }
         if allowance.rate > 0 {
             let spent_until = self.spent_until.load(Ordering::Relaxed).max(now) + 1_000_000 / u64::from(allowance.rate);
-            let too_early = (spent_until - now).saturating_sub(micros(BURST));
+            let too_early = (spent_until - now).saturating_sub(to_micros(BURST));
             if too_early > 0 {
                 let retry_after = Duration::from_micros(too_early);
-                return Err(Exceeded { what: "calls per second", limit: allowance.rate, retry_after });
+                return Err(LimitExceeded { what: "calls per second", limit: allowance.rate, retry_after });
             }
             self.spent_until.store(spent_until, Ordering::Relaxed);
         }
         in_progress.fetch_add(1, Ordering::Relaxed);
-        Ok(Counted { usage: Arc::clone(self), is_stream })
+        Ok(CallGuard { usage: Arc::clone(self), is_stream })
     }
 
     /// Whether this entry is equivalent to a fresh one, and can therefore be removed.
@@ -164,12 +164,12 @@ impl CallerLimits {
         caller: Option<&Caller>,
         address: Option<IpAddr>,
         is_stream: bool,
-    ) -> Result<Counted, Exceeded> {
-        let owner = Owner::of(caller, address);
+    ) -> Result<CallGuard, LimitExceeded> {
+        let owner = Owner::identify(caller, address);
         let Allowances { player, platform, lists } = &self.allowances;
         // A player needs only one list at a time.
         let (allowance, lists) = if owner.is_player() { (player, 1) } else { (platform, *lists) };
-        let now = micros(self.clock.elapsed());
+        let now = to_micros(self.clock.elapsed());
         let mut usages = self.usages.lock();
         if usages.by_caller.len() >= usages.next_sweep {
             usages.by_caller.retain(|_, usage| !usage.is_idle(now));
@@ -180,7 +180,7 @@ impl CallerLimits {
     }
 }
 
-fn micros(time: Duration) -> u64 {
+fn to_micros(time: Duration) -> u64 {
     u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }
 
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn each_caller_has_an_allowance_of_its_own() {
+    fn call_and_stream_limits_apply_per_caller() {
         let low = Allowance { rate: 0, calls: 2, streams: 1 };
         let callers = callers(low, Allowance { calls: 3, ..low });
         let (ann, bob, platform) = (caller("ann", true), caller("bob", true), caller("ann", false));
@@ -231,7 +231,7 @@ mod tests {
 
     /// A caller who floods the service with list calls delays only their own lists.
     #[test]
-    fn long_lists_of_a_caller_wait_for_each_other() {
+    fn list_calls_queue_separately_for_each_caller() {
         let many = Allowance { rate: 0, calls: 1_000, streams: 0 };
         let callers = callers(many, many);
         let mut held = Vec::new();
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn an_idle_caller_may_make_a_burst_of_calls() {
+    fn rate_limit_allows_burst_from_idle_caller() {
         let slow = Allowance { rate: 1, calls: 100, streams: 100 };
         let callers = callers(slow, Allowance { rate: 0, ..slow });
         let (ann, platform) = (caller("ann", true), caller("platform", false));

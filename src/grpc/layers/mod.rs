@@ -2,8 +2,8 @@
 //! per-connection limits.
 
 pub(super) mod budget;
+pub(super) mod catch_panic;
 pub(super) mod connect;
-pub(super) mod contain;
 pub(super) mod cors;
 mod deadline;
 pub(super) mod limits;

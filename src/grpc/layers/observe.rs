@@ -14,70 +14,70 @@ use crate::grpc::convert::trace_parent;
 use crate::grpc::methods::{self, Allowed};
 use crate::telemetry::{Call, Method};
 
-/// Wraps a service in [`Observed`].
+/// Wraps a service in [`ObserveService`].
 #[derive(Clone, Copy)]
-pub(in crate::grpc) struct Observe;
+pub(in crate::grpc) struct ObserveLayer;
 
-impl<S> Layer<S> for Observe {
-    type Service = Observed<S>;
+impl<S> Layer<S> for ObserveLayer {
+    type Service = ObserveService<S>;
 
-    fn layer(&self, inner: S) -> Observed<S> {
-        Observed(inner)
+    fn layer(&self, inner: S) -> ObserveService<S> {
+        ObserveService(inner)
     }
 }
 
 /// A service whose calls are counted and traced.
 #[derive(Clone)]
-pub(in crate::grpc) struct Observed<S>(S);
+pub(in crate::grpc) struct ObserveService<S>(S);
 
-impl<S, A, B> Service<Request<A>> for Observed<S>
+impl<S, A, B> Service<Request<A>> for ObserveService<S>
 where
     S: Service<Request<A>, Response = Response<B>>,
 {
-    type Response = Response<Answer<B>>;
+    type Response = Response<ObservedBody<B>>;
     type Error = S::Error;
-    type Future = Answering<S::Future>;
+    type Future = ObservedFuture<S::Future>;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
         self.0.poll_ready(context)
     }
 
-    fn call(&mut self, request: Request<A>) -> Answering<S::Future> {
+    fn call(&mut self, request: Request<A>) -> ObservedFuture<S::Future> {
         let headers = request.headers();
-        let method = methods::at(request.uri().path());
+        let method = methods::lookup(request.uri().path());
         // Health checks and reflection are not traced.
         let is_traced = matches!(method.allowed, Allowed::Roles(_));
         let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
-        let call = Call::begin(method, trace_parent(headers).as_ref(), deadline::time_of(headers));
-        Answering { call, inner: self.0.call(request) }
+        let call = Call::begin(method, trace_parent(headers).as_ref(), deadline::parse_timeout(headers));
+        ObservedFuture { call, inner: self.0.call(request) }
     }
 }
 
 /// Returns the gRPC status code in these headers or trailers, if any.
-fn status(headers: &HeaderMap) -> Option<Code> {
+fn grpc_status(headers: &HeaderMap) -> Option<Code> {
     headers.get("grpc-status").map(|status| Code::from_bytes(status.as_bytes()))
 }
 
-fn end(call: &mut Option<Call>, status: Code) {
+fn end_call(call: &mut Option<Call>, status: Code) {
     if let Some(call) = call.take() {
         call.end(status.into());
     }
 }
 
 pin_project! {
-    /// The response future of `Observed`.
-    pub(in crate::grpc) struct Answering<F> {
+    /// The response future of `ObserveService`.
+    pub(in crate::grpc) struct ObservedFuture<F> {
         call: Option<Call>,
         #[pin]
         inner: F,
     }
 }
 
-impl<F, B, E> Future for Answering<F>
+impl<F, B, E> Future for ObservedFuture<F>
 where
     F: Future<Output = Result<Response<B>, E>>,
 {
-    type Output = Result<Response<Answer<B>>, E>;
+    type Output = Result<Response<ObservedBody<B>>, E>;
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.project();
@@ -85,26 +85,26 @@ where
             Some(call) => call.enter(|| this.inner.poll(context)),
             None => this.inner.poll(context),
         };
-        let answer = ready!(polled).inspect_err(|_| end(this.call, Code::Unknown))?;
+        let response = ready!(polled).inspect_err(|_| end_call(this.call, Code::Unknown))?;
         // An error without a body has its status in the headers. Other responses have it in the trailers.
-        if let Some(status) = status(answer.headers()) {
-            end(this.call, status);
+        if let Some(status) = grpc_status(response.headers()) {
+            end_call(this.call, status);
         }
         let call = this.call.take();
-        Poll::Ready(Ok(answer.map(|inner| Answer { call, inner })))
+        Poll::Ready(Ok(response.map(|inner| ObservedBody { call, inner })))
     }
 }
 
 pin_project! {
     /// A response body that records the end of the call when the body ends.
-    pub(in crate::grpc) struct Answer<B> {
+    pub(in crate::grpc) struct ObservedBody<B> {
         call: Option<Call>,
         #[pin]
         inner: B,
     }
 }
 
-impl<B: Body> Body for Answer<B> {
+impl<B: Body> Body for ObservedBody<B> {
     type Data = B::Data;
     type Error = B::Error;
 
@@ -121,11 +121,11 @@ impl<B: Body> Body for Answer<B> {
         let frame = ready!(polled);
         match &frame {
             Some(Ok(frame)) => {
-                if let Some(status) = frame.trailers_ref().and_then(status) {
-                    end(this.call, status);
+                if let Some(status) = frame.trailers_ref().and_then(grpc_status) {
+                    end_call(this.call, status);
                 }
             }
-            Some(Err(_)) | None => end(this.call, Code::Unknown),
+            Some(Err(_)) | None => end_call(this.call, Code::Unknown),
         }
         Poll::Ready(frame)
     }

@@ -15,8 +15,8 @@ use tonic::codegen::http::header::CONTENT_TYPE;
 use tonic::codegen::http::{Method, Request, Response, StatusCode, Version};
 use tower::{Layer, ServiceExt};
 
+use super::catch_panic::CatchPanic;
 use super::connect::{self, Codec};
-use super::contain::Contain;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::{methods, status};
 
@@ -39,16 +39,18 @@ enum Route {
     /// gRPC or gRPC-Web.
     Grpc,
     Connect(Codec),
-    Refused(StatusCode, &'static str),
+    Rejected(StatusCode, &'static str),
 }
 
 impl Protocols {
     fn route(self, request: &Request<Body>) -> Route {
-        let unsupported = |why| Route::Refused(StatusCode::UNSUPPORTED_MEDIA_TYPE, why);
+        let unsupported = |why| Route::Rejected(StatusCode::UNSUPPORTED_MEDIA_TYPE, why);
         let header = request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         // Reject a list of types, because a browser might use a type other than the first.
-        let media_type = header.filter(|list| !list.contains(',')).and_then(|it| it.split(';').next()).unwrap_or("");
-        let is_grpc = media_type.get(..connect::GRPC.len()).is_some_and(|it| it.eq_ignore_ascii_case(connect::GRPC));
+        let media_type =
+            header.filter(|list| !list.contains(',')).and_then(|text| text.split(';').next()).unwrap_or("");
+        let is_grpc =
+            media_type.get(..connect::GRPC.len()).is_some_and(|text| text.eq_ignore_ascii_case(connect::GRPC));
         if is_grpc && (self.web || request.version() == Version::HTTP_2) {
             Route::Grpc
         } else if !self.json {
@@ -56,11 +58,11 @@ impl Protocols {
         } else if is_grpc {
             unsupported(GRPC_NEEDS_HTTP2)
         } else if request.method() != Method::POST {
-            Route::Refused(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST)
-        } else if methods::at(request.uri().path()).kind.is_stream() {
+            Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST)
+        } else if methods::lookup(request.uri().path()).kind.is_stream() {
             unsupported(NOT_UNARY)
         } else {
-            Codec::of(media_type.trim()).map_or(unsupported(UNKNOWN_TYPE), Route::Connect)
+            Codec::from_media_type(media_type.trim()).map_or(unsupported(UNKNOWN_TYPE), Route::Connect)
         }
     }
 }
@@ -97,11 +99,11 @@ where
             Route::Grpc => return Either::Left(self.inner.call(request)),
             Route::Connect(codec) => {
                 // Turn a panic into a gRPC status here, so that it is translated like any other error.
-                let inner = Contain(self.inner.clone());
+                let inner = CatchPanic(self.inner.clone());
                 connect::call(request, codec, |request| inner.oneshot(request).boxed()).map(Ok).boxed()
             }
-            Route::Refused(http, why) => {
-                connect::refuse(request, http, status::unreadable(Code::Unimplemented, why)).map(Ok).boxed()
+            Route::Rejected(http, why) => {
+                connect::reject(request, http, status::unreadable_request(Code::Unimplemented, why)).map(Ok).boxed()
             }
         })
     }

@@ -12,20 +12,20 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use super::peer::network;
+use super::peer::client_network;
 use crate::engine::PlayerId;
 use crate::identity::Caller;
 
 /// Each limit has this many spare slots, plus a tenth of the limit.
-const SPARE: usize = 16;
+const SPARE_SLOTS: usize = 16;
 /// How many extra loopback connections a full dealer admits, so that an operator can still connect.
-const LOCAL: usize = 8;
+const LOOPBACK_SLOTS: usize = 8;
 /// How many ticks a connection may stay open beyond a limit without making a call.
-const PATIENCE: u64 = 3;
+const FIRST_CALL_TIMEOUT_TICKS: u64 = 3;
 
 /// Returns the highest connection limit that needs at most this many sockets, including spare slots.
 pub(crate) fn max_connections_for(sockets: u64) -> u64 {
-    sockets.saturating_sub(SPARE as u64).saturating_mul(10) / 11
+    sockets.saturating_sub(SPARE_SLOTS as u64).saturating_mul(10) / 11
 }
 
 /// The ID of a connection. Later connections have higher IDs.
@@ -41,11 +41,11 @@ pub(in crate::grpc) enum Owner {
 
 impl Owner {
     /// Returns the owner of a call. If authentication is off, callers have no names and are distinguished by address.
-    pub fn of(caller: Option<&Caller>, address: Option<IpAddr>) -> Owner {
+    pub fn identify(caller: Option<&Caller>, address: Option<IpAddr>) -> Owner {
         match caller {
             Some(Caller { player: Some(player), .. }) => Owner::Player(player.clone()),
             Some(Caller { name, .. }) if !name.is_empty() => Owner::Name(name.clone()),
-            _ => Owner::Address(network(address.unwrap_or(Ipv6Addr::UNSPECIFIED.into()))),
+            _ => Owner::Address(client_network(address.unwrap_or(Ipv6Addr::UNSPECIFIED.into()))),
         }
     }
 
@@ -95,7 +95,7 @@ struct Group {
     unowned: BTreeSet<Id>,
     by_owner: HashMap<Owner, BTreeSet<Id>>,
     owned: usize,
-    of_players: usize,
+    player_owned: usize,
 }
 
 impl Group {
@@ -104,7 +104,7 @@ impl Group {
     }
 
     fn has_no_spare_room(&self, limit: u32) -> bool {
-        self.len() >= limit as usize + limit as usize / 10 + SPARE
+        self.len() >= limit as usize + limit as usize / 10 + SPARE_SLOTS
     }
 
     fn insert(&mut self, id: Id, state: &State) {
@@ -114,7 +114,7 @@ impl Group {
         };
         self.by_owner.entry(owner.clone()).or_default().insert(id);
         self.owned += 1;
-        self.of_players += usize::from(owner.is_player());
+        self.player_owned += usize::from(owner.is_player());
     }
 
     fn remove(&mut self, id: Id, state: &State) {
@@ -126,20 +126,20 @@ impl Group {
             self.by_owner.remove(owner);
         }
         self.owned -= 1;
-        self.of_players -= usize::from(owner.is_player());
+        self.player_owned -= usize::from(owner.is_player());
     }
 
     /// Picks the connection to evict so that `newcomer` can have one more. It is always its owner's newest connection.
-    fn victim(&self, newcomer: &Owner) -> Option<Id> {
+    fn pick_victim(&self, newcomer: &Owner) -> Option<Id> {
         let own = self.by_owner.get(newcomer).map_or(0, BTreeSet::len);
-        let (players, others) = (self.of_players, self.owned - self.of_players);
-        let gives_way = |owner: &Owner, count: usize| match (newcomer.is_player(), owner.is_player()) {
+        let (players, others) = (self.player_owned, self.owned - self.player_owned);
+        let can_evict = |owner: &Owner, count: usize| match (newcomer.is_player(), owner.is_player()) {
             (false, true) if others < players => true,
             (true, false) if others <= players + 1 => false,
             (true, false) => count >= 2,
             _ => count >= own + 2,
         };
-        let candidates = self.by_owner.iter().filter(|(owner, ids)| gives_way(owner, ids.len()));
+        let candidates = self.by_owner.iter().filter(|(owner, ids)| can_evict(owner, ids.len()));
         candidates.filter_map(|(_, ids)| Some((ids.len(), *ids.last()?))).max().map(|(_, id)| id)
     }
 }
@@ -164,21 +164,21 @@ impl Admission {
     /// spare connection, so idle connections evict only each other.
     pub fn accept(&mut self, address: IpAddr) -> (Id, Option<Eviction>) {
         let Limits { total, per_address, .. } = self.limits;
-        let own = self.by_network.get(&network(address)).filter(|own| own.has_no_spare_room(per_address));
+        let own = self.by_network.get(&client_network(address)).filter(|own| own.has_no_spare_room(per_address));
         let crowded = own.map(|own| (own, Limit::Address(per_address))).or_else(|| {
             let groups = self.all.has_no_spare_room(total).then(|| self.by_network.values())?;
             let most = groups.max_by_key(|group| (group.unowned.len(), Reverse(group.unowned.first())))?;
             Some((most, Limit::Total(total)))
         });
         let victim = crowded.and_then(|(group, limit)| Some((*group.unowned.first()?, limit)));
-        let eviction = victim.map(|(id, limit)| self.drop_now(id, limit));
+        let eviction = victim.map(|(id, limit)| self.evict_now(id, limit));
         self.next += 1;
         self.insert(self.next, address, State::New(self.ticks));
         (self.next, eviction)
     }
 
     /// Records that the connection has made a health check.
-    pub fn probe(&mut self, id: Id) {
+    pub fn record_health_check(&mut self, id: Id) {
         if let Some((_, state @ State::New(_))) = self.connections.get_mut(&id) {
             *state = State::Probe;
         }
@@ -195,9 +195,9 @@ impl Admission {
             Some((_, State::Owned(first))) if first.is_player() && !owner.is_player() => None,
             _ => return Ok(None),
         };
-        self.set(id, State::Owned(owner));
+        self.set_state(id, State::Owned(owner));
         Ok(victim.map(|(id, limit)| {
-            self.set(id, State::Closing);
+            self.set_state(id, State::Closing);
             Eviction { id, limit, is_graceful: true }
         }))
     }
@@ -207,8 +207,8 @@ impl Admission {
         let Limits { total, per_address, per_player } = self.limits;
         let is_local =
             [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
-        let extra = if is_local && !owner.is_player() { LOCAL } else { 0 };
-        let group = self.by_network.get(&network(address)).unwrap_or(&self.all);
+        let extra = if is_local && !owner.is_player() { LOOPBACK_SLOTS } else { 0 };
+        let group = self.by_network.get(&client_network(address)).unwrap_or(&self.all);
         let is_address_full = group.owned >= per_address as usize;
         // Evict the player's oldest connection, which may be dead: a phone that switches networks does not close it.
         let own = self.all.by_owner.get(owner).filter(|ids| owner.is_player() && ids.len() >= per_player as usize);
@@ -220,7 +220,7 @@ impl Admission {
         // Check the address limit first, because an eviction at the same address makes room under both limits.
         let groups = [(group, per_address, Limit::Address(per_address)), (&self.all, total, Limit::Total(total))];
         for (group, most, limit) in groups.into_iter().filter(|(group, most, _)| group.owned >= *most as usize) {
-            match group.victim(owner) {
+            match group.pick_victim(owner) {
                 Some(victim) => return Ok(Some((victim, limit))),
                 None if group.owned < most as usize + extra => {}
                 None => return Err(limit),
@@ -236,13 +236,13 @@ impl Admission {
         let mut evictions = Vec::new();
         for id in self.all.unowned.clone() {
             let Some((address, State::New(since))) = self.connections.get(&id) else { continue };
-            if self.ticks < since + PATIENCE {
+            if self.ticks < since + FIRST_CALL_TIMEOUT_TICKS {
                 break;
             }
-            if self.by_network.get(&network(*address)).is_some_and(|group| group.len() > per_address as usize) {
-                evictions.push(self.drop_now(id, Limit::Address(per_address)));
+            if self.by_network.get(&client_network(*address)).is_some_and(|group| group.len() > per_address as usize) {
+                evictions.push(self.evict_now(id, Limit::Address(per_address)));
             } else if self.all.len() > total as usize {
-                evictions.push(self.drop_now(id, Limit::Total(total)));
+                evictions.push(self.evict_now(id, Limit::Total(total)));
             }
         }
         evictions
@@ -252,27 +252,27 @@ impl Admission {
     pub fn remove(&mut self, id: Id) -> Option<IpAddr> {
         let (address, state) = self.connections.remove(&id)?;
         self.all.remove(id, &state);
-        let group = self.by_network.get_mut(&network(address))?;
+        let group = self.by_network.get_mut(&client_network(address))?;
         group.remove(id, &state);
         if group.len() == 0 {
-            self.by_network.remove(&network(address));
+            self.by_network.remove(&client_network(address));
         }
         Some(address)
     }
 
     fn insert(&mut self, id: Id, address: IpAddr, state: State) {
         self.all.insert(id, &state);
-        self.by_network.entry(network(address)).or_default().insert(id, &state);
+        self.by_network.entry(client_network(address)).or_default().insert(id, &state);
         self.connections.insert(id, (address, state));
     }
 
-    fn set(&mut self, id: Id, state: State) {
+    fn set_state(&mut self, id: Id, state: State) {
         if let Some(address) = self.remove(id) {
             self.insert(id, address, state);
         }
     }
 
-    fn drop_now(&mut self, id: Id, limit: Limit) -> Eviction {
+    fn evict_now(&mut self, id: Id, limit: Limit) -> Eviction {
         self.remove(id);
         Eviction { id, limit, is_graceful: false }
     }
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn who_gives_way() {
+    fn new_connection_at_limit_evicts_fairly_or_is_rejected() {
         let (total, address, player) = (Limit::Total(6), Limit::Address(4), Limit::Player(3));
         let rows = [
             ("a1 a1", "a1", Ok(None)),
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_that_a_platform_shares_does_not_count_for_a_player() {
+    fn connection_shared_with_platform_skips_player_limit() {
         let mut admission = Admission::new(LIMITS);
         for _ in 0..4 {
             let (id, admitted) = connect(&mut admission, "a1");
@@ -330,10 +330,10 @@ mod tests {
     }
 
     #[test]
-    fn silent_connections_are_bounded_and_push_out_only_each_other() {
+    fn idle_connections_are_bounded_and_evict_only_each_other() {
         let mut admission = Admission::new(LIMITS);
         let (probe, _) = admission.accept(IpAddr::from([10, 0, 1, 1]));
-        admission.probe(probe);
+        admission.record_health_check(probe);
         let (slow, _) = admission.accept(IpAddr::from([10, 0, 1, 2]));
         for number in 0..200 {
             let (_, eviction) = admission.accept(IpAddr::from([10, 0, 0, number % 3]));
@@ -341,7 +341,7 @@ mod tests {
             assert!(max_connections_for(admission.all.len() as u64) <= u64::from(LIMITS.total));
         }
         assert_eq!(admission.admit(slow, Owner::Name("lobby".to_owned())), Ok(None));
-        (0..PATIENCE).for_each(|_| _ = admission.tick());
+        (0..FIRST_CALL_TIMEOUT_TICKS).for_each(|_| _ = admission.tick());
         assert_eq!(admission.all.len(), LIMITS.total as usize);
         assert!(admission.connections.contains_key(&probe));
         (0..=admission.next).for_each(|id| _ = admission.remove(id));

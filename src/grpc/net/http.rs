@@ -17,7 +17,7 @@ use tower::ServiceExt;
 use tower::util::BoxCloneSyncService;
 
 use super::memory::MAX_CALLS;
-use super::peer::{Closing, Peer};
+use super::peer::{CloseSignal, Peer};
 use super::socket::Connection;
 
 /// How often an idle client is pinged.
@@ -25,7 +25,7 @@ const PING_INTERVAL: Duration = Duration::from_secs(30);
 /// How long a client has to respond to a ping before its connection is closed.
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a closing connection may take to finish its last calls. Exports can take a long time.
-const LAST_CALLS: Duration = Duration::from_hours(1);
+const DRAIN_TIMEOUT: Duration = Duration::from_hours(1);
 /// The maximum size of a request's headers, as HTTP/2 counts it. Other gRPC implementations use the same limit.
 const MAX_HEADER_BYTES: u32 = 8 * 1024;
 /// The maximum header size for pages and for HTTP/1.1. A browser sends the cookies of every application on a host.
@@ -70,7 +70,7 @@ impl Transport {
     /// Serves a connection until the client closes it. If `end` completes first, the client is told to reconnect,
     /// streams are ended, and the connection closes as soon as its calls have finished.
     pub(super) async fn serve(&self, connection: Connection, mut peer: Peer, end: impl Future<Output = ()>) {
-        let (is_closing, closing) = Closing::new();
+        let (is_closing, closing) = CloseSignal::new();
         peer.closing = closing;
         let is_silent = Arc::clone(&connection.is_silent);
         let service = service_fn(|request: Request<hyper::body::Incoming>| {
@@ -86,7 +86,7 @@ impl Transport {
                 serving.as_mut().graceful_shutdown();
                 is_silent.store(true, Ordering::Relaxed);
                 is_closing.send_replace(true);
-                let Ok(ended) = timeout(LAST_CALLS, serving).await else { return };
+                let Ok(ended) = timeout(DRAIN_TIMEOUT, serving).await else { return };
                 ended
             }
         };

@@ -18,15 +18,15 @@ use super::admission::{Limit, Limits};
 use super::http::Transport;
 use super::memory::Budget;
 use super::peer::Peer;
-use super::socket::{Closed, Connection, Failures, Socket};
-use super::ticket::{Ticket, Tickets};
+use super::socket::{CloseCounts, Connection, Failures, Socket};
+use super::ticket::{Ticket, TicketIssuer};
 use super::tls::Tls;
 use crate::telemetry::{Fault, count_closed};
 use crate::world::panics::contain;
 
 /// How long calls in progress may continue after the stop signal, or after their connection is evicted. This is longer
 /// than a command can wait for the database, but bounded so that an unresponsive client cannot delay shutdown.
-const GRACE: Duration = Duration::from_secs(8);
+const GRACE_PERIOD: Duration = Duration::from_secs(8);
 /// How often connection problems are logged, with a count.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 /// How long to wait after an accept error such as too many open files, which would recur on an immediate retry.
@@ -63,7 +63,7 @@ pub(in crate::grpc) async fn serve(
     drop(listener);
     drop(stopping);
     // Connections that are still open after the grace period are dropped.
-    let _ = timeout(GRACE, acceptor.finish()).await;
+    let _ = timeout(GRACE_PERIOD, acceptor.wait_for_connections()).await;
 }
 
 /// The state shared by all connections.
@@ -71,14 +71,14 @@ struct Shared {
     transport: Transport,
     tls: Option<Tls>,
     total_unread: Arc<AtomicUsize>,
-    closed: Arc<Closed>,
+    closed: Arc<CloseCounts>,
 }
 
 impl Shared {
     /// Reloads the TLS files when they change, for as long as the service runs.
     async fn reload_tls(&self) {
         match &self.tls {
-            Some(tls) => tls.follow_files().await,
+            Some(tls) => tls.watch_files().await,
             None => pending().await,
         }
     }
@@ -108,7 +108,7 @@ impl Shared {
 
 struct Acceptor {
     shared: Arc<Shared>,
-    tickets: Tickets,
+    tickets: TicketIssuer,
     max_age: Option<Duration>,
     connections: JoinSet<()>,
     /// Closes when the service stops.
@@ -124,7 +124,7 @@ impl Acceptor {
     fn new(shared: Arc<Shared>, limits: &ConnectionLimits, stopped: watch::Receiver<()>) -> Acceptor {
         Acceptor {
             shared,
-            tickets: Tickets::new(limits.counts),
+            tickets: TicketIssuer::new(limits.counts),
             max_age: limits.max_age,
             connections: JoinSet::new(),
             stopped,
@@ -145,7 +145,7 @@ impl Acceptor {
                     continue;
                 }
                 _ = log_timer.tick() => {
-                    self.log();
+                    self.log_failures();
                     continue;
                 }
             };
@@ -162,29 +162,29 @@ impl Acceptor {
     }
 
     /// Waits until the last connection is closed.
-    async fn finish(mut self) {
+    async fn wait_for_connections(mut self) {
         while self.connections.join_next().await.is_some() {}
-        self.log();
+        self.log_failures();
     }
 
     /// Spawns a task that serves the connection.
     fn accept(&mut self, socket: TcpStream, address: IpAddr) {
         while self.connections.try_join_next().is_some() {}
         let ticket = Arc::new(self.tickets.issue(address));
-        let (shared, mut stopped, age) = (Arc::clone(&self.shared), self.stopped.clone(), self.next_age());
+        let (shared, mut stopped, age) = (Arc::clone(&self.shared), self.stopped.clone(), self.next_max_age());
         self.connections.spawn(async move {
             let end = async {
                 tokio::select! {
                     // Nothing is ever sent, so `changed` returns only when the sender is dropped.
                     _ = stopped.changed() => {}
-                    () = after(age) => {}
-                    () = ticket.evicted(true) => {}
+                    () = sleep_or_wait_forever(age) => {}
+                    () = ticket.wait_for_eviction(true) => {}
                 }
             };
             tokio::select! {
                 _ = contain(shared.serve(socket, address, Arc::clone(&ticket), end)) => {}
-                () = ticket.evicted(true).then(|()| sleep(GRACE)) => {}
-                () = ticket.evicted(false) => {}
+                () = ticket.wait_for_eviction(true).then(|()| sleep(GRACE_PERIOD)) => {}
+                () = ticket.wait_for_eviction(false) => {}
             }
             ticket.release();
         });
@@ -192,7 +192,7 @@ impl Acceptor {
 
     /// Returns the age at which the next connection closes, between 80% and 100% of the maximum. This keeps clients
     /// that connected together from reconnecting together.
-    fn next_age(&mut self) -> Option<Duration> {
+    fn next_max_age(&mut self) -> Option<Duration> {
         // Multiples of the golden ratio are evenly distributed for any number of connections.
         self.spread = self.spread.wrapping_add(0x9e37_79b9);
         let part = 1.0 - f64::from(self.spread) / f64::from(u32::MAX) / 5.0;
@@ -200,7 +200,7 @@ impl Acceptor {
     }
 
     /// Logs and counts the connections that failed or were closed since the last call.
-    fn log(&self) {
+    fn log_failures(&self) {
         for (limit, count) in self.tickets.take_closed() {
             let (fault, limit, which) = match limit {
                 Limit::Total(limit) => (Fault::Limit, limit, "the limit were closed (--max-connections)"),
@@ -232,7 +232,7 @@ impl Acceptor {
     }
 }
 
-async fn after(age: Option<Duration>) {
+async fn sleep_or_wait_forever(age: Option<Duration>) {
     match age {
         Some(age) => sleep(age).await,
         None => pending().await,

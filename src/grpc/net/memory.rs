@@ -25,9 +25,9 @@ const MAX_STREAMS: usize = 100;
 const MAX_LONG_STREAMS: usize = 4;
 
 /// The maximum buffer size of a large response. A page is cut off before it reaches this size.
-pub(in crate::grpc) const LONG_ANSWER_BYTES: usize = 2 * 1024 * 1024;
+pub(in crate::grpc) const LARGE_RESPONSE_BYTES: usize = 2 * 1024 * 1024;
 /// The maximum buffer size of any other response. The largest is the proof of a whole deck.
-const SHORT_ANSWER_BYTES: usize = 32 * 1024;
+const SMALL_RESPONSE_BYTES: usize = 32 * 1024;
 /// The maximum memory used by a request's parsed headers.
 const HEADERS_BYTES: usize = 64 * 1024;
 /// The limit on the total size of a connection's incomplete requests. Beyond it, only short requests are accepted.
@@ -45,8 +45,8 @@ const WASTED_CALL_BYTES: usize = 6 * 1024;
 /// The maximum memory that the calls of one connection can hold, in bytes (30 MiB). It covers unread responses and
 /// requests in progress. JSON responses are larger, and count with their real size towards the total of all
 /// connections.
-pub const MAX_CONNECTION_BYTES: usize = (MAX_LISTS + MAX_LONG_STREAMS) * LONG_ANSWER_BYTES
-    + MAX_CALLS as usize * (SHORT_ANSWER_BYTES + HEADERS_BYTES + SHORT_REQUEST_BYTES)
+pub const MAX_CONNECTION_BYTES: usize = (MAX_LISTS + MAX_LONG_STREAMS) * LARGE_RESPONSE_BYTES
+    + MAX_CALLS as usize * (SMALL_RESPONSE_BYTES + HEADERS_BYTES + SHORT_REQUEST_BYTES)
     + PARTIAL_REQUESTS_BYTES;
 
 /// If the unread responses of all connections exceed this many bytes, clients get less time to read them.
@@ -87,21 +87,21 @@ async fn acquire_all(limits: &[Arc<Semaphore>]) -> Permit {
     Some(permits.into())
 }
 
-/// A guard for a call in progress. Dropping it before [`Cancellable::answered`] means that the client cancelled.
-pub(in crate::grpc) struct Cancellable(Option<Arc<Budget>>);
+/// A guard for a call in progress. Dropping it before [`CancelGuard::mark_completed`] means that the client cancelled.
+pub(in crate::grpc) struct CancelGuard(Option<Arc<Budget>>);
 
-impl Cancellable {
-    pub fn new(budget: &Arc<Budget>) -> Cancellable {
-        Cancellable(Some(Arc::clone(budget)))
+impl CancelGuard {
+    pub fn new(budget: &Arc<Budget>) -> CancelGuard {
+        CancelGuard(Some(Arc::clone(budget)))
     }
 
     /// Marks the call as completed, so that it does not count as cancelled.
-    pub fn answered(mut self) {
+    pub fn mark_completed(mut self) {
         self.0 = None;
     }
 }
 
-impl Drop for Cancellable {
+impl Drop for CancelGuard {
     fn drop(&mut self) {
         if let Some(budget) = &self.0 {
             budget.add_wasted();
@@ -133,12 +133,12 @@ impl Budget {
     /// If the call is a stream, and the connection has reached its limit on streams.
     pub async fn begin_call(&self, kind: Kind) -> Result<Permit, TooManyStreams> {
         let (streams, limit) = match kind {
-            Kind::Figures => return Ok(acquire_all(&self.lists).await),
+            Kind::SlowReport => return Ok(acquire_all(&self.lists).await),
             Kind::List => return Ok(acquire_all(&self.lists[1..]).await),
             Kind::Lobby => return Ok(acquire_all(&self.lists[2..]).await),
             Kind::Watch => (&self.streams, MAX_STREAMS),
             Kind::Export | Kind::Reflection => (&self.long_streams, MAX_LONG_STREAMS),
-            Kind::Unary | Kind::Read | Kind::Report | Kind::Health | Kind::HealthWatch => return Ok(None),
+            Kind::Unary | Kind::Read | Kind::ReportStream | Kind::Health | Kind::HealthWatch => return Ok(None),
         };
         let permit = Arc::clone(streams).try_acquire_owned().map_err(|_| TooManyStreams(limit))?;
         Ok(Some(Arc::from([permit])))
@@ -169,7 +169,7 @@ impl Budget {
         let period = self.period.load(Ordering::Relaxed) % 2;
         self.unread[period].fetch_add(bytes.len(), Ordering::Relaxed);
         self.total_unread.fetch_add(bytes.len(), Ordering::Relaxed);
-        Bytes::from_owner(Unread { bytes, budget: Arc::clone(self), period, _permit: permit })
+        Bytes::from_owner(UnreadBytes { bytes, budget: Arc::clone(self), period, _permit: permit })
     }
 
     /// Starts a new period. Returns `false` if a response has stayed unread for the whole previous period.
@@ -185,20 +185,20 @@ impl Budget {
 }
 
 /// Unread response bytes. The transport drops them once they are written to the socket or the call is cancelled.
-struct Unread {
+struct UnreadBytes {
     bytes: Bytes,
     budget: Arc<Budget>,
     period: usize,
     _permit: Permit,
 }
 
-impl AsRef<[u8]> for Unread {
+impl AsRef<[u8]> for UnreadBytes {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
 }
 
-impl Drop for Unread {
+impl Drop for UnreadBytes {
     fn drop(&mut self) {
         self.budget.unread[self.period].fetch_sub(self.bytes.len(), Ordering::Relaxed);
         self.budget.total_unread.fetch_sub(self.bytes.len(), Ordering::Relaxed);

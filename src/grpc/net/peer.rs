@@ -19,7 +19,7 @@ pub(in crate::grpc) struct Peer {
     /// The remote address, which may be that of a proxy.
     pub address: Option<IpAddr>,
     /// Signals that the connection is closing.
-    pub closing: Closing,
+    pub closing: CloseSignal,
     /// Whether the client has sent nothing since the connection began to close, at which point HTTP/2 pings it. `None`
     /// for HTTP/1.1.
     pub is_silent: Option<Arc<AtomicBool>>,
@@ -30,12 +30,12 @@ pub(in crate::grpc) struct Peer {
 impl Peer {
     /// Whether the dealer closed the connection while the client was still responsive.
     pub fn is_closed_by_dealer(&self) -> bool {
-        *self.closing.0.borrow() && !self.is_silent.as_ref().is_some_and(|it| it.load(Ordering::Relaxed))
+        *self.closing.0.borrow() && !self.is_silent.as_ref().is_some_and(|flag| flag.load(Ordering::Relaxed))
     }
 }
 
 /// Returns the host or home network of an address. IPv6 is truncated to /64, since one client has 2^64 addresses.
-pub(in crate::grpc) fn network(address: IpAddr) -> IpAddr {
+pub(in crate::grpc) fn client_network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
         address @ IpAddr::V4(_) => address,
@@ -44,17 +44,17 @@ pub(in crate::grpc) fn network(address: IpAddr) -> IpAddr {
 
 /// Notifies a connection's endless streams that it is closing. They would otherwise keep it open.
 #[derive(Clone, Debug)]
-pub(in crate::grpc) struct Closing(watch::Receiver<bool>);
+pub(in crate::grpc) struct CloseSignal(watch::Receiver<bool>);
 
-impl Closing {
+impl CloseSignal {
     /// Creates the signal and its sender, which sends `true` when the connection begins to close.
-    pub fn new() -> (watch::Sender<bool>, Closing) {
+    pub fn new() -> (watch::Sender<bool>, CloseSignal) {
         let (sender, receiver) = watch::channel(false);
-        (sender, Closing(receiver))
+        (sender, CloseSignal(receiver))
     }
 
     /// Waits until the connection begins to close.
-    pub async fn begun(mut self) {
+    pub async fn wait(mut self) {
         if self.0.wait_for(|&is_closing| is_closing).await.is_err() {
             // The connection is already gone, so there is no client to notify.
             std::future::pending::<()>().await;
@@ -62,9 +62,9 @@ impl Closing {
     }
 }
 
-impl Default for Closing {
+impl Default for CloseSignal {
     /// Returns a signal that never fires.
-    fn default() -> Closing {
-        Closing::new().1
+    fn default() -> CloseSignal {
+        CloseSignal::new().1
     }
 }

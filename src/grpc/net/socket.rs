@@ -32,7 +32,7 @@ const READ_RATE: u64 = 8 * 1024 * 1024;
 const READ_BURST: Duration = Duration::from_millis(50);
 
 /// Limits how fast a client can send.
-struct ReadLimit {
+struct ReadThrottle {
     clock: Stopwatch,
     /// When all bytes received so far would have arrived at the maximum rate, measured on `clock`.
     until: Duration,
@@ -40,9 +40,9 @@ struct ReadLimit {
     pause: Option<Pin<Box<Sleep>>>,
 }
 
-impl ReadLimit {
-    fn new() -> ReadLimit {
-        ReadLimit { clock: Stopwatch::start(), until: Duration::ZERO, pause: None }
+impl ReadThrottle {
+    fn new() -> ReadThrottle {
+        ReadThrottle { clock: Stopwatch::start(), until: Duration::ZERO, pause: None }
     }
 
     fn poll_pause(&mut self, cx: &mut Context<'_>) -> Poll<()> {
@@ -65,7 +65,7 @@ impl ReadLimit {
 
 /// The number of connections closed for each reason since the counts were last logged.
 #[derive(Default)]
-pub(in crate::grpc) struct Closed {
+pub(in crate::grpc) struct CloseCounts {
     /// The TLS handshake failed.
     pub no_tls: Failures,
     /// The client did not send the HTTP/2 preface in time.
@@ -99,7 +99,7 @@ pub(super) type Socket = Box<dyn Stream>;
 pub(super) struct Connection {
     stream: Socket,
     budget: Arc<Budget>,
-    closed: Arc<Closed>,
+    closed: Arc<CloseCounts>,
     /// The number of preface bytes that have not arrived yet.
     missing_preface: usize,
     every_second: Interval,
@@ -109,14 +109,14 @@ pub(super) struct Connection {
     blocked: u32,
     /// Whether the write side has been shut down.
     is_shut_down: bool,
-    limit: ReadLimit,
+    limit: ReadThrottle,
     /// Set by the transport when the connection begins to close, and cleared when anything arrives from the client.
     pub is_silent: Arc<AtomicBool>,
 }
 
 impl Connection {
     /// Wraps a socket. Must be called within a Tokio runtime.
-    pub fn new(stream: Socket, budget: Arc<Budget>, closed: Arc<Closed>) -> Connection {
+    pub fn new(stream: Socket, budget: Arc<Budget>, closed: Arc<CloseCounts>) -> Connection {
         let mut every_second = interval(Duration::from_secs(1));
         every_second.set_missed_tick_behavior(MissedTickBehavior::Delay);
         Connection {
@@ -128,13 +128,13 @@ impl Connection {
             seconds: 0,
             blocked: 0,
             is_shut_down: false,
-            limit: ReadLimit::new(),
+            limit: ReadThrottle::new(),
             is_silent: Arc::default(),
         }
     }
 
     /// Returns an error if the client has stalled. The timer wakes the transport, whose next read or write calls this.
-    fn check(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
+    fn check_stalled(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         while self.every_second.poll_tick(cx).is_ready() {
             self.seconds += 1;
             if self.missing_preface > 0 {
@@ -162,7 +162,7 @@ impl Connection {
         cx: &mut Context<'_>,
         write: impl FnOnce(Pin<&mut Socket>, &mut Context<'_>) -> Poll<io::Result<usize>>,
     ) -> Poll<io::Result<usize>> {
-        self.check(cx)?;
+        self.check_stalled(cx)?;
         let written = write(Pin::new(&mut self.stream), cx);
         self.blocked = if written.is_pending() { self.blocked.max(1) } else { 0 };
         written
@@ -171,7 +171,7 @@ impl Connection {
 
 impl AsyncRead for Connection {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        self.check(cx)?;
+        self.check_stalled(cx)?;
         ready!(self.limit.poll_pause(cx));
         let before = buffer.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(cx, buffer);
@@ -238,8 +238,8 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn who_sends_too_much_must_pause() {
-        let mut limit = ReadLimit::new();
+    async fn reads_pause_when_client_exceeds_rate() {
+        let mut limit = ReadThrottle::new();
         limit.add(64 * 1024);
         assert!(limit.pause.is_none(), "a long request is normal");
         (0..20).for_each(|_| limit.add(64 * 1024));

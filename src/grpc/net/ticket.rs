@@ -14,7 +14,7 @@ use crate::identity::Caller;
 
 /// Issues a ticket to each connection.
 #[derive(Clone)]
-pub(super) struct Tickets(Arc<Mutex<Shared>>);
+pub(super) struct TicketIssuer(Arc<Mutex<Shared>>);
 
 struct Shared {
     admission: Admission,
@@ -33,10 +33,10 @@ impl Shared {
     }
 }
 
-impl Tickets {
-    pub fn new(limits: Limits) -> Tickets {
+impl TicketIssuer {
+    pub fn new(limits: Limits) -> TicketIssuer {
         let shared = Shared { admission: Admission::new(limits), evictions: HashMap::new(), closed: BTreeMap::new() };
-        Tickets(Arc::new(Mutex::new(shared)))
+        TicketIssuer(Arc::new(Mutex::new(shared)))
     }
 
     /// Registers a new connection, and returns its ticket.
@@ -65,7 +65,7 @@ impl Tickets {
 
 /// A connection's handle to its admission state, shared with its calls.
 pub(in crate::grpc) struct Ticket {
-    tickets: Tickets,
+    tickets: TicketIssuer,
     id: Id,
     address: IpAddr,
     eviction: watch::Receiver<Option<Eviction>>,
@@ -93,7 +93,7 @@ impl Ticket {
         let is_admitted = if is_player { &self.admits_players } else { &self.admits_others };
         if !is_admitted.load(Ordering::Relaxed) {
             let mut shared = self.tickets.0.lock();
-            let victim = shared.admission.admit(self.id, Owner::of(caller, Some(self.address)))?;
+            let victim = shared.admission.admit(self.id, Owner::identify(caller, Some(self.address)))?;
             shared.evict(victim);
             is_admitted.store(true, Ordering::Relaxed);
         }
@@ -101,8 +101,8 @@ impl Ticket {
     }
 
     /// Records a health check on this connection.
-    pub fn probe(&self) {
-        self.tickets.0.lock().admission.probe(self.id);
+    pub fn record_health_check(&self) {
+        self.tickets.0.lock().admission.record_health_check(self.id);
     }
 
     /// Returns the limit that caused the connection's eviction, if it has been evicted.
@@ -111,8 +111,8 @@ impl Ticket {
     }
 
     /// Waits until the connection is evicted, either gracefully or immediately, as `is_graceful` selects.
-    pub(super) async fn evicted(&self, is_graceful: bool) {
-        let is_due = |eviction: &Option<Eviction>| eviction.is_some_and(|it| it.is_graceful == is_graceful);
+    pub(super) async fn wait_for_eviction(&self, is_graceful: bool) {
+        let is_due = |eviction: &Option<Eviction>| eviction.is_some_and(|pending| pending.is_graceful == is_graceful);
         // `wait_for` cannot fail, because the sender lives as long as the ticket.
         _ = self.eviction.clone().wait_for(is_due).await;
     }

@@ -4,44 +4,47 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::pieces::page;
+use super::chunks::size_limited_page;
 use super::reconcile;
 use crate::dealer::{Dealer, DeckRequest, RequestContext};
 use crate::grpc::access;
-use crate::grpc::convert::{self, All};
+use crate::grpc::convert::{self, ValidateAll};
 use crate::identity::Role;
 use crate::pb;
 use crate::pb::audit_service_server::AuditService;
 
-pub(super) struct Auditing(pub Arc<Dealer>);
+pub(super) struct AuditApi(pub Arc<Dealer>);
 
 #[tonic::async_trait]
-impl AuditService for Auditing {
+impl AuditService for AuditApi {
     async fn open_deck(&self, request: Request<pb::OpenDeckRequest>) -> Result<Response<pb::OpenDeckResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, hand, auditor, reason) = (
             requester.context(&request.request_id),
             convert::hand_id(&request.hand_id),
-            convert::name("opened_by", &request.opened_by),
-            convert::reason(&request.reason),
+            convert::parse_staff_name("opened_by", &request.opened_by),
+            convert::parse_reason(&request.reason),
         )
             .all()?;
         let (table, number) = self.0.locate(hand).await?;
         let context = RequestContext { hand: Some(hand), ..context };
         let deck = DeckRequest { auditor, reason, quiet: request.quiet, context };
-        Ok(Response::new(convert::opened_deck(&self.0.open_deck_for(table, number, deck).await?)))
+        Ok(Response::new(convert::opened_deck(&self.0.open_deck_with(table, number, deck).await?)))
     }
 
     async fn list_deck_openings(
         &self,
         request: Request<pb::ListDeckOpeningsRequest>,
     ) -> Result<Response<pb::ListDeckOpeningsResponse>, Status> {
-        let (_, request) = access::open(request)?;
-        let (filter, size, before) =
-            (convert::opening_filter(&request), convert::page_size(request.page_size), convert::opening_page(&request))
-                .all()?;
+        let (_, request) = access::authorise(request)?;
+        let (filter, size, before) = (
+            convert::parse_opening_filter(&request),
+            convert::page_size(request.page_size),
+            convert::decode_opening_token(&request),
+        )
+            .all()?;
         let request = &request;
-        page(size, |size| async move {
+        size_limited_page(size, |size| async move {
             Ok(convert::deck_openings(request, self.0.deck_openings(filter, before, size).await?))
         })
         .await
@@ -51,11 +54,11 @@ impl AuditService for Auditing {
         &self,
         request: Request<pb::GetHandRecordsRequest>,
     ) -> Result<Response<pb::GetHandRecordsResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let (hand, size, skip) = (
             convert::hand_id(&request.hand_id),
             convert::page_size(request.page_size),
-            convert::record_page(&request.page_token),
+            convert::decode_record_token(&request.page_token),
         )
             .all()?;
         Ok(Response::new(convert::hand_records(self.0.hand_records(hand, skip, size).await?)))
@@ -65,27 +68,27 @@ impl AuditService for Auditing {
         &self,
         request: Request<pb::ListTableChangesRequest>,
     ) -> Result<Response<pb::ListTableChangesResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (table, size, from) = (
             convert::table_id(&request.table_id),
             convert::page_size(request.page_size),
-            convert::change_page(&request.page_token),
+            convert::decode_change_token(&request.page_token),
         )
             .all()?;
         let is_auditor = requester.caller.is(Role::Auditor);
-        page(size, |size| async move {
+        size_limited_page(size, |size| async move {
             Ok(convert::table_changes(table, &self.0.table_changes(table, from, size).await?, is_auditor))
         })
         .await
     }
 
-    type ReconcileStream = reconcile::Answers;
+    type ReconcileStream = reconcile::ResponseStream;
 
     async fn reconcile(
         &self,
         request: Request<pb::ReconcileRequest>,
     ) -> Result<Response<Self::ReconcileStream>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         Ok(Response::new(reconcile::start(Arc::clone(&self.0), &request)?))
     }
 }

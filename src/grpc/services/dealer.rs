@@ -7,16 +7,16 @@ use tonic::{Request, Response, Status};
 use crate::dealer::{Dealer, RequestContext, TableRequest};
 use crate::engine::Viewer;
 use crate::grpc::access;
-use crate::grpc::convert::{self, All};
+use crate::grpc::convert::{self, ValidateAll};
 use crate::pb;
 use crate::pb::dealer_service_server::DealerService;
 
-pub(super) struct Dealing(pub Arc<Dealer>);
+pub(super) struct DealerApi(pub Arc<Dealer>);
 
 #[tonic::async_trait]
-impl DealerService for Dealing {
+impl DealerService for DealerApi {
     async fn deal(&self, request: Request<pb::DealRequest>) -> Result<Response<pb::DealResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, table, hand) = (
             requester.context(&request.request_id),
             convert::table_id(&request.table_id),
@@ -29,13 +29,13 @@ impl DealerService for Dealing {
     }
 
     async fn act(&self, request: Request<pb::ActRequest>) -> Result<Response<pb::ActResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, id, player, action, seq, viewer) = (
             requester.context(&request.request_id),
             convert::hand_id(&request.hand_id),
             convert::player_id("player_id", &request.player_id),
-            convert::action(request.action),
-            convert::seq(request.expected_seq),
+            convert::parse_action(request.action),
+            convert::parse_expected_seq(request.expected_seq),
             convert::viewer(&request.as_player),
         )
             .all()?;
@@ -47,7 +47,7 @@ impl DealerService for Dealing {
     }
 
     async fn settle(&self, request: Request<pb::SettleRequest>) -> Result<Response<pb::SettleResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, id) = (requester.context(&request.request_id), convert::hand_id(&request.hand_id)).all()?;
         let (table, hand) = self.0.locate(id).await?;
         let context = RequestContext { hand: Some(id), ..context };
@@ -56,11 +56,11 @@ impl DealerService for Dealing {
     }
 
     async fn void_hand(&self, request: Request<pb::VoidHandRequest>) -> Result<Response<pb::VoidHandResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, id, reason) = (
             requester.context(&request.request_id),
             convert::hand_id(&request.hand_id),
-            convert::reason(&request.reason),
+            convert::parse_reason(&request.reason),
         )
             .all()?;
         let (table, hand) = self.0.locate(id).await?;
@@ -70,7 +70,7 @@ impl DealerService for Dealing {
     }
 
     async fn get_hand(&self, request: Request<pb::GetHandRequest>) -> Result<Response<pb::GetHandResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
         let hand = self.0.hand(hand, &viewer).await?;
         Ok(Response::new(pb::GetHandResponse { hand: Some(convert::hand(&hand)) }))

@@ -7,19 +7,19 @@ use tonic::{Request, Response, Status};
 use crate::dealer::{Dealer, RequestContext, TableRequest, to_the_end};
 use crate::engine::{TableCommand, Viewer};
 use crate::grpc::access;
-use crate::grpc::convert::{self, All};
+use crate::grpc::convert::{self, ValidateAll};
 use crate::pb;
 use crate::pb::fairness_service_server::FairnessService;
 
-pub(super) struct Fairness(pub Arc<Dealer>);
+pub(super) struct FairnessApi(pub Arc<Dealer>);
 
 #[tonic::async_trait]
-impl FairnessService for Fairness {
+impl FairnessService for FairnessApi {
     async fn get_card_proofs(
         &self,
         request: Request<pb::GetCardProofsRequest>,
     ) -> Result<Response<pb::GetCardProofsResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
         let proofs = self.0.card_proofs(hand, &viewer).await?;
         Ok(Response::new(convert::card_proofs(&proofs)))
@@ -29,12 +29,12 @@ impl FairnessService for Fairness {
         &self,
         request: Request<pb::SetCardKeyRequest>,
     ) -> Result<Response<pb::SetCardKeyResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, table, player, card_key) = (
             requester.context(&request.request_id),
             convert::table_id(&request.table_id),
             convert::seated_player(&request.player_id),
-            convert::card_key(&request.card_key),
+            convert::parse_card_key(&request.card_key),
         )
             .all()?;
         let dealer = Arc::clone(&self.0);
@@ -47,12 +47,12 @@ impl FairnessService for Fairness {
         &self,
         request: Request<pb::PledgeCutRequest>,
     ) -> Result<Response<pb::PledgeCutResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, table, player, pledge) = (
             requester.context(&request.request_id),
             convert::table_id(&request.table_id),
             convert::seated_player(&request.player_id),
-            convert::pledge("pledge", &request.pledge),
+            convert::parse_pledge("pledge", &request.pledge),
         )
             .all()?;
         let dealer = Arc::clone(&self.0);
@@ -62,13 +62,15 @@ impl FairnessService for Fairness {
     }
 
     async fn cut(&self, request: Request<pb::CutRequest>) -> Result<Response<pb::CutResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, id, player, cut, next_pledge) = (
             requester.context(&request.request_id),
             convert::hand_id(&request.hand_id),
             convert::player_id("player_id", &request.player_id),
-            convert::cut(&request.cut),
-            (!request.next_pledge.is_empty()).then(|| convert::pledge("next_pledge", &request.next_pledge)).transpose(),
+            convert::parse_cut(&request.cut),
+            (!request.next_pledge.is_empty())
+                .then(|| convert::parse_pledge("next_pledge", &request.next_pledge))
+                .transpose(),
         )
             .all()?;
         let (table, hand) = self.0.locate(id).await?;

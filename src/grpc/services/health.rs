@@ -20,7 +20,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of consecutive failures after which the services are reported as not serving. A single failure may just
 /// be a lost connection.
-const FAILURES: u32 = 3;
+const FAILURE_THRESHOLD: u32 = 3;
 
 const PROCESS: &str = "";
 const SERVICES: [&str; 11] = [
@@ -45,19 +45,19 @@ pub(in crate::grpc) async fn report_until(
     writable: Option<Arc<dyn Writable>>,
 ) {
     reporter.set_service_status(PROCESS, ServingStatus::Serving).await;
-    report(&reporter, ServingStatus::Serving).await;
+    set_readiness(&reporter, ServingStatus::Serving).await;
     if dealer.is_sandbox() {
         reporter.set_service_status(pb::sandbox_service_server::SERVICE_NAME, ServingStatus::Serving).await;
     }
     tokio::select! {
         () = stop => {}
-        () = follow_database(&reporter, &dealer, writable.as_deref()) => {}
+        () = monitor_database(&reporter, &dealer, writable.as_deref()) => {}
     }
     reporter.set_service_status(PROCESS, ServingStatus::NotServing).await;
-    report(&reporter, ServingStatus::NotServing).await;
+    set_readiness(&reporter, ServingStatus::NotServing).await;
 }
 
-async fn report(reporter: &HealthReporter, status: ServingStatus) {
+async fn set_readiness(reporter: &HealthReporter, status: ServingStatus) {
     Gauges::set_ready(status == ServingStatus::Serving);
     for service in SERVICES {
         reporter.set_service_status(service, status).await;
@@ -65,22 +65,22 @@ async fn report(reporter: &HealthReporter, status: ServingStatus) {
 }
 
 /// Polls the database and updates the health of the services. Assumes that the database is healthy at the start.
-async fn follow_database(reporter: &HealthReporter, dealer: &Dealer, writable: Option<&dyn Writable>) {
+async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: Option<&dyn Writable>) {
     let (mut failures, mut logged) = (0_u32, None);
     loop {
         sleep(INTERVAL).await;
-        let Err((what, error)) = check_database(dealer, writable).await else {
+        let Err((problem, error)) = check_database(dealer, writable).await else {
             if logged.take().is_some() {
                 tracing::info!("the database has recovered, and this dealer is ready");
-                report(reporter, ServingStatus::Serving).await;
+                set_readiness(reporter, ServingStatus::Serving).await;
             }
             failures = 0;
             continue;
         };
         failures = failures.saturating_add(1);
-        if failures >= FAILURES && logged.replace(what) != Some(what) {
-            report(reporter, ServingStatus::NotServing).await;
-            tracing::warn!(error, "the database {what}, so this dealer is not ready");
+        if failures >= FAILURE_THRESHOLD && logged.replace(problem) != Some(problem) {
+            set_readiness(reporter, ServingStatus::NotServing).await;
+            tracing::warn!(error, "the database {problem}, so this dealer is not ready");
         }
     }
 }
@@ -89,12 +89,14 @@ async fn follow_database(reporter: &HealthReporter, dealer: &Dealer, writable: O
 /// cause.
 async fn check_database(dealer: &Dealer, writable: Option<&dyn Writable>) -> Result<(), (&'static str, String)> {
     // This table does not exist, but looking it up forces a database query.
-    in_time(dealer.store().position(TableId([0; 16]), None)).await.map_err(|error| ("is not responding", error))?;
+    with_timeout(dealer.store().position(TableId([0; 16]), None))
+        .await
+        .map_err(|error| ("is not responding", error))?;
     let Some(writable) = writable else { return Ok(()) };
-    in_time(writable.check_writable()).await.map_err(|error| ("does not accept writes", error))
+    with_timeout(writable.check_writable()).await.map_err(|error| ("does not accept writes", error))
 }
 
-async fn in_time<T>(check: impl Future<Output = Result<T, StoreError>>) -> Result<(), String> {
+async fn with_timeout<T>(check: impl Future<Output = Result<T, StoreError>>) -> Result<(), String> {
     let checked =
         timeout(TIMEOUT, check).await.map_err(|_| format!("timed out after {} seconds", TIMEOUT.as_secs()))?;
     checked.map(drop).map_err(|error| error.to_string())

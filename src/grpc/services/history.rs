@@ -4,39 +4,39 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
+use super::chunks::{convert_in_chunks, size_limited_page};
 use super::export;
-use super::pieces::{each, page};
 use crate::dealer::{Dealer, DealerError, ListedHand};
-use crate::grpc::convert::{self, All};
+use crate::grpc::convert::{self, ValidateAll};
 use crate::grpc::{access, status};
 use crate::pb;
 use crate::pb::history_service_server::HistoryService;
 
-pub(super) struct Histories(pub Arc<Dealer>);
+pub(super) struct HistoryApi(pub Arc<Dealer>);
 
 #[tonic::async_trait]
-impl HistoryService for Histories {
+impl HistoryService for HistoryApi {
     async fn list_hands(
         &self,
         request: Request<pb::ListHandsRequest>,
     ) -> Result<Response<pb::ListHandsResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (query, after, size) = (
-            convert::hand_filter(request.filter.as_ref()),
-            convert::hand_page(&request.page_token),
+            convert::parse_hand_filter(request.filter.as_ref()),
+            convert::decode_hand_token(&request.page_token),
             convert::page_size(request.page_size),
         )
             .all()?;
-        let (query, sees_actors) = (&query, requester.sees_actors());
-        page(size, |size| async move {
+        let (query, sees_actors) = (&query, requester.can_see_actors());
+        size_limited_page(size, |size| async move {
             let (page, damaged, voids) = self.0.hand_page(query, after, size).await?;
             let summary = |listed: &ListedHand| pb::HandSummary {
                 voided_by: voids.get(&listed.hand.id).filter(|_| sees_actors).map(convert::actor),
                 ..convert::hand_summary(listed)
             };
             Ok(pb::ListHandsResponse {
-                hands: each(&page.hands, summary).await,
-                next_page_token: page.next.map(convert::hand_token).unwrap_or_default(),
+                hands: convert_in_chunks(&page.hands, summary).await,
+                next_page_token: page.next.map(convert::encode_hand_token).unwrap_or_default(),
                 damaged_hand_ids: damaged.iter().map(ToString::to_string).collect(),
             })
         })
@@ -47,9 +47,9 @@ impl HistoryService for Histories {
         &self,
         request: Request<pb::GetHandHistoryRequest>,
     ) -> Result<Response<pb::GetHandHistoryResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
-        if requester.sees_actors() && request.as_player.is_empty() {
+        if requester.can_see_actors() && request.as_player.is_empty() {
             let (history, actors) = self.0.attributed_history(hand).await?;
             return Ok(Response::new(convert::attributed_history(&history, &actors)));
         }
@@ -68,13 +68,13 @@ impl HistoryService for Histories {
         Ok(Response::new(convert::hand_history(&history?)))
     }
 
-    type ExportHandsStream = export::Answers;
+    type ExportHandsStream = export::ResponseStream;
 
     async fn export_hands(
         &self,
         request: Request<pb::ExportHandsRequest>,
     ) -> Result<Response<Self::ExportHandsStream>, Status> {
-        let (requester, request) = access::open(request)?;
-        Ok(Response::new(export::start(&self.0, &request, requester.sees_actors())?))
+        let (requester, request) = access::authorise(request)?;
+        Ok(Response::new(export::start(&self.0, &request, requester.can_see_actors())?))
     }
 }

@@ -2,6 +2,7 @@
 //! converts the result.
 
 mod audit;
+mod chunks;
 mod dealer;
 mod direct;
 mod export;
@@ -9,7 +10,6 @@ mod fairness;
 pub(super) mod health;
 mod history;
 mod log;
-mod pieces;
 mod reconcile;
 mod report;
 mod sandbox;
@@ -24,7 +24,7 @@ use std::sync::Arc;
 use tonic::service::Routes;
 use tonic_health::pb::health_server::{Health, HealthServer};
 
-pub(crate) use direct::Direct;
+pub(crate) use direct::InProcessApi;
 
 use super::access::RevocationPoll;
 use super::net::memory::MAX_REQUEST_BYTES;
@@ -62,24 +62,24 @@ pub(super) fn routes(
         }
     };
     let shared = || Arc::clone(dealer);
-    let staff = staff::Staff { dealer: shared(), revocations };
+    let staff = staff::StaffApi { dealer: shared(), revocations };
     let mut routes = Routes::new(health.max_decoding_message_size(LIMIT));
     if dealer.is_sandbox() {
-        routes =
-            routes.add_service(SandboxServiceServer::new(sandbox::Sandbox(shared())).max_decoding_message_size(LIMIT));
+        routes = routes
+            .add_service(SandboxServiceServer::new(sandbox::SandboxApi(shared())).max_decoding_message_size(LIMIT));
     }
     Ok(routes
         .add_service(reflection().build_v1()?.max_decoding_message_size(LIMIT))
         .add_service(reflection().build_v1alpha()?.max_decoding_message_size(LIMIT))
-        .add_service(DealerServiceServer::new(dealer::Dealing(shared())).max_decoding_message_size(LIMIT))
-        .add_service(TableServiceServer::new(table::Tables(shared())).max_decoding_message_size(LIMIT))
-        .add_service(AuditServiceServer::new(audit::Auditing(shared())).max_decoding_message_size(LIMIT))
-        .add_service(FairnessServiceServer::new(fairness::Fairness(shared())).max_decoding_message_size(LIMIT))
-        .add_service(HistoryServiceServer::new(history::Histories(shared())).max_decoding_message_size(LIMIT))
-        .add_service(LogServiceServer::new(log::Logging(shared())).max_decoding_message_size(LIMIT))
-        .add_service(ReportServiceServer::new(report::Reporting(shared())).max_decoding_message_size(LIMIT))
-        .add_service(WalletServiceServer::new(wallet::Wallets(shared())).max_decoding_message_size(LIMIT))
-        .add_service(ServerServiceServer::new(server::Serving(shared())).max_decoding_message_size(LIMIT))
+        .add_service(DealerServiceServer::new(dealer::DealerApi(shared())).max_decoding_message_size(LIMIT))
+        .add_service(TableServiceServer::new(table::TableApi(shared())).max_decoding_message_size(LIMIT))
+        .add_service(AuditServiceServer::new(audit::AuditApi(shared())).max_decoding_message_size(LIMIT))
+        .add_service(FairnessServiceServer::new(fairness::FairnessApi(shared())).max_decoding_message_size(LIMIT))
+        .add_service(HistoryServiceServer::new(history::HistoryApi(shared())).max_decoding_message_size(LIMIT))
+        .add_service(LogServiceServer::new(log::LogApi(shared())).max_decoding_message_size(LIMIT))
+        .add_service(ReportServiceServer::new(report::ReportApi(shared())).max_decoding_message_size(LIMIT))
+        .add_service(WalletServiceServer::new(wallet::WalletApi(shared())).max_decoding_message_size(LIMIT))
+        .add_service(ServerServiceServer::new(server::ServerApi(shared())).max_decoding_message_size(LIMIT))
         .add_service(StaffServiceServer::new(staff).max_decoding_message_size(LIMIT))
-        .add_service(watch::Watching(shared())))
+        .add_service(watch::WatchApi(shared())))
 }

@@ -4,76 +4,76 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::pieces::page;
+use super::chunks::size_limited_page;
 use crate::dealer::{Dealer, ReportQuery};
 use crate::grpc::access;
-use crate::grpc::convert::{self, All, reports};
+use crate::grpc::convert::{self, ValidateAll, reports};
 use crate::pb;
 use crate::pb::report_service_server::ReportService;
 
-pub(super) struct Reporting(pub Arc<Dealer>);
+pub(super) struct ReportApi(pub Arc<Dealer>);
 
 #[tonic::async_trait]
-impl ReportService for Reporting {
+impl ReportService for ReportApi {
     async fn get_rake_report(
         &self,
         request: Request<pb::GetRakeReportRequest>,
     ) -> Result<Response<pb::GetRakeReportResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::query(&request.currency, times, request.page_size, &request.page_token);
-        let (query, by) = (query, reports::grouping(&request)).all()?;
+        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token);
+        let (query, by) = (query, reports::parse_grouping(&request)).all()?;
         let (report, coverage) = self.0.rake_report(&query, &by).await?;
-        Ok(Response::new(reports::rake(query, &by, report, coverage)))
+        Ok(Response::new(reports::rake_response(query, &by, report, coverage)))
     }
 
     async fn list_results(
         &self,
         request: Request<pb::ListResultsRequest>,
     ) -> Result<Response<pb::ListResultsResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::query(&request.currency, times, request.page_size, &request.page_token);
-        let (query, table) = (query, reports::table(&request)).all()?;
+        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token);
+        let (query, table) = (query, reports::parse_table_filter(&request)).all()?;
         let (results, coverage) = self.0.results(&query, table).await?;
-        Ok(Response::new(reports::results(&query, &results, coverage)))
+        Ok(Response::new(reports::results_response(&query, &results, coverage)))
     }
 
     async fn list_sessions(
         &self,
         request: Request<pb::ListSessionsRequest>,
     ) -> Result<Response<pb::ListSessionsResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::query(&request.currency, times, request.page_size, &request.page_token);
+        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token);
         let (player, query) = (convert::player_id("player_id", &request.player_id), query).all()?;
         let (sessions, coverage) = self.0.sessions(&query, &player).await?;
-        Ok(Response::new(reports::sessions(&query, &player, sessions, coverage)))
+        Ok(Response::new(reports::sessions_response(&query, &player, sessions, coverage)))
     }
 
     async fn get_pair_report(
         &self,
         request: Request<pb::GetPairReportRequest>,
     ) -> Result<Response<pb::GetPairReportResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::query(&request.currency, times, request.page_size, &request.page_token);
-        let (players, query) = (reports::players(&request), query).all()?;
+        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token);
+        let (players, query) = (reports::parse_player_pair(&request), query).all()?;
         let (report, coverage) = self.0.pair_report(&query, players.each_ref()).await?;
-        Ok(Response::new(reports::pair(&query, players.each_ref(), report, coverage)))
+        Ok(Response::new(reports::pair_response(&query, players.each_ref(), report, coverage)))
     }
 
     async fn list_suspicious_pairs(
         &self,
         request: Request<pb::ListSuspiciousPairsRequest>,
     ) -> Result<Response<pb::ListSuspiciousPairsResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::query(&request.currency, times, request.page_size, &request.page_token)?;
+        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token)?;
         let (verdict, coverage) = self.0.suspicious_pairs(&query).await?;
-        page(convert::page_size(request.page_size)?, |size| {
+        size_limited_page(convert::page_size(request.page_size)?, |size| {
             let query = ReportQuery { size: size as usize, ..query.clone() };
-            std::future::ready(Ok(reports::suspicious(&query, verdict.clone(), coverage)))
+            std::future::ready(Ok(reports::suspicious_pairs_response(&query, verdict.clone(), coverage)))
         })
         .await
     }
@@ -82,24 +82,24 @@ impl ReportService for Reporting {
         &self,
         request: Request<pb::ListQuickLossesRequest>,
     ) -> Result<Response<pb::ListQuickLossesResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::query(&request.currency, times, request.page_size, &request.page_token)?;
+        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token)?;
         let (found, coverage) = self.0.quick_losses(&query).await?;
-        Ok(Response::new(reports::quick_losses(&query, found, coverage)))
+        Ok(Response::new(reports::quick_losses_response(&query, found, coverage)))
     }
 
     async fn get_books(&self, request: Request<pb::GetBooksRequest>) -> Result<Response<pb::GetBooksResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let currency = convert::currency("currency", &request.currency)?;
-        Ok(Response::new(reports::books(&self.0.books(&currency).await?)))
+        Ok(Response::new(reports::books_response(&self.0.books(&currency).await?)))
     }
 
     async fn rebuild_reports(
         &self,
         request: Request<pb::RebuildReportsRequest>,
     ) -> Result<Response<pb::RebuildReportsResponse>, Status> {
-        let (requester, _) = access::open(request)?;
+        let (requester, _) = access::authorise(request)?;
         self.0.rebuild_reports().await?;
         tracing::info!(caller = requester.caller.name, "the reports were discarded and are being rebuilt");
         Ok(Response::new(pb::RebuildReportsResponse {}))

@@ -6,23 +6,23 @@ use tonic::{Request, Response, Status};
 
 use crate::dealer::Dealer;
 use crate::grpc::access;
-use crate::grpc::convert::{self, All};
+use crate::grpc::convert::{self, ValidateAll};
 use crate::pb;
 use crate::pb::sandbox_service_server::SandboxService;
 
-pub(super) struct Sandbox(pub Arc<Dealer>);
+pub(super) struct SandboxApi(pub Arc<Dealer>);
 
 #[tonic::async_trait]
-impl SandboxService for Sandbox {
+impl SandboxService for SandboxApi {
     async fn script_hand(
         &self,
         request: Request<pb::ScriptHandRequest>,
     ) -> Result<Response<pb::ScriptHandResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let (table, hand, script) = (
             convert::table_id(&request.table_id),
             convert::hand_number(request.hand_number),
-            convert::script(&request),
+            convert::parse_script(&request),
         )
             .all()?;
         self.0.script_hand(table, hand, script).await?;

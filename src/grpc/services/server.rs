@@ -6,19 +6,19 @@ use tonic::{Request, Response, Status};
 
 use crate::dealer::Dealer;
 use crate::grpc::access;
-use crate::grpc::convert::{self, All};
+use crate::grpc::convert::{self, ValidateAll};
 use crate::pb;
 use crate::pb::server_service_server::ServerService;
 
-pub(super) struct Serving(pub Arc<Dealer>);
+pub(super) struct ServerApi(pub Arc<Dealer>);
 
 #[tonic::async_trait]
-impl ServerService for Serving {
+impl ServerService for ServerApi {
     async fn get_server_info(
         &self,
         request: Request<pb::GetServerInfoRequest>,
     ) -> Result<Response<pb::GetServerInfoResponse>, Status> {
-        let (requester, _) = access::open(request)?;
+        let (requester, _) = access::authorise(request)?;
         Ok(Response::new(convert::server_info(&requester.caller)))
     }
 
@@ -26,8 +26,9 @@ impl ServerService for Serving {
         &self,
         request: Request<pb::ListDeckKeysRequest>,
     ) -> Result<Response<pb::ListDeckKeysResponse>, Status> {
-        let (_, request) = access::open(request)?;
-        let (after, size) = (convert::key_page(&request.page_token), convert::page_size(request.page_size)).all()?;
+        let (_, request) = access::authorise(request)?;
+        let (after, size) =
+            (convert::decode_key_token(&request.page_token), convert::page_size(request.page_size)).all()?;
         Ok(Response::new(convert::deck_keys(&self.0.deck_keys().await?, after, size)))
     }
 }

@@ -4,21 +4,21 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::pieces::page;
+use super::chunks::size_limited_page;
 use crate::dealer::{Dealer, DealerError, RequestContext, to_the_end};
 use crate::grpc::access::{self, RevocationPoll};
-use crate::grpc::convert::{self, All, BadRequest, staff};
+use crate::grpc::convert::{self, BadRequest, ValidateAll, staff};
 use crate::pb;
 use crate::pb::staff_service_server::StaffService;
 use crate::store::staff::StaffKind;
 
-pub(super) struct Staff {
+pub(super) struct StaffApi {
     pub dealer: Arc<Dealer>,
     pub revocations: Arc<RevocationPoll>,
 }
 
-impl Staff {
-    async fn of_player(
+impl StaffApi {
+    async fn change_suspension(
         &self,
         kind: StaffKind,
         player: &str,
@@ -28,22 +28,24 @@ impl Staff {
         context: Result<RequestContext, BadRequest>,
     ) -> Result<(pb::StaffRecord, Vec<pb::OpenCase>), Status> {
         let (context, player, reason, case_id) =
-            (context, convert::seated_player(player), staff::reason(kind, reason), staff::case_id(case_id)).all()?;
+            (context, convert::seated_player(player), staff::parse_reason(kind, reason), staff::parse_case_id(case_id))
+                .all()?;
         let (dealer, request) =
             (Arc::clone(&self.dealer), context.staff_request(kind, player.as_str(), &reason, case_id));
         let (record, open) =
             to_the_end(async move { dealer.change_suspension(&player, &request, allow_no_wallet).await }).await?;
-        Ok((staff::record(record), staff::cases(open)))
+        Ok((staff::record(record), staff::open_cases(open)))
     }
 
-    async fn of_tokens(
+    async fn change_revocation(
         &self,
         kind: StaffKind,
         name: &str,
         reason: &str,
         context: Result<RequestContext, BadRequest>,
     ) -> Result<pb::StaffRecord, Status> {
-        let (context, name, reason) = (context, staff::caller_name(name), staff::reason(kind, reason)).all()?;
+        let (context, name, reason) =
+            (context, staff::parse_caller_name(name), staff::parse_reason(kind, reason)).all()?;
         let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, &name, &reason, ""));
         let record = to_the_end(async move { dealer.change_revocation(&request).await }).await?;
         // Apply the change on this dealer immediately. Other dealers see it at their next poll.
@@ -51,33 +53,34 @@ impl Staff {
         Ok(staff::record(record))
     }
 
-    async fn of_tournament(
+    async fn change_pause(
         &self,
         kind: StaffKind,
         table: &str,
         reason: &str,
         context: Result<RequestContext, BadRequest>,
     ) -> Result<(pb::Table, pb::StaffRecord), Status> {
-        let (context, table, reason) = (context, convert::table_id(table), staff::reason(kind, reason)).all()?;
+        let (context, table, reason) = (context, convert::table_id(table), staff::parse_reason(kind, reason)).all()?;
         let (dealer, request) =
             (Arc::clone(&self.dealer), context.staff_request(kind, &table.to_string(), &reason, ""));
-        let (table, record) = to_the_end(Box::pin(async move { dealer.change_pause(table, &request).await })).await?;
+        let (table, record) =
+            to_the_end(Box::pin(async move { dealer.pause_or_resume(table, &request).await })).await?;
         Ok((convert::table(&table), staff::record(record)))
     }
 }
 
 #[tonic::async_trait]
-impl StaffService for Staff {
+impl StaffService for StaffApi {
     async fn suspend_player(
         &self,
         request: Request<pb::SuspendPlayerRequest>,
     ) -> Result<Response<pb::SuspendPlayerResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let context = requester.context(&request.request_id);
         let kind = if request.block_withdrawals { StaffKind::Freeze } else { StaffKind::Suspend };
         let pb::SuspendPlayerRequest { player_id, case_id, reason, allow_no_wallet, .. } = request;
         let (record, open_cases) =
-            self.of_player(kind, &player_id, &case_id, &reason, allow_no_wallet, context).await?;
+            self.change_suspension(kind, &player_id, &case_id, &reason, allow_no_wallet, context).await?;
         Ok(Response::new(pb::SuspendPlayerResponse { record: Some(record), open_cases }))
     }
 
@@ -85,11 +88,11 @@ impl StaffService for Staff {
         &self,
         request: Request<pb::ReinstatePlayerRequest>,
     ) -> Result<Response<pb::ReinstatePlayerResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let context = requester.context(&request.request_id);
         let pb::ReinstatePlayerRequest { player_id, case_id, reason, .. } = request;
         let (record, open_cases) =
-            self.of_player(StaffKind::Reinstate, &player_id, &case_id, &reason, false, context).await?;
+            self.change_suspension(StaffKind::Reinstate, &player_id, &case_id, &reason, false, context).await?;
         Ok(Response::new(pb::ReinstatePlayerResponse { record: Some(record), open_cases }))
     }
 
@@ -97,9 +100,9 @@ impl StaffService for Staff {
         &self,
         request: Request<pb::RevokeTokensRequest>,
     ) -> Result<Response<pb::RevokeTokensResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let context = requester.context(&request.request_id);
-        let record = self.of_tokens(StaffKind::Revoke, &request.name, &request.reason, context).await?;
+        let record = self.change_revocation(StaffKind::Revoke, &request.name, &request.reason, context).await?;
         Ok(Response::new(pb::RevokeTokensResponse { record: Some(record) }))
     }
 
@@ -107,9 +110,9 @@ impl StaffService for Staff {
         &self,
         request: Request<pb::RestoreTokensRequest>,
     ) -> Result<Response<pb::RestoreTokensResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let context = requester.context(&request.request_id);
-        let record = self.of_tokens(StaffKind::Restore, &request.name, &request.reason, context).await?;
+        let record = self.change_revocation(StaffKind::Restore, &request.name, &request.reason, context).await?;
         Ok(Response::new(pb::RestoreTokensResponse { record: Some(record) }))
     }
 
@@ -117,9 +120,9 @@ impl StaffService for Staff {
         &self,
         request: Request<pb::PauseTournamentRequest>,
     ) -> Result<Response<pb::PauseTournamentResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let context = requester.context(&request.request_id);
-        let (table, record) = self.of_tournament(StaffKind::Pause, &request.table_id, &request.reason, context).await?;
+        let (table, record) = self.change_pause(StaffKind::Pause, &request.table_id, &request.reason, context).await?;
         Ok(Response::new(pb::PauseTournamentResponse { table: Some(table), record: Some(record) }))
     }
 
@@ -127,10 +130,9 @@ impl StaffService for Staff {
         &self,
         request: Request<pb::ResumeTournamentRequest>,
     ) -> Result<Response<pb::ResumeTournamentResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let context = requester.context(&request.request_id);
-        let (table, record) =
-            self.of_tournament(StaffKind::Resume, &request.table_id, &request.reason, context).await?;
+        let (table, record) = self.change_pause(StaffKind::Resume, &request.table_id, &request.reason, context).await?;
         Ok(Response::new(pb::ResumeTournamentResponse { table: Some(table), record: Some(record) }))
     }
 
@@ -138,17 +140,17 @@ impl StaffService for Staff {
         &self,
         request: Request<pb::ListStaffRecordsRequest>,
     ) -> Result<Response<pb::ListStaffRecordsResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let (subject, size, before) = (
-            staff::subject(&request.subject),
+            staff::parse_subject(&request.subject),
             convert::page_size(request.page_size),
-            staff::cursor(&request.page_token),
+            staff::decode_page_token(&request.page_token),
         )
             .all()?;
         let subject = &*subject;
-        page(size, |size| async move {
+        size_limited_page(size, |size| async move {
             let records = self.dealer.staff_records(subject, before, size).await?;
-            Ok(staff::page(records, self.dealer.open_cases(subject).await?))
+            Ok(staff::records_response(records, self.dealer.open_cases(subject).await?))
         })
         .await
     }

@@ -4,30 +4,30 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::pieces::{each, page};
-use super::wallet::wallet_after;
+use super::chunks::{convert_in_chunks, size_limited_page};
+use super::wallet::wallet_after_commit;
 use crate::dealer::{Dealer, DealerError, RequestContext, Rights, TableChanged, TableRequest, to_the_end};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
 use crate::grpc::access::{self, Requester};
-use crate::grpc::convert::{self, All, BadRequest};
+use crate::grpc::convert::{self, BadRequest, ValidateAll};
 use crate::grpc::status::rejection;
 use crate::ledger::TableId;
 use crate::pb;
 use crate::pb::table_service_server::TableService;
 
-pub(super) struct Tables(pub Arc<Dealer>);
+pub(super) struct TableApi(pub Arc<Dealer>);
 
-impl Tables {
-    async fn change(
+impl TableApi {
+    async fn run_command(
         &self,
         table: TableId,
         command: TableCommand,
         context: RequestContext,
     ) -> Result<TableChanged, DealerError> {
-        self.change_with(Rights::Full, table, TableRequest::Table(command), context).await
+        self.run_with_rights(Rights::Full, table, TableRequest::Table(command), context).await
     }
 
-    async fn change_with(
+    async fn run_with_rights(
         &self,
         rights: Rights,
         table: TableId,
@@ -35,18 +35,22 @@ impl Tables {
         context: RequestContext,
     ) -> Result<TableChanged, DealerError> {
         let dealer = Arc::clone(&self.0);
-        to_the_end(async move { dealer.change(rights, table, &request, &context).await }).await
+        to_the_end(async move { dealer.change_table_with_rights(rights, table, &request, &context).await }).await
     }
 
     /// Reads the player's wallet in the table's currency.
-    async fn wallet(&self, player: &PlayerId, at: &TableChanged) -> Result<Option<pb::Wallet>, DealerError> {
-        let key = player.wallet_key(&at.table.state.settings.currency);
-        Ok(Some(convert::wallet(&wallet_after(&self.0, &key).await?)))
+    async fn wallet_for_table(
+        &self,
+        player: &PlayerId,
+        changed: &TableChanged,
+    ) -> Result<Option<pb::Wallet>, DealerError> {
+        let key = player.wallet_key(&changed.table.state.settings.currency);
+        Ok(Some(convert::wallet(&wallet_after_commit(&self.0, &key).await?)))
     }
 }
 
 /// Parses the fields that all seat requests share.
-fn of_seat(
+fn parse_seat_request(
     request_id: &str,
     requester: &Requester,
     table: &str,
@@ -56,27 +60,27 @@ fn of_seat(
 }
 
 #[tonic::async_trait]
-impl TableService for Tables {
+impl TableService for TableApi {
     async fn create_table(
         &self,
         request: Request<pb::CreateTableRequest>,
     ) -> Result<Response<pb::CreateTableResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, table, settings) = (
             requester.context(&request.request_id),
             convert::table_id(&request.table_id),
-            convert::settings(request.settings.as_ref()),
+            convert::parse_settings(request.settings.as_ref()),
         )
             .all()?;
         let dealer = Arc::clone(&self.0);
         let hashed = convert::hashed_settings(&request, &settings);
         let table =
-            to_the_end(async move { dealer.create_table_as(table, &settings, &hashed, &context).await }).await?;
+            to_the_end(async move { dealer.create_table_hashed_as(table, &settings, &hashed, &context).await }).await?;
         Ok(Response::new(pb::CreateTableResponse { table: Some(convert::table(&table)) }))
     }
 
     async fn get_table(&self, request: Request<pb::GetTableRequest>) -> Result<Response<pb::GetTableResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let (table, viewer) = (convert::table_id(&request.table_id), convert::viewer(&request.as_player)).all()?;
         let table = self.0.table(table, &viewer).await?;
         Ok(Response::new(pb::GetTableResponse { table: Some(convert::table(&table)) }))
@@ -86,19 +90,19 @@ impl TableService for Tables {
         &self,
         request: Request<pb::ListTablesRequest>,
     ) -> Result<Response<pb::ListTablesResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let (filter, before, size) = (
-            convert::lobby_filter(&request),
-            convert::lobby_page(&request.page_token),
+            convert::parse_lobby_filter(&request),
+            convert::decode_lobby_token(&request.page_token),
             convert::page_size(request.page_size),
         )
             .all()?;
         let (filter, now) = (&filter, self.0.time());
-        page(size, |size| async move {
+        size_limited_page(size, |size| async move {
             let (lobby, damaged) = self.0.lobby_page(filter, before, size, now).await?;
             Ok(pb::ListTablesResponse {
-                tables: each(&lobby.tables, |table| convert::table_summary(table, now)).await,
-                next_page_token: lobby.next.map(convert::lobby_token).unwrap_or_default(),
+                tables: convert_in_chunks(&lobby.tables, |table| convert::table_summary(table, now)).await,
+                next_page_token: lobby.next.map(convert::encode_lobby_token).unwrap_or_default(),
                 damaged_table_ids: damaged.iter().map(ToString::to_string).collect(),
             })
         })
@@ -109,11 +113,14 @@ impl TableService for Tables {
         &self,
         request: Request<pb::UpdateTableRequest>,
     ) -> Result<Response<pb::UpdateTableResponse>, Status> {
-        let (requester, request) = access::open(request)?;
-        let (context, table, update) =
-            (requester.context(&request.request_id), convert::table_id(&request.table_id), convert::update(&request))
-                .all()?;
-        let table = self.change_with(requester.rights(), table, TableRequest::Update(update), context).await?.table;
+        let (requester, request) = access::authorise(request)?;
+        let (context, table, update) = (
+            requester.context(&request.request_id),
+            convert::table_id(&request.table_id),
+            convert::parse_update(&request),
+        )
+            .all()?;
+        let table = self.run_with_rights(requester.rights(), table, TableRequest::Update(update), context).await?.table;
         Ok(Response::new(pb::UpdateTableResponse { table: Some(convert::table(&table)) }))
     }
 
@@ -121,30 +128,30 @@ impl TableService for Tables {
         &self,
         request: Request<pb::CloseTableRequest>,
     ) -> Result<Response<pb::CloseTableResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, table) = (requester.context(&request.request_id), convert::table_id(&request.table_id)).all()?;
         let command = if request.after_hand { TableCommand::CloseAfterHand } else { TableCommand::Close };
-        let closed = self.change(table, command, context).await;
+        let closed = self.run_command(table, command, context).await;
         if let Err(DealerError::Rejected { why: Rejection::HandOpen { hand: number }, hand, .. }) = closed
             && self
                 .0
                 .table(table, &Viewer::Public)
                 .await
-                .is_ok_and(|it| it.state.settings.deal_after_ms.is_some() && !it.state.closing)
+                .is_ok_and(|current| current.state.settings.deal_after_ms.is_some() && !current.state.closing)
         {
-            return Err(rejection::of_closing_while_dealing(number, hand));
+            return Err(rejection::close_while_dealing_status(number, hand));
         }
         let closed = closed?;
         Ok(Response::new(pb::CloseTableResponse { table: Some(convert::table(&closed.table)) }))
     }
 
     async fn take_seat(&self, request: Request<pb::TakeSeatRequest>) -> Result<Response<pb::TakeSeatResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let ((context, table, player), seat, chips, name) = (
-            of_seat(&request.request_id, &requester, &request.table_id, &request.player_id),
-            convert::seat(request.seat),
-            convert::chips("buy_in", request.buy_in, 1),
-            convert::player_name(&request.display_name),
+            parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id),
+            convert::parse_seat(request.seat),
+            convert::parse_chips("buy_in", request.buy_in, 1),
+            convert::parse_display_name(&request.display_name),
         )
             .all()?;
         let command = match name {
@@ -154,25 +161,25 @@ impl TableService for Tables {
             Some(name) => TableCommand::TakeSeatAs { seat, player: player.clone(), chips, name },
             None => TableCommand::TakeSeat { seat, player: player.clone(), chips },
         };
-        let taken = self.change(table, command, context).await?;
+        let taken = self.run_command(table, command, context).await?;
         let seat = match taken.event {
             Some(TableEvent::SeatTaken { seat, .. }) => i32::from(seat.number()),
             _ => 0,
         };
-        let (table, wallet) = (Some(convert::table(&taken.table)), self.wallet(&player, &taken).await?);
+        let (table, wallet) = (Some(convert::table(&taken.table)), self.wallet_for_table(&player, &taken).await?);
         Ok(Response::new(pb::TakeSeatResponse { table, wallet, seat }))
     }
 
     async fn add_chips(&self, request: Request<pb::AddChipsRequest>) -> Result<Response<pb::AddChipsResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let ((context, table, player), chips) = (
-            of_seat(&request.request_id, &requester, &request.table_id, &request.player_id),
-            convert::chips("amount", request.amount, 1),
+            parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id),
+            convert::parse_chips("amount", request.amount, 1),
         )
             .all()?;
-        let added = self.change(table, TableCommand::AddChips { player: player.clone(), chips }, context).await;
-        let added = added.map_err(|error| rejection::of_add_chips(error, chips))?;
-        let (table, wallet) = (Some(convert::table(&added.table)), self.wallet(&player, &added).await?);
+        let added = self.run_command(table, TableCommand::AddChips { player: player.clone(), chips }, context).await;
+        let added = added.map_err(|error| rejection::add_chips_status(error, chips))?;
+        let (table, wallet) = (Some(convert::table(&added.table)), self.wallet_for_table(&player, &added).await?);
         Ok(Response::new(pb::AddChipsResponse { table, wallet }))
     }
 
@@ -180,35 +187,38 @@ impl TableService for Tables {
         &self,
         request: Request<pb::LeaveSeatRequest>,
     ) -> Result<Response<pb::LeaveSeatResponse>, Status> {
-        let (requester, request) = access::open(request)?;
-        let (context, table, player) = of_seat(&request.request_id, &requester, &request.table_id, &request.player_id)?;
+        let (requester, request) = access::authorise(request)?;
+        let (context, table, player) =
+            parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let command = if request.play_on {
             TableCommand::LeaveAfterPlay { player: player.clone() }
         } else {
             TableCommand::LeaveSeat { player: player.clone(), after_hand: request.after_hand }
         };
-        let left = self.change_with(requester.rights(), table, TableRequest::Table(command), context).await?;
+        let left = self.run_with_rights(requester.rights(), table, TableRequest::Table(command), context).await?;
         let amount = match left.event {
             Some(TableEvent::SeatLeft { chips, .. }) => chips.units(),
             _ => 0,
         };
-        let (table, wallet) = (Some(convert::table(&left.table)), self.wallet(&player, &left).await?);
+        let (table, wallet) = (Some(convert::table(&left.table)), self.wallet_for_table(&player, &left).await?);
         Ok(Response::new(pb::LeaveSeatResponse { table, wallet, amount }))
     }
 
     async fn sit_out(&self, request: Request<pb::SitOutRequest>) -> Result<Response<pb::SitOutResponse>, Status> {
-        let (requester, request) = access::open(request)?;
-        let (context, table, player) = of_seat(&request.request_id, &requester, &request.table_id, &request.player_id)?;
+        let (requester, request) = access::authorise(request)?;
+        let (context, table, player) =
+            parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let command = TableCommand::SetSittingOut { player, sitting_out: true };
-        let changed = self.change(table, command, context).await?;
+        let changed = self.run_command(table, command, context).await?;
         Ok(Response::new(pb::SitOutResponse { table: Some(convert::table(&changed.table)) }))
     }
 
     async fn sit_in(&self, request: Request<pb::SitInRequest>) -> Result<Response<pb::SitInResponse>, Status> {
-        let (requester, request) = access::open(request)?;
-        let (context, table, player) = of_seat(&request.request_id, &requester, &request.table_id, &request.player_id)?;
+        let (requester, request) = access::authorise(request)?;
+        let (context, table, player) =
+            parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let command = TableCommand::SetSittingOut { player, sitting_out: false };
-        let changed = self.change(table, command, context).await?;
+        let changed = self.run_command(table, command, context).await?;
         Ok(Response::new(pb::SitInResponse { table: Some(convert::table(&changed.table)) }))
     }
 
@@ -216,13 +226,13 @@ impl TableService for Tables {
         &self,
         request: Request<pb::SetConnectedRequest>,
     ) -> Result<Response<pb::SetConnectedResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let ((context, table, player), connected) = (
-            of_seat(&request.request_id, &requester, &request.table_id, &request.player_id),
-            convert::connected(request.connected),
+            parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id),
+            convert::require_connected(request.connected),
         )
             .all()?;
-        self.change(table, TableCommand::SetConnected { player, connected }, context).await?;
+        self.run_command(table, TableCommand::SetConnected { player, connected }, context).await?;
         Ok(Response::new(pb::SetConnectedResponse {}))
     }
 }

@@ -5,28 +5,28 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 use tonic_types::{ErrorDetails, StatusExt};
 
-use super::pieces::each;
+use super::chunks::convert_in_chunks;
 use crate::dealer::{Dealer, DealerError, RequestContext, WalletAnswer, to_the_end};
 use crate::engine::{PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
-use crate::grpc::convert::{self, All, TransferList};
+use crate::grpc::convert::{self, TransferList, ValidateAll};
 use crate::grpc::status::DOMAIN;
 use crate::ledger::{HOUSE, Transfer};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
 use crate::store::{StoredTransfer, TransfersOf};
 
-pub(super) struct Wallets(pub Arc<Dealer>);
+pub(super) struct WalletApi(pub Arc<Dealer>);
 
-impl Wallets {
+impl WalletApi {
     async fn pay(&self, transfer: Transfer, context: RequestContext) -> Result<Option<pb::Wallet>, DealerError> {
         let dealer = Arc::clone(&self.0);
-        let wallet = to_the_end(async move { dealer.pay(&transfer, &context).await }).await?;
+        let wallet = to_the_end(async move { dealer.execute_transfer(&transfer, &context).await }).await?;
         Ok(Some(convert::wallet(&wallet)))
     }
 
     /// Returns a page of transfers and the token of the next page.
-    async fn transfers(
+    async fn read_transfer_page(
         &self,
         list: TransferList,
         size: u32,
@@ -35,13 +35,15 @@ impl Wallets {
             TransferList::InCurrency { query, currency, after } => (query, currency, after),
             TransferList::OfOwner { query, after } => {
                 let (transfers, next) = self.0.transfers_of_owner(&query, after.as_ref(), size).await?;
-                return Ok((transfers, next.as_ref().map(convert::transfer_cursor_token)));
+                return Ok((transfers, next.as_ref().map(convert::encode_transfer_cursor)));
             }
         };
         // A table filter implies the table's currency. Any other explicit currency matches no transfers.
         if let TransfersOf::Table(table) | TransfersOf::Wallet { table: Some(table), .. } = query.of {
             match self.0.currency_of_transfers(table).await? {
-                Some(of_table) if currency.is_default() || currency == of_table => currency = of_table,
+                Some(table_currency) if currency.is_default() || currency == table_currency => {
+                    currency = table_currency;
+                }
                 _ => return Ok((Vec::new(), None)),
             }
         }
@@ -49,21 +51,22 @@ impl Wallets {
             *player = player.wallet_key(&currency);
         }
         let page = self.0.transfers(&query, after, size).await?;
-        Ok((page.transfers, page.next.map(convert::transfer_token)))
+        Ok((page.transfers, page.next.map(convert::encode_transfer_token)))
     }
 }
 
 #[tonic::async_trait]
-impl WalletService for Wallets {
+impl WalletService for WalletApi {
     async fn deposit(&self, request: Request<pb::DepositRequest>) -> Result<Response<pb::DepositResponse>, Status> {
-        let (requester, request) = access::open(request)?;
-        let (context, transfer) = (requester.context(&request.request_id), convert::deposit(&request)).all()?;
+        let (requester, request) = access::authorise(request)?;
+        let (context, transfer) = (requester.context(&request.request_id), convert::parse_deposit(&request)).all()?;
         Ok(Response::new(pb::DepositResponse { wallet: self.pay(transfer, context).await? }))
     }
 
     async fn withdraw(&self, request: Request<pb::WithdrawRequest>) -> Result<Response<pb::WithdrawResponse>, Status> {
-        let (requester, request) = access::open(request)?;
-        let (context, transfer) = (requester.context(&request.request_id), convert::withdrawal(&request)).all()?;
+        let (requester, request) = access::authorise(request)?;
+        let (context, transfer) =
+            (requester.context(&request.request_id), convert::parse_withdrawal(&request)).all()?;
         Ok(Response::new(pb::WithdrawResponse { wallet: self.pay(transfer, context).await? }))
     }
 
@@ -71,7 +74,7 @@ impl WalletService for Wallets {
         &self,
         request: Request<pb::GetWalletRequest>,
     ) -> Result<Response<pb::GetWalletResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let wallet = self.0.wallet(&convert::wallet_key(&request)?).await?;
         Ok(Response::new(pb::GetWalletResponse { wallet: Some(convert::wallet(&wallet)) }))
     }
@@ -80,16 +83,16 @@ impl WalletService for Wallets {
         &self,
         request: Request<pb::ListWalletsRequest>,
     ) -> Result<Response<pb::ListWalletsResponse>, Status> {
-        let (_, request) = access::open(request)?;
+        let (_, request) = access::authorise(request)?;
         let (filter, after, size) = (
-            convert::wallet_filter(&request),
-            convert::wallet_page(&request.page_token),
+            convert::parse_wallet_filter(&request),
+            convert::decode_wallet_token(&request.page_token),
             convert::page_size(request.page_size),
         )
             .all()?;
         let (wallets, next) = self.0.wallets(&filter, after.as_ref(), size).await?;
-        let wallets = each(&wallets, convert::wallet).await;
-        let next_page_token = next.as_ref().map(convert::wallet_token).unwrap_or_default();
+        let wallets = convert_in_chunks(&wallets, convert::wallet).await;
+        let next_page_token = next.as_ref().map(convert::encode_wallet_token).unwrap_or_default();
         Ok(Response::new(pb::ListWalletsResponse { wallets, next_page_token }))
     }
 
@@ -97,24 +100,26 @@ impl WalletService for Wallets {
         &self,
         request: Request<pb::ListTransfersRequest>,
     ) -> Result<Response<pb::ListTransfersResponse>, Status> {
-        let (requester, request) = access::open(request)?;
-        let (list, size) = (convert::transfer_list(&request), convert::page_size(request.page_size)).all()?;
-        let (mut stored, mut next) = self.transfers(list, size).await?;
+        let (requester, request) = access::authorise(request)?;
+        let (list, size) = (convert::parse_transfer_list(&request), convert::page_size(request.page_size)).all()?;
+        let (mut stored, mut next) = self.read_transfer_page(list, size).await?;
         // A client must never miss a transfer silently, so a page ends before a damaged transfer and the next page
         // fails.
-        let mut transfers = each(&stored, convert::transfer).await;
+        let mut transfers = convert_in_chunks(&stored, convert::transfer).await;
         while let Some(at) = (0_u32..).zip(&transfers).find_map(|(at, one)| one.is_err().then_some(at))
             && stored.len() > 1
         {
-            (stored, next) = self.transfers(convert::transfer_list(&request)?, at.max(1)).await?;
-            transfers = each(&stored, convert::transfer).await;
+            (stored, next) = self.read_transfer_page(convert::parse_transfer_list(&request)?, at.max(1)).await?;
+            transfers = convert_in_chunks(&stored, convert::transfer).await;
         }
         let next_page_token = next.unwrap_or_default();
         let mut transfers: Vec<pb::Transfer> = match (transfers.into_iter().collect(), stored.first()) {
-            (Err(DealerError::Corrupt(why)), Some(first)) => return Err(damaged(first, &why, next_page_token)),
+            (Err(DealerError::Corrupt(why)), Some(first)) => {
+                return Err(damaged_transfer_status(first, &why, next_page_token));
+            }
             (transfers, _) => transfers?,
         };
-        if requester.sees_actors() {
+        if requester.can_see_actors() {
             let actors = self.0.transfer_actors(&stored).await?;
             for (transfer, actor) in transfers.iter_mut().zip(&actors) {
                 transfer.actor = Some(convert::actor(actor));
@@ -127,7 +132,7 @@ impl WalletService for Wallets {
         &self,
         request: Request<pb::CollectRakeRequest>,
     ) -> Result<Response<pb::CollectRakeResponse>, Status> {
-        let (requester, request) = access::open(request)?;
+        let (requester, request) = access::authorise(request)?;
         let (context, table) = (requester.context(&request.request_id), convert::table_id(&request.table_id)).all()?;
         let dealer = Arc::clone(&self.0);
         let collected =
@@ -138,7 +143,7 @@ impl WalletService for Wallets {
         };
         let currency = &collected.table.state.settings.currency;
         let wallet = match PlayerId::new(HOUSE).map(|house| house.wallet_key(currency)) {
-            Some(house) => Some(convert::wallet(&wallet_after(&self.0, &house).await?)),
+            Some(house) => Some(convert::wallet(&wallet_after_commit(&self.0, &house).await?)),
             None => None,
         };
         Ok(Response::new(pb::CollectRakeResponse { amount, wallet }))
@@ -146,7 +151,7 @@ impl WalletService for Wallets {
 }
 
 /// Returns the error for an unreadable transfer. Its metadata has the page token that continues the list.
-fn damaged(transfer: &StoredTransfer, why: &str, next_page_token: String) -> Status {
+fn damaged_transfer_status(transfer: &StoredTransfer, why: &str, next_page_token: String) -> Status {
     let (wallet, seq) = (transfer.transfer.wallet(), transfer.stored.record.seq.0);
     let cause = Status::from(DealerError::Corrupt(format!("transfer {seq} of the wallet {wallet}: {why}")));
     let details =
@@ -155,6 +160,6 @@ fn damaged(transfer: &StoredTransfer, why: &str, next_page_token: String) -> Sta
 }
 
 /// Reads a wallet after a command has moved its chips. An error is marked as having occurred after the commit.
-pub(super) async fn wallet_after(dealer: &Dealer, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
+pub(super) async fn wallet_after_commit(dealer: &Dealer, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
     dealer.wallet(player).await.map_err(DealerError::after_commit)
 }

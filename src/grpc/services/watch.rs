@@ -20,7 +20,7 @@ use tonic_prost::ProstDecoder;
 use tower::service_fn;
 
 use crate::dealer::{Dealer, HandUpdate, Presence, TableUpdate};
-use crate::grpc::convert::{self, All};
+use crate::grpc::convert::{self, ValidateAll};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::MAX_REQUEST_BYTES;
 use crate::grpc::net::peer::Peer;
@@ -29,17 +29,17 @@ use crate::pb;
 use crate::pb::watch_service_server::SERVICE_NAME;
 
 /// An encoded message.
-type Encoded = Arc<[u8]>;
-type Answers = Response<Pin<Box<dyn Stream<Item = Result<Encoded, Status>> + Send>>>;
+type EncodedMessage = Arc<[u8]>;
+type StreamResponse = Response<Pin<Box<dyn Stream<Item = Result<EncodedMessage, Status>> + Send>>>;
 
 #[derive(Clone)]
-pub(super) struct Watching(pub Arc<Dealer>);
+pub(super) struct WatchApi(pub Arc<Dealer>);
 
-impl NamedService for Watching {
+impl NamedService for WatchApi {
     const NAME: &'static str = SERVICE_NAME;
 }
 
-impl Service<http::Request<Body>> for Watching {
+impl Service<http::Request<Body>> for WatchApi {
     type Response = http::Response<Body>;
     type Error = Infallible;
     type Future = BoxFuture<Result<http::Response<Body>, Infallible>>;
@@ -55,11 +55,11 @@ impl Service<http::Request<Body>> for Watching {
             Ok(match method {
                 Some("WatchTable") => {
                     let watch = service_fn(move |request| watch_table(Arc::clone(&dealer), request));
-                    grpc().server_streaming(watch, request).await
+                    grpc_handler().server_streaming(watch, request).await
                 }
                 Some("WatchHand") => {
                     let watch = service_fn(move |request| watch_hand(Arc::clone(&dealer), request));
-                    grpc().server_streaming(watch, request).await
+                    grpc_handler().server_streaming(watch, request).await
                 }
                 _ => status::no_such_method().into_http(),
             })
@@ -67,15 +67,15 @@ impl Service<http::Request<Body>> for Watching {
     }
 }
 
-fn grpc<T: Message + Default + Send + 'static>() -> Grpc<EncodedCodec<T>> {
+fn grpc_handler<T: Message + Default + Send + 'static>() -> Grpc<EncodedCodec<T>> {
     Grpc::new(EncodedCodec(PhantomData)).apply_max_message_size_config(Some(MAX_REQUEST_BYTES), None)
 }
 
-async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest>) -> Result<Answers, Status> {
+async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest>) -> Result<StreamResponse, Status> {
     let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
-    let (requester, request) = access::open(request)?;
+    let (requester, request) = access::authorise(request)?;
     let (table, viewer) = (convert::table_id(&request.table_id), convert::viewer(&request.as_player)).all()?;
-    let from = convert::table_cursor(&request.resume_token, table)?;
+    let from = convert::decode_table_cursor(&request.resume_token, table)?;
     let watch = dealer.watch_table(table, &viewer, from).await?;
     let player = requester.caller.player.clone();
     let presence = player.map(|player| Presence::new(dealer, table, player, move || peer.is_closed_by_dealer()));
@@ -84,22 +84,22 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
         if let Some(presence) = &mut presence {
             presence.update(&update.table);
         }
-        let message = update.message.get_or_init(|| of_table(&update).encode_to_vec().into());
+        let message = update.message.get_or_init(|| table_response(&update).encode_to_vec().into());
         Ok(Some((Arc::clone(message), (watch, presence))))
     }))))
 }
 
-async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>) -> Result<Answers, Status> {
-    let (_, request) = access::open(request)?;
+async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>) -> Result<StreamResponse, Status> {
+    let (_, request) = access::authorise(request)?;
     let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
-    let from = convert::hand_cursor(&request.resume_token, hand)?;
+    let from = convert::decode_hand_cursor(&request.resume_token, hand)?;
     let watch = dealer.watch_hand(hand, &viewer, from).await?;
     Ok(Response::new(Box::pin(try_unfold(watch, |mut watch| async move {
-        Ok(watch.next().await?.map(|update| (of_hand(&update).encode_to_vec().into(), watch)))
+        Ok(watch.next().await?.map(|update| (hand_response(&update).encode_to_vec().into(), watch)))
     }))))
 }
 
-fn of_table(update: &TableUpdate) -> pb::WatchTableResponse {
+fn table_response(update: &TableUpdate) -> pb::WatchTableResponse {
     let hand = update.place.hand.filter(|_| update.events.iter().any(|event| event.what.is_in_hand()));
     pb::WatchTableResponse {
         table: Some(convert::table(&update.table)),
@@ -110,7 +110,7 @@ fn of_table(update: &TableUpdate) -> pb::WatchTableResponse {
     }
 }
 
-fn of_hand(update: &HandUpdate) -> pb::WatchHandResponse {
+fn hand_response(update: &HandUpdate) -> pb::WatchHandResponse {
     pb::WatchHandResponse {
         hand: Some(convert::hand(&update.hand)),
         events: update.events.iter().map(|event| convert::event(event, &update.known)).collect(),
@@ -121,16 +121,16 @@ fn of_hand(update: &HandUpdate) -> pb::WatchHandResponse {
 /// A codec that decodes requests normally and sends responses that are already encoded.
 struct EncodedCodec<T>(PhantomData<T>);
 
-struct AsIs;
+struct PassthroughEncoder;
 
 impl<T: Message + Default + Send + 'static> Codec for EncodedCodec<T> {
-    type Encode = Encoded;
+    type Encode = EncodedMessage;
     type Decode = T;
-    type Encoder = AsIs;
+    type Encoder = PassthroughEncoder;
     type Decoder = ProstDecoder<T>;
 
-    fn encoder(&mut self) -> AsIs {
-        AsIs
+    fn encoder(&mut self) -> PassthroughEncoder {
+        PassthroughEncoder
     }
 
     fn decoder(&mut self) -> ProstDecoder<T> {
@@ -138,11 +138,11 @@ impl<T: Message + Default + Send + 'static> Codec for EncodedCodec<T> {
     }
 }
 
-impl Encoder for AsIs {
-    type Item = Encoded;
+impl Encoder for PassthroughEncoder {
+    type Item = EncodedMessage;
     type Error = Status;
 
-    fn encode(&mut self, message: Encoded, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
+    fn encode(&mut self, message: EncodedMessage, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
         buffer.put_slice(&message);
         Ok(())
     }

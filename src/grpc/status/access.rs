@@ -2,15 +2,15 @@
 
 use tonic::{Code, Status};
 
-use super::Parts;
+use super::StatusParts;
 use crate::dealer::Rights;
 use crate::identity::Role;
 use crate::pb::ErrorReason;
 
 pub(in crate::grpc) fn not_authenticated(cause: Option<&'static str>, message: String) -> Status {
-    let parts = Parts::new(Code::Unauthenticated, ErrorReason::NotAuthenticated);
+    let parts = StatusParts::new(Code::Unauthenticated, ErrorReason::NotAuthenticated);
     match cause {
-        Some(cause) => parts.cause(cause).into_status(message),
+        Some(cause) => parts.with_cause(cause).into_status(message),
         None => parts.into_status(message),
     }
 }
@@ -22,13 +22,13 @@ pub(in crate::grpc) fn token_expired() -> Status {
 }
 
 pub(in crate::grpc) fn not_allowed(cause: &'static str, message: String) -> Status {
-    denied(cause).into_status(message)
+    permission_denied(cause).into_status(message)
 }
 
 /// Returns the status for a caller who has none of the `needed` roles.
 pub(in crate::grpc) fn role_missing(needed: &[Role], message: String) -> Status {
     let names: Vec<_> = needed.iter().map(|role| role.name()).collect();
-    denied("ROLE_MISSING").fact("neededRoles", &names.join(",")).into_status(message)
+    permission_denied("ROLE_MISSING").with_metadata("neededRoles", &names.join(",")).into_status(message)
 }
 
 /// Returns the status for a player who requests a hand that they did not play, or that does not exist.
@@ -36,15 +36,15 @@ pub(in crate::grpc) fn not_own_hand() -> Status {
     not_allowed("NOT_OWN_HAND", "you may only request hands that you were dealt into".to_owned())
 }
 
-pub(super) fn platform_only(what: &str) -> Parts {
-    denied(match what {
+pub(super) fn platform_only(what: &str) -> StatusParts {
+    permission_denied(match what {
         Rights::SHORTEN_CLOCK => "SHORTER_CLOCK",
         Rights::SHOW_MORE_CARDS => "MORE_CARDS_SHOWN",
-        Rights::MAKE_LEAVER_PLAY => "ALREADY_LEAVING",
+        Rights::KEEP_LEAVER_IN_PLAY => "ALREADY_LEAVING",
         _ => "PLATFORM_ONLY",
     })
 }
 
-pub(super) fn denied(cause: &'static str) -> Parts {
-    Parts::new(Code::PermissionDenied, ErrorReason::NotAllowed).cause(cause)
+pub(super) fn permission_denied(cause: &'static str) -> StatusParts {
+    StatusParts::new(Code::PermissionDenied, ErrorReason::NotAllowed).with_cause(cause)
 }

@@ -28,153 +28,153 @@ use crate::tlog::LogError;
 pub const DOMAIN: &str = "razz.dealer.v1";
 
 /// The message that callers receive for an internal error.
-const FAULT: &str = "internal error; see the dealer's log for details";
+const INTERNAL_ERROR_MESSAGE: &str = "internal error; see the dealer's log for details";
 
 /// How long a caller should wait before retrying, for example when the dealer is overloaded.
-const PAUSE: Duration = Duration::from_millis(500);
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// The code, reason, metadata and details of a status, without its message.
-struct Parts {
+struct StatusParts {
     code: Code,
     reason: ErrorReason,
-    facts: Vec<(&'static str, String)>,
+    metadata: Vec<(&'static str, String)>,
     details: Vec<Any>,
 }
 
-impl Parts {
-    const fn new(code: Code, reason: ErrorReason) -> Parts {
-        Parts { code, reason, facts: Vec::new(), details: Vec::new() }
+impl StatusParts {
+    const fn new(code: Code, reason: ErrorReason) -> StatusParts {
+        StatusParts { code, reason, metadata: Vec::new(), details: Vec::new() }
     }
 
-    const fn refused(reason: ErrorReason) -> Parts {
-        Parts::new(Code::FailedPrecondition, reason)
+    const fn failed_precondition(reason: ErrorReason) -> StatusParts {
+        StatusParts::new(Code::FailedPrecondition, reason)
     }
 
-    fn fact(mut self, name: &'static str, value: &dyn ToString) -> Parts {
-        self.facts.push((name, value.to_string()));
+    fn with_metadata(mut self, name: &'static str, value: &dyn ToString) -> StatusParts {
+        self.metadata.push((name, value.to_string()));
         self
     }
 
-    /// Adds a `cause` to the metadata, to distinguish errors that share a reason. `errors.proto` lists the causes.
-    fn cause(self, cause: &'static str) -> Parts {
-        self.fact("cause", &cause)
+    /// Adds a `cause` to the metadata, to distinguish errors that share a reason. `error_reason.proto` lists the causes.
+    fn with_cause(self, cause: &'static str) -> StatusParts {
+        self.with_metadata("cause", &cause)
     }
 
-    fn retry_after(mut self, pause: Duration) -> Parts {
-        self.details.push(any("google.rpc.RetryInfo", &RetryInfo { retry_delay: pause.try_into().ok() }));
+    fn retry_after(mut self, delay: Duration) -> StatusParts {
+        self.details.push(pack_any("google.rpc.RetryInfo", &RetryInfo { retry_delay: delay.try_into().ok() }));
         self
     }
 
-    fn turn(mut self, turn: Option<&Turn>) -> Parts {
-        self.details.extend(turn.map(|turn| any("razz.dealer.v1.Turn", &convert::turn(turn))));
+    fn with_turn(mut self, turn: Option<&Turn>) -> StatusParts {
+        self.details.extend(turn.map(|turn| pack_any("razz.dealer.v1.Turn", &convert::turn(turn))));
         self
     }
 
     fn into_status(mut self, message: String) -> Status {
         let name = self.reason.as_str_name().trim_start_matches("ERROR_REASON_");
         telemetry::describe_call(|call| call.reason = Some(name));
-        let metadata = self.facts.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
+        let metadata = self.metadata.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
         let info = ErrorInfo { reason: name.to_owned(), domain: DOMAIN.to_owned(), metadata };
-        self.details.insert(0, any("google.rpc.ErrorInfo", &info));
+        self.details.insert(0, pack_any("google.rpc.ErrorInfo", &info));
         let status =
             tonic_types::pb::Status { code: self.code.into(), message: message.clone(), details: self.details };
         Status::with_details(self.code, message, status.encode_to_vec().into())
     }
 }
 
-fn any(name: &str, message: &impl Message) -> Any {
+fn pack_any(name: &str, message: &impl Message) -> Any {
     Any { type_url: format!("type.googleapis.com/{name}"), value: message.encode_to_vec() }
 }
 
 /// Returns the status for a call that missed its deadline.
 pub(super) fn deadline_exceeded() -> Status {
     let message = "the call did not finish within its deadline; retry with the same request_id to learn its outcome";
-    Parts::new(Code::DeadlineExceeded, ErrorReason::OutcomeUnknown).into_status(message.to_owned())
+    StatusParts::new(Code::DeadlineExceeded, ErrorReason::OutcomeUnknown).into_status(message.to_owned())
 }
 
 /// Returns the status for a request that did not arrive completely within `limit`. The request was not executed.
-pub(super) fn request_late(limit: Duration) -> Status {
+pub(super) fn request_timed_out(limit: Duration) -> Status {
     let message = format!("the request did not arrive within {} seconds", limit.as_secs());
-    Parts::new(Code::DeadlineExceeded, ErrorReason::OutcomeUnknown).into_status(message)
+    StatusParts::new(Code::DeadlineExceeded, ErrorReason::OutcomeUnknown).into_status(message)
 }
 
 /// Returns the status for a request that the server cannot decode.
-pub(super) fn unreadable(code: Code, message: impl Into<String>) -> Status {
-    Parts::new(code, ErrorReason::RequestUnreadable).into_status(message.into())
+pub(super) fn unreadable_request(code: Code, message: impl Into<String>) -> Status {
+    StatusParts::new(code, ErrorReason::RequestUnreadable).into_status(message.into())
 }
 
 /// Returns the status for an internal error. The details are only in the dealer's log.
-pub(super) fn fault() -> Status {
-    Parts::new(Code::Internal, ErrorReason::Internal).into_status(FAULT.to_owned())
+pub(super) fn internal_error() -> Status {
+    StatusParts::new(Code::Internal, ErrorReason::Internal).into_status(INTERNAL_ERROR_MESSAGE.to_owned())
 }
 
 /// Returns the status for an export's `resume_token` that is malformed or belongs to another filter.
-pub(super) fn wrong_export_token() -> Status {
+pub(super) fn invalid_export_token() -> Status {
     let message = "the resume_token is not from an export with this filter; omit the token to restart the export";
-    Parts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid).into_status(message.to_owned())
+    StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid).into_status(message.to_owned())
 }
 
 /// Returns the status for a malformed `resume_token` in `WatchLog`.
-pub(super) fn wrong_feed_token() -> Status {
+pub(super) fn invalid_feed_token() -> Status {
     let message =
         "the resume_token is not from WatchLog: pass a token unchanged, or omit it to start at the first entry";
-    Parts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid).into_status(message.to_owned())
+    StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid).into_status(message.to_owned())
 }
 
 /// Returns the status for a command whose caller lost access during the call. The command may still be committed.
-pub(super) fn interrupted(why: &dyn std::fmt::Display) -> Status {
+pub(super) fn command_interrupted(why: &dyn std::fmt::Display) -> Status {
     let message = format!("{why}; retry with the same request_id to learn its outcome");
-    Parts::new(Code::Unavailable, ErrorReason::OutcomeUnknown).into_status(message)
+    StatusParts::new(Code::Unavailable, ErrorReason::OutcomeUnknown).into_status(message)
 }
 
 /// Returns the status for a call to an unknown method.
 pub(super) fn no_such_method() -> Status {
     let message = "there is no such method; the service may be older than the client, or the path may be misspelt";
-    Parts::new(Code::Unimplemented, ErrorReason::MethodNotFound).into_status(message.to_owned())
+    StatusParts::new(Code::Unimplemented, ErrorReason::MethodNotFound).into_status(message.to_owned())
 }
 
 /// Returns the status for a stream that would exceed its connection's limit.
 pub(super) fn too_many_streams(limit: usize) -> Status {
     let message =
         format!("this connection already has {limit} streams of this kind: close one, or open another connection");
-    let parts = Parts::new(Code::ResourceExhausted, ErrorReason::Overloaded).fact("limit", &limit);
+    let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded).with_metadata("limit", &limit);
     parts.into_status(message)
 }
 
 /// Returns the status for a large request on a connection that already has too many incomplete requests.
 pub(super) fn too_many_partial_requests() -> Status {
-    let parts = Parts::new(Code::ResourceExhausted, ErrorReason::Overloaded).retry_after(PAUSE);
+    let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded).retry_after(RETRY_DELAY);
     parts.into_status("too many requests on this connection are incomplete".to_owned())
 }
 
 /// Returns the status for a call that exceeds one of its caller's limits. `what` is a plural, such as "open streams".
 pub(super) fn rate_limited(what: &str, limit: u32, retry_after: Duration) -> Status {
-    let parts = Parts::new(Code::ResourceExhausted, ErrorReason::RateLimited).fact("limit", &limit);
+    let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::RateLimited).with_metadata("limit", &limit);
     parts.retry_after(retry_after).into_status(format!("too many {what}: the limit for each caller is {limit}"))
 }
 
 /// Returns the status for a call on a connection that exceeds a connection limit.
 pub(super) fn too_many_connections(limit: Limit) -> Status {
-    let (count, whose) = connections(limit);
+    let (count, scope) = describe_limit(limit);
     let message =
-        format!("too many connections {whose} (the limit is {count}): reuse an open connection, or retry later");
-    let parts = Parts::new(Code::ResourceExhausted, ErrorReason::Overloaded).fact("limit", &count);
-    parts.retry_after(PAUSE).into_status(message)
+        format!("too many connections {scope} (the limit is {count}): reuse an open connection, or retry later");
+    let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded).with_metadata("limit", &count);
+    parts.retry_after(RETRY_DELAY).into_status(message)
 }
 
 /// Returns the final status of a stream whose connection is closing. `evicted_for` is the limit that caused this, if
 /// any.
 pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
-    let Some((count, whose)) = evicted_for.map(connections) else { return DealerError::Closed.into() };
+    let Some((count, scope)) = evicted_for.map(describe_limit) else { return DealerError::Closed.into() };
     let message = format!(
-        "this connection was closed for a newer one, because there are too many connections {whose} \
+        "this connection was closed for a newer one, because there are too many connections {scope} \
          (the limit is {count}): resume the stream, and share connections between calls"
     );
-    let parts = Parts::new(Code::Unavailable, ErrorReason::StreamClosed).fact("limit", &count);
-    parts.retry_after(PAUSE).into_status(message)
+    let parts = StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed).with_metadata("limit", &count);
+    parts.retry_after(RETRY_DELAY).into_status(message)
 }
 
-const fn connections(limit: Limit) -> (u32, &'static str) {
+const fn describe_limit(limit: Limit) -> (u32, &'static str) {
     match limit {
         Limit::Total(count) => (count, "to this dealer"),
         Limit::Address(count) => (count, "from one address"),
@@ -185,11 +185,11 @@ const fn connections(limit: Limit) -> (u32, &'static str) {
 /// Encodes a status as response trailers.
 pub(super) fn trailers(status: &Status) -> HeaderMap {
     let mut trailers = HeaderMap::new();
-    add_to(&mut trailers, status);
+    add_status_headers(&mut trailers, status);
     trailers
 }
 
-fn add_to(headers: &mut HeaderMap, status: &Status) {
+fn add_status_headers(headers: &mut HeaderMap, status: &Status) {
     if let Err(error) = status.add_header(headers) {
         tracing::error!(%error, "failed to encode an error status into the response headers");
     }
@@ -199,22 +199,22 @@ fn add_to(headers: &mut HeaderMap, status: &Status) {
 pub(super) fn with_reason(mut response: Response<Body>) -> Response<Body> {
     let bare = Status::from_header_map(response.headers()).filter(|status| status.details().is_empty());
     let Some(status) = bare.as_ref().and_then(transport_error) else { return response };
-    add_to(response.headers_mut(), &status);
+    add_status_headers(response.headers_mut(), &status);
     response
 }
 
 /// Converts a transport error into a status with a reason. Returns `None` if the code is not that of a transport error.
 fn transport_error(status: &Status) -> Option<Status> {
-    let words = status.message().to_owned();
+    let original = status.message().to_owned();
     Some(match status.code() {
-        Code::Internal => unreadable(Code::InvalidArgument, words),
+        Code::Internal => unreadable_request(Code::InvalidArgument, original),
         Code::OutOfRange => {
             let message = format!("the request is longer than {MAX_REQUEST_BYTES} bytes");
-            let parts = Parts::new(Code::InvalidArgument, ErrorReason::RequestUnreadable);
-            parts.fact("limit", &MAX_REQUEST_BYTES).into_status(message)
+            let parts = StatusParts::new(Code::InvalidArgument, ErrorReason::RequestUnreadable);
+            parts.with_metadata("limit", &MAX_REQUEST_BYTES).into_status(message)
         }
         // The method exists, but the compression is not supported. The message lists the supported ones.
-        Code::Unimplemented if !words.is_empty() => unreadable(Code::Unimplemented, words),
+        Code::Unimplemented if !original.is_empty() => unreadable_request(Code::Unimplemented, original),
         Code::Unimplemented => no_such_method(),
         _ => return None,
     })
@@ -222,122 +222,127 @@ fn transport_error(status: &Status) -> Option<Status> {
 
 impl From<BadRequest> for Status {
     fn from(error: BadRequest) -> Status {
-        wrong_fields(&error).into_status(error.to_string())
+        invalid_field_parts(&error).into_status(error.to_string())
     }
 }
 
 /// Builds a `FIELD_INVALID` status that lists each invalid field with its expected value.
-fn wrong_fields(error: &BadRequest) -> Parts {
+fn invalid_field_parts(error: &BadRequest) -> StatusParts {
     let violation = |(field, expected): &(String, String)| FieldViolation {
         field: field.clone(),
         description: format!("expected {expected}"),
-        reason: convert::expected::reason(expected).to_owned(),
+        reason: convert::expected::violation_reason(expected).to_owned(),
         ..FieldViolation::default()
     };
     let fields = WrongFields { field_violations: error.fields.iter().map(violation).collect() };
-    let mut parts = Parts::new(Code::InvalidArgument, ErrorReason::FieldInvalid);
-    parts.details.push(any("google.rpc.BadRequest", &fields));
+    let mut parts = StatusParts::new(Code::InvalidArgument, ErrorReason::FieldInvalid);
+    parts.details.push(pack_any("google.rpc.BadRequest", &fields));
     parts
 }
 
 impl From<DealerError> for Status {
     fn from(error: DealerError) -> Status {
-        let mut parts = parts(&error);
+        let mut parts = dealer_error_parts(&error);
         let is_fault = matches!(parts.code, Code::Internal | Code::DataLoss | Code::Unavailable);
         // These errors are routine: streams end when the dealer stops, and a hand takes a moment to reach the signed
         // log.
-        let is_usual = matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet));
-        if parts.code == Code::Unavailable && !is_usual {
+        let is_routine = matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet));
+        if parts.code == Code::Unavailable && !is_routine {
             // Rate-limit the log line, because clients keep retrying such calls.
-            outages::log(parts.reason, &error.to_string());
-        } else if is_fault && !is_usual {
+            outages::log_rate_limited(parts.reason, &error.to_string());
+        } else if is_fault && !is_routine {
             // Log server errors once, here. Rejected requests are not server errors.
             tracing::error!(reason = parts.reason.as_str_name(), "{error}");
         }
         let message = match &error {
             // Hide the details from the caller. The operator finds them in the log.
-            DealerError::Broken(_) => FAULT.to_owned(),
+            DealerError::Broken(_) => INTERNAL_ERROR_MESSAGE.to_owned(),
             _ => error.to_string(),
         };
         if parts.code == Code::DataLoss
-            && let Some(month) = StoreError::missing_month_in(&message)
+            && let Some(month) = StoreError::parse_missing_month(&message)
         {
-            parts = parts.fact("missingMonth", &month);
+            parts = parts.with_metadata("missingMonth", &month);
         }
         parts.into_status(message)
     }
 }
 
-fn parts(error: &DealerError) -> Parts {
+fn dealer_error_parts(error: &DealerError) -> StatusParts {
     match error {
-        DealerError::Invalid(fields) => wrong_fields(fields),
-        DealerError::Rejected { why, hand, turn } => rejection::parts(why, *hand).turn(turn.as_deref()),
+        DealerError::Invalid(fields) => invalid_field_parts(fields),
+        DealerError::Rejected { why, hand, turn } => rejection::rejection_parts(why, *hand).with_turn(turn.as_deref()),
         DealerError::Store(error) => store_parts(error),
         DealerError::Log(error) => log_parts(error),
-        DealerError::UpgradeNotFinished(_) => Parts::refused(ErrorReason::UpgradeNotFinished),
-        DealerError::RequestIdReused => Parts::refused(ErrorReason::RequestIdReused),
-        DealerError::TableUnknown(_) => Parts::new(Code::NotFound, ErrorReason::TableNotFound),
-        DealerError::PlayerUnknown(_) => Parts::new(Code::NotFound, ErrorReason::PlayerNotFound),
-        DealerError::NotATournament(_) => Parts::refused(ErrorReason::NotATournament),
-        DealerError::ScriptMismatch(_) => Parts::refused(ErrorReason::ScriptMismatch),
-        DealerError::TableExists(_) => Parts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
-        DealerError::HandUnknown(_) => Parts::new(Code::NotFound, ErrorReason::HandNotFound),
+        DealerError::UpgradeNotFinished(_) => StatusParts::failed_precondition(ErrorReason::UpgradeNotFinished),
+        DealerError::RequestIdReused => StatusParts::failed_precondition(ErrorReason::RequestIdReused),
+        DealerError::TableUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::TableNotFound),
+        DealerError::PlayerUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::PlayerNotFound),
+        DealerError::NotATournament(_) => StatusParts::failed_precondition(ErrorReason::NotATournament),
+        DealerError::ScriptMismatch(_) => StatusParts::failed_precondition(ErrorReason::ScriptMismatch),
+        DealerError::TableExists(_) => StatusParts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
+        DealerError::HandUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::HandNotFound),
         DealerError::PlatformOnly(what) => access::platform_only(what),
-        DealerError::NotInHand => Parts::refused(ErrorReason::NotInHand),
-        DealerError::HandChanged { latest, turn, .. } => {
-            Parts::new(Code::Aborted, ErrorReason::HandChanged).fact("seq", latest).turn(turn.as_deref())
-        }
+        DealerError::NotInHand => StatusParts::failed_precondition(ErrorReason::NotInHand),
+        DealerError::HandChanged { latest, turn, .. } => StatusParts::new(Code::Aborted, ErrorReason::HandChanged)
+            .with_metadata("seq", latest)
+            .with_turn(turn.as_deref()),
         DealerError::BalanceTooLow { balance, .. } => {
-            Parts::refused(ErrorReason::BalanceTooLow).fact("balance", balance)
+            StatusParts::failed_precondition(ErrorReason::BalanceTooLow).with_metadata("balance", balance)
         }
-        DealerError::ChipLimit => Parts::refused(ErrorReason::ChipLimitReached),
-        DealerError::HandArchived { .. } => Parts::refused(ErrorReason::HandArchived),
-        DealerError::PlaceUnknown => Parts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid),
-        DealerError::TooSlow => Parts::new(Code::ResourceExhausted, ErrorReason::ReaderTooSlow),
-        DealerError::Closed => Parts::new(Code::Unavailable, ErrorReason::StreamClosed),
-        DealerError::Busy => Parts::new(Code::Unavailable, ErrorReason::Conflict),
+        DealerError::ChipLimit => StatusParts::failed_precondition(ErrorReason::ChipLimitReached),
+        DealerError::HandArchived { .. } => StatusParts::failed_precondition(ErrorReason::HandArchived),
+        DealerError::PlaceUnknown => StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid),
+        DealerError::TooSlow => StatusParts::new(Code::ResourceExhausted, ErrorReason::ReaderTooSlow),
+        DealerError::Closed => StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed),
+        DealerError::Busy => StatusParts::new(Code::Unavailable, ErrorReason::Conflict),
         DealerError::Crowded { crowd, limit } => {
-            let parts =
-                Parts::new(Code::ResourceExhausted, ErrorReason::Overloaded).fact("limit", limit).retry_after(PAUSE);
-            if *crowd == Crowd::Reconciliations { parts.cause("RECONCILE_RUNNING") } else { parts }
+            let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded)
+                .with_metadata("limit", limit)
+                .retry_after(RETRY_DELAY);
+            if *crowd == Crowd::Reconciliations { parts.with_cause("RECONCILE_RUNNING") } else { parts }
         }
         DealerError::AnswerUnread(why) => {
-            let failure = match parts(why) {
+            let failure = match dealer_error_parts(why) {
                 // The failure is temporary, so a retry with the same `request_id` gets the response.
-                Parts { code: Code::Unavailable | Code::ResourceExhausted, .. } => {
-                    Parts::new(Code::Unavailable, ErrorReason::OutcomeUnknown)
+                StatusParts { code: Code::Unavailable | Code::ResourceExhausted, .. } => {
+                    StatusParts::new(Code::Unavailable, ErrorReason::OutcomeUnknown)
                 }
-                lasting => lasting,
+                permanent => permanent,
             };
-            failure.fact("committed", &true)
+            failure.with_metadata("committed", &true)
         }
-        DealerError::NoEntropy => Parts::new(Code::Unavailable, ErrorReason::RandomnessUnavailable),
-        DealerError::DeckUnreadable { .. } => Parts::new(Code::DataLoss, ErrorReason::DeckUnreadable),
-        DealerError::FormatTooNew(format) => too_new((*format).into()),
-        DealerError::Corrupt(_) => Parts::new(Code::DataLoss, ErrorReason::RecordDamaged),
-        DealerError::Broken(_) => Parts::new(Code::Internal, ErrorReason::Internal),
+        DealerError::NoEntropy => StatusParts::new(Code::Unavailable, ErrorReason::RandomnessUnavailable),
+        DealerError::DeckUnreadable { .. } => StatusParts::new(Code::DataLoss, ErrorReason::DeckUnreadable),
+        DealerError::FormatTooNew(format) => record_too_new((*format).into()),
+        DealerError::Corrupt(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
+        DealerError::Broken(_) => StatusParts::new(Code::Internal, ErrorReason::Internal),
     }
 }
 
 /// Builds the status for a record in a newer format. It is retryable, because another dealer may run a newer version.
-fn too_new(format: i64) -> Parts {
-    Parts::new(Code::Unavailable, ErrorReason::RecordTooNew).fact("format", &format)
+fn record_too_new(format: i64) -> StatusParts {
+    StatusParts::new(Code::Unavailable, ErrorReason::RecordTooNew).with_metadata("format", &format)
 }
 
-fn log_parts(error: &LogError) -> Parts {
+fn log_parts(error: &LogError) -> StatusParts {
     match error {
-        LogError::NotSigned | LogError::OtherKey(_) | LogError::NameTaken => Parts::refused(ErrorReason::LogNotSigned),
-        LogError::NotLoggedYet => Parts::new(Code::Unavailable, ErrorReason::NotLoggedYet).retry_after(PAUSE),
-        LogError::Forked(_) => Parts::new(Code::DataLoss, ErrorReason::LogForked),
-        LogError::Differs(_) => Parts::new(Code::DataLoss, ErrorReason::RecordDamaged),
-        LogError::CursorUnknown => Parts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid),
-        LogError::TooNew(format) => too_new((*format).into()),
+        LogError::NotSigned | LogError::OtherKey(_) | LogError::NameTaken => {
+            StatusParts::failed_precondition(ErrorReason::LogNotSigned)
+        }
+        LogError::NotLoggedYet => {
+            StatusParts::new(Code::Unavailable, ErrorReason::NotLoggedYet).retry_after(RETRY_DELAY)
+        }
+        LogError::Forked(_) => StatusParts::new(Code::DataLoss, ErrorReason::LogForked),
+        LogError::Differs(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
+        LogError::CursorUnknown => StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid),
+        LogError::TooNew(format) => record_too_new((*format).into()),
         LogError::Store(error) => store_parts(error),
     }
 }
 
-fn store_parts(error: &StoreError) -> Parts {
-    let unavailable = |reason| Parts::new(Code::Unavailable, reason);
+fn store_parts(error: &StoreError) -> StatusParts {
+    let unavailable = |reason| StatusParts::new(Code::Unavailable, reason);
     match error {
         // An operator must fix these errors. A later retry may succeed, or may reach another dealer.
         StoreError::Unreachable(_)
@@ -347,16 +352,16 @@ fn store_parts(error: &StoreError) -> Parts {
         | StoreError::Unusable(_) => unavailable(ErrorReason::DatabaseUnavailable),
         StoreError::KeyRetired => unavailable(ErrorReason::KeyRetired),
         StoreError::OutcomeUnknown => unavailable(ErrorReason::OutcomeUnknown),
-        StoreError::NotCashier => Parts::refused(ErrorReason::NotCashier),
-        StoreError::Suspended => Parts::refused(ErrorReason::PlayerSuspended),
-        StoreError::Corrupt(_) => Parts::new(Code::DataLoss, ErrorReason::RecordDamaged),
-        StoreError::NewerFormat { found, .. } => too_new(*found),
+        StoreError::NotCashier => StatusParts::failed_precondition(ErrorReason::NotCashier),
+        StoreError::Suspended => StatusParts::failed_precondition(ErrorReason::PlayerSuspended),
+        StoreError::Corrupt(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
+        StoreError::NewerFormat { found, .. } => record_too_new(*found),
         // The dealer handles these errors internally, so reaching this arm is a bug.
         StoreError::Conflict
         | StoreError::DuplicateRequest
         | StoreError::BalanceTooLow
         | StoreError::ChipLimit
         | StoreError::KeyNeeded
-        | StoreError::KeyUnknown => Parts::new(Code::Internal, ErrorReason::Internal),
+        | StoreError::KeyUnknown => StatusParts::new(Code::Internal, ErrorReason::Internal),
     }
 }

@@ -12,25 +12,25 @@ use crate::world::Stopwatch;
 const INTERVAL: Duration = Duration::from_secs(10);
 
 /// The maximum number of distinct errors that are logged per `INTERVAL`. Further errors are dropped.
-const MOST: usize = 20;
+const MAX_DISTINCT_ERRORS: usize = 20;
 
 /// When each error was last logged, and how many calls have failed with it since.
 static LOGGED: Mutex<BTreeMap<String, (Stopwatch, u64)>> = Mutex::new(BTreeMap::new());
 
 /// Logs an error, unless the same error was logged within `INTERVAL`. The next line for that error includes the number
 /// of suppressed lines.
-pub(super) fn log(reason: ErrorReason, error: &str) {
+pub(super) fn log_rate_limited(reason: ErrorReason, error: &str) {
     let mut logged = LOGGED.lock();
-    let is_new = |(since, _): &(Stopwatch, u64)| since.elapsed() < INTERVAL;
-    if let Some((_, left_out)) = logged.get_mut(error).filter(|line| is_new(line)) {
+    let is_recent = |(since, _): &(Stopwatch, u64)| since.elapsed() < INTERVAL;
+    if let Some((_, left_out)) = logged.get_mut(error).filter(|line| is_recent(line)) {
         *left_out += 1;
         return;
     }
     let left_out = logged.remove(error).map_or(0, |(_, left_out)| left_out);
-    if logged.len() >= MOST {
-        logged.retain(|_, line| is_new(line));
+    if logged.len() >= MAX_DISTINCT_ERRORS {
+        logged.retain(|_, line| is_recent(line));
     }
-    if logged.len() < MOST {
+    if logged.len() < MAX_DISTINCT_ERRORS {
         logged.insert(error.to_owned(), (Stopwatch::start(), 0));
         drop(logged);
         tracing::error!(reason = reason.as_str_name(), left_out, "{error}");

@@ -2,51 +2,57 @@
 
 use tonic::{Code, Status};
 
-use super::access::denied;
-use super::{Parts, wrong_fields};
+use super::access::permission_denied;
+use super::{StatusParts, invalid_field_parts};
 use crate::dealer::{DealerError, InvalidFields};
 use crate::engine::{Chips, Rejection};
 use crate::ledger::HandId;
 use crate::pb::{self, ErrorReason};
 
 /// Maps a rejection to its status code, reason and metadata. `hand` is the hand that the rejection refers to.
-pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
-    let of_hand = |parts: Parts| match hand {
-        Some(hand) => parts.fact("handId", &hand),
+pub(super) fn rejection_parts(why: &Rejection, hand: Option<HandId>) -> StatusParts {
+    let with_hand_id = |parts: StatusParts| match hand {
+        Some(hand) => parts.with_metadata("handId", &hand),
         None => parts,
     };
-    let refused = Parts::refused;
+    let refused = StatusParts::failed_precondition;
     match why {
         Rejection::TableClosed => refused(ErrorReason::TableClosed),
         Rejection::SeatTaken { .. } => refused(ErrorReason::SeatTaken),
         Rejection::TableFull { .. } => refused(ErrorReason::TableFull),
-        Rejection::NoSuchSeat { seat_count, .. } => field("seat", &format!("a seat from 1 to {seat_count}")),
+        Rejection::NoSuchSeat { seat_count, .. } => {
+            single_field_parts("seat", &format!("a seat from 1 to {seat_count}"))
+        }
         Rejection::SeatInUse { seat } => {
-            field("settings.seat_count", &format!("at least {seat}, because that seat is occupied"))
+            single_field_parts("settings.seat_count", &format!("at least {seat}, because that seat is occupied"))
         }
         Rejection::BuyInOutOfRange { min, max, .. } => {
-            let parts = refused(ErrorReason::BuyInOutOfRange).fact("min", min);
-            if let Some(max) = max { parts.fact("max", max) } else { parts }
+            let parts = refused(ErrorReason::BuyInOutOfRange).with_metadata("min", min);
+            if let Some(max) = max { parts.with_metadata("max", max) } else { parts }
         }
-        Rejection::AlreadySeated { seat } => refused(ErrorReason::AlreadySeated).fact("seat", seat),
+        Rejection::AlreadySeated { seat } => refused(ErrorReason::AlreadySeated).with_metadata("seat", seat),
         Rejection::NotSeated => refused(ErrorReason::NotSeated),
-        Rejection::Removed => denied("PLAYER_REMOVED"),
-        Rejection::StaysInTournament => denied("TOURNAMENT_SEAT"),
-        Rejection::NoSelfService => denied("NO_SELF_SERVICE"),
+        Rejection::Removed => permission_denied("PLAYER_REMOVED"),
+        Rejection::StaysInTournament => permission_denied("TOURNAMENT_SEAT"),
+        Rejection::NoSelfService => permission_denied("NO_SELF_SERVICE"),
         Rejection::TournamentPaused { until } => {
-            refused(ErrorReason::TournamentPaused).fact("resumeTime", &pb::timestamp(*until))
+            refused(ErrorReason::TournamentPaused).with_metadata("resumeTime", &pb::timestamp(*until))
         }
         Rejection::ClockStopped => refused(ErrorReason::TournamentPaused),
-        Rejection::EliminationPending { .. } => Parts::new(Code::Unavailable, ErrorReason::Conflict),
+        Rejection::EliminationPending { .. } => StatusParts::new(Code::Unavailable, ErrorReason::Conflict),
         Rejection::SettingFixed { setting } => {
-            field(&format!("settings.{setting}"), "the current value, which is fixed")
+            single_field_parts(&format!("settings.{setting}"), "the current value, which is fixed")
         }
-        Rejection::StillDealtIn { .. } => of_hand(refused(ErrorReason::StillInHand)),
-        Rejection::HandOpen { .. } => of_hand(refused(ErrorReason::HandInProgress)),
+        Rejection::StillDealtIn { .. } => with_hand_id(refused(ErrorReason::StillInHand)),
+        Rejection::HandOpen { .. } => with_hand_id(refused(ErrorReason::HandInProgress)),
         Rejection::TooFewStacks { .. } => refused(ErrorReason::NotEnoughPlayers),
-        Rejection::AlreadyDealt { .. } => of_hand(Parts::new(Code::AlreadyExists, ErrorReason::HandAlreadyDealt)),
-        Rejection::HandNumberWrong { next, .. } => refused(ErrorReason::HandNumberWrong).fact("nextHandNumber", next),
-        Rejection::HandUnknown { .. } => Parts::new(Code::NotFound, ErrorReason::HandNotFound),
+        Rejection::AlreadyDealt { .. } => {
+            with_hand_id(StatusParts::new(Code::AlreadyExists, ErrorReason::HandAlreadyDealt))
+        }
+        Rejection::HandNumberWrong { next, .. } => {
+            refused(ErrorReason::HandNumberWrong).with_metadata("nextHandNumber", next)
+        }
+        Rejection::HandUnknown { .. } => StatusParts::new(Code::NotFound, ErrorReason::HandNotFound),
         Rejection::HandVoided { .. } => refused(ErrorReason::HandVoided),
         Rejection::HandSettled { .. } => refused(ErrorReason::HandSettled),
         Rejection::HandOver { .. } => refused(ErrorReason::HandPlayedOut),
@@ -67,14 +73,14 @@ pub(super) fn parts(why: &Rejection, hand: Option<HandId>) -> Parts {
 
 /// Converts an error of `AddChips` into a status. The engine's rejection is about the player's total stack, but the
 /// caller needs to know how many chips can be added.
-pub(in crate::grpc) fn of_add_chips(error: DealerError, amount: Chips) -> Status {
+pub(in crate::grpc) fn add_chips_status(error: DealerError, amount: Chips) -> Status {
     let DealerError::Rejected { why: why @ Rejection::BuyInOutOfRange { chips, max: Some(max), .. }, .. } = error
     else {
         return error.into();
     };
     let (held, room) = (chips.less(amount), max.less(chips.less(amount)));
     let advice = if room.is_zero() { "nothing can be added now".to_owned() } else { format!("add at most {room}") };
-    parts(&why, None).fact("maxAmount", &room).into_status(format!(
+    rejection_parts(&why, None).with_metadata("maxAmount", &room).into_status(format!(
         "the maximum stack at this table is {max}, and this player already has {held}: {advice}. \
          During a hand, the player's chips in the pot count too"
     ))
@@ -82,13 +88,13 @@ pub(in crate::grpc) fn of_add_chips(error: DealerError, amount: Chips) -> Status
 
 /// Returns the status for `CloseTable` during a hand at a table with `deal_after`. Waiting for the hand to end does not
 /// help there, because the next hand is dealt automatically.
-pub(in crate::grpc) fn of_closing_while_dealing(number: u64, hand: Option<HandId>) -> Status {
-    parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
+pub(in crate::grpc) fn close_while_dealing_status(number: u64, hand: Option<HandId>) -> Status {
+    rejection_parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
         "hand {number} is still open, and this table deals automatically: set after_hand, or clear deal_after with \
          UpdateTable and close the table when the hand has ended"
     ))
 }
 
-fn field(field: &str, expected: &str) -> Parts {
-    wrong_fields(&InvalidFields { fields: vec![(field.to_owned(), expected.to_owned())] })
+fn single_field_parts(field: &str, expected: &str) -> StatusParts {
+    invalid_field_parts(&InvalidFields { fields: vec![(field.to_owned(), expected.to_owned())] })
 }

@@ -1,27 +1,27 @@
 //! Reads the actions of a recorded hand, and checks that the dealer would deal the same cards (R3, R9, R23, R24, R27).
 
 use super::amounts::{Decimal, Unit};
-use super::cards::{self, Written};
+use super::cards::{self, CardPattern};
 use super::{LineResult, Move, MoveKind, Player, Problem, Show};
 use crate::engine::{Card, Street};
 
-const FORMS: &str = "d dh pN CARDS, d db CARD, pN pb, pN cbr AMOUNT, pN cc, pN f, pN sm, pN sm - or pN sm CARDS";
+const ACTION_FORMS: &str = "d dh pN CARDS, d db CARD, pN pb, pN cbr AMOUNT, pN cc, pN f, pN sm, pN sm - or pN sm CARDS";
 /// The number of cards that a player has on third street. The next constant is the number on seventh street.
-const FIRST_STREET: usize = 3;
-const LAST_STREET: usize = 7;
+const THIRD_STREET_CARDS: usize = 3;
+const SEVENTH_STREET_CARDS: usize = 7;
 
 /// A card that was dealt.
 #[derive(Clone, Copy, Debug)]
 pub struct DealtCard<'a> {
-    pub card: Written,
+    pub card: CardPattern,
     line: usize,
     action: &'a str,
 }
 
 impl DealtCard<'_> {
     /// Returns the error for this card being unknown where it must be known.
-    fn must_be_known(&self, reason: &'static str) -> (usize, Problem) {
-        (self.line, Problem::UnknownCard { text: tidied(self.action), reason })
+    fn unknown_card_error(&self, reason: &'static str) -> (usize, Problem) {
+        (self.line, Problem::UnknownCard { text: normalise_action(self.action), reason })
     }
 }
 
@@ -53,7 +53,7 @@ pub fn read<'a>(players: &[Player], unit: Unit, actions: &[(usize, &'a str)]) ->
         unit,
         folded: vec![false; players.len()],
         last_shows: vec![None; players.len()],
-        street: FIRST_STREET,
+        street: THIRD_STREET_CARDS,
         first_lines: [None; Card::COUNT],
     };
     for &(line, text) in actions {
@@ -63,23 +63,23 @@ pub fn read<'a>(players: &[Player], unit: Unit, actions: &[(usize, &'a str)]) ->
 }
 
 /// Returns the amount of a `cbr` action, or `None` for any other action.
-pub fn wager(action: &str) -> Option<Decimal> {
-    let mut words = words(action).skip(1);
+pub fn wager_amount(action: &str) -> Option<Decimal> {
+    let mut words = split_words(action).skip(1);
     words.next().filter(|&word| word == "cbr").and_then(|_| Decimal::parse(words.next()?))
 }
 
 /// Splits an action into words, ignoring its comment.
-fn words(action: &str) -> impl Iterator<Item = &str> {
+fn split_words(action: &str) -> impl Iterator<Item = &str> {
     action.split('#').next().unwrap_or_default().split_whitespace()
 }
 
 /// Removes the comment and extra whitespace from an action, for quoting in error messages.
-fn tidied(action: &str) -> String {
-    words(action).collect::<Vec<_>>().join(" ")
+fn normalise_action(action: &str) -> String {
+    split_words(action).collect::<Vec<_>>().join(" ")
 }
 
-fn read_cards(action: &str, cards: &str) -> Result<Vec<Written>, Problem> {
-    cards::read(cards).map_err(|card| Problem::Card { text: tidied(action), card: card.to_owned() })
+fn read_cards(action: &str, cards: &str) -> Result<Vec<CardPattern>, Problem> {
+    cards::read(cards).map_err(|card| Problem::Card { text: normalise_action(action), card: card.to_owned() })
 }
 
 /// The kind of an `sm` action.
@@ -105,19 +105,19 @@ struct Reader<'a> {
 }
 
 fn deal_error(text: &str, reason: impl Into<String>, expected: impl Into<String>) -> Problem {
-    Problem::Deal { text: tidied(text), reason: reason.into(), expected: expected.into() }
+    Problem::Deal { text: normalise_action(text), reason: reason.into(), expected: expected.into() }
 }
 
 impl<'a> Reader<'a> {
     fn read_action(&mut self, line: usize, action: &'a str) -> Result<(), Problem> {
-        let words: Vec<&str> = words(action).collect();
-        let not_an_action = |expected| Problem::Action { text: tidied(action), expected };
+        let words: Vec<&str> = split_words(action).collect();
+        let not_an_action = |expected| Problem::Action { text: normalise_action(action), expected };
         match words.as_slice() {
             [] => Ok(()),
             ["d", "dh", name, cards] => {
-                let player = self.player(action, name)?;
+                let player = self.player_index(action, name)?;
                 for card in read_cards(action, cards)? {
-                    self.deal(DealtCard { card, line, action }, player)?;
+                    self.deal_card(DealtCard { card, line, action }, player)?;
                 }
                 Ok(())
             }
@@ -125,39 +125,40 @@ impl<'a> Reader<'a> {
                 [card] => self.deal_common_card(DealtCard { card, line, action }),
                 _ => Err(deal_error(action, "there is at most one common card", "one card")),
             },
-            [name, "sm"] => self.show(line, action, name, None),
-            [name, "sm", cards] => self.show(line, action, name, Some(cards)),
+            [name, "sm"] => self.read_show(line, action, name, None),
+            [name, "sm", cards] => self.read_show(line, action, name, Some(cards)),
             [name, rest @ ..] if name.starts_with('p') => {
                 let kind = match rest {
                     ["f"] => MoveKind::Fold,
                     ["pb"] => MoveKind::BringIn,
                     ["cc"] => MoveKind::CheckOrCall,
                     ["cbr", amount] => {
-                        let to = Decimal::parse(amount).and_then(|to| self.unit.chips(to)).filter(|&to| to > 0);
+                        let to =
+                            Decimal::parse(amount).and_then(|to| self.unit.amount_to_chips(to)).filter(|&to| to > 0);
                         let expected = "an amount after cbr, the player's total for the round";
                         MoveKind::WagerTo(to.ok_or_else(|| not_an_action(expected))?)
                     }
-                    _ => return Err(not_an_action(FORMS)),
+                    _ => return Err(not_an_action(ACTION_FORMS)),
                 };
-                let player = self.player(action, name)?;
+                let player = self.player_index(action, name)?;
                 self.add_move(Move { line, text: words.join(" "), player, kind, street: self.street() })
             }
-            _ => Err(not_an_action(FORMS)),
+            _ => Err(not_an_action(ACTION_FORMS)),
         }
     }
 
     fn street(&self) -> Street {
         let streets = [Street::Third, Street::Fourth, Street::Fifth, Street::Sixth];
-        streets.get(self.street - FIRST_STREET).copied().unwrap_or(Street::Seventh)
+        streets.get(self.street - THIRD_STREET_CARDS).copied().unwrap_or(Street::Seventh)
     }
 
     /// Converts a name such as `p1` to a player index.
-    fn player(&self, text: &str, name: &str) -> Result<usize, Problem> {
+    fn player_index(&self, text: &str, name: &str) -> Result<usize, Problem> {
         let players = self.folded.len();
         let number = name.strip_prefix('p').filter(|digits| !digits.starts_with('+'));
         let number = number.and_then(|digits| digits.parse::<usize>().ok());
         let player = number.and_then(|number| number.checked_sub(1)).filter(|&player| player < players);
-        player.ok_or_else(|| Problem::Player { text: tidied(text), name: name.to_owned(), players })
+        player.ok_or_else(|| Problem::Player { text: normalise_action(text), name: name.to_owned(), players })
     }
 
     fn players_still_in(&self) -> impl Iterator<Item = usize> {
@@ -166,7 +167,7 @@ impl<'a> Reader<'a> {
 
     /// Checks that every player still in the hand has all cards of this street.
     fn check_street_is_dealt(&self, text: &str) -> Result<(), Problem> {
-        let cards = if self.actions.common_card.is_some() { LAST_STREET - 1 } else { self.street };
+        let cards = if self.actions.common_card.is_some() { SEVENTH_STREET_CARDS - 1 } else { self.street };
         let incomplete = self.players_still_in().find(|&player| self.actions.hands[player].len() < cards);
         incomplete.map_or(Ok(()), |player| {
             let reason = format!("p{} does not have all cards of {} yet", player + 1, self.street().words());
@@ -180,22 +181,22 @@ impl<'a> Reader<'a> {
     }
 
     /// Checks that a known card has not been dealt before, and records its line.
-    fn check_is_new(&mut self, card: Written, line: usize) -> Result<(), Problem> {
+    fn check_card_is_new(&mut self, card: CardPattern, line: usize) -> Result<(), Problem> {
         let Some(card) = card.known() else { return Ok(()) };
         let first = self.first_lines[usize::from(card.index())].replace(line);
         first.map_or(Ok(()), |first| Err(Problem::DuplicateCard { card, first }))
     }
 
-    fn deal(&mut self, dealt: DealtCard<'a>, player: usize) -> Result<(), Problem> {
+    fn deal_card(&mut self, dealt: DealtCard<'a>, player: usize) -> Result<(), Problem> {
         if self.folded[player] {
             let reason = format!("p{} has folded", player + 1);
             return Err(deal_error(dealt.action, reason, "cards only for players still in the hand (R24)"));
         }
-        self.check_nobody_has_mucked(dealt.action)?;
+        self.check_no_player_has_mucked(dealt.action)?;
         if self.actions.hands[player].len() >= self.street {
             self.begin_street(dealt.action)?;
         }
-        self.check_is_new(dealt.card, dealt.line)?;
+        self.check_card_is_new(dealt.card, dealt.line)?;
         self.actions.hands[player].push(dealt);
         Ok(())
     }
@@ -206,10 +207,10 @@ impl<'a> Reader<'a> {
         if players.len() < 2 {
             return Err(deal_error(text, "all other players have folded", "no more cards (R23)"));
         }
-        if self.street == LAST_STREET {
+        if self.street == SEVENTH_STREET_CARDS {
             return Err(deal_error(text, "seventh street is already dealt", "at most seven cards for a player (R24)"));
         }
-        if self.street == LAST_STREET - 1 && self.cards_left() < players.len() {
+        if self.street == SEVENTH_STREET_CARDS - 1 && self.cards_left() < players.len() {
             let reason = format!("{} cards are left for {} players", self.cards_left(), players.len());
             return Err(deal_error(text, reason, "one common card, d db CARD (R27)"));
         }
@@ -220,14 +221,14 @@ impl<'a> Reader<'a> {
 
     fn deal_common_card(&mut self, dealt: DealtCard<'a>) -> Result<(), Problem> {
         self.check_street_is_dealt(dealt.action)?;
-        self.check_nobody_has_mucked(dealt.action)?;
+        self.check_no_player_has_mucked(dealt.action)?;
         let players = self.players_still_in().count();
-        if self.street != LAST_STREET - 1 || self.cards_left() >= players || players < 2 {
+        if self.street != SEVENTH_STREET_CARDS - 1 || self.cards_left() >= players || players < 2 {
             let reason = format!("{} cards are left for {players} players", self.cards_left());
             let expected = "a common card only on seventh street, and only if there are too few cards (R27)";
             return Err(deal_error(dealt.action, reason, expected));
         }
-        self.check_is_new(dealt.card, dealt.line)?;
+        self.check_card_is_new(dealt.card, dealt.line)?;
         self.street += 1;
         self.actions.common_card = Some(dealt);
         Ok(())
@@ -247,7 +248,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Checks that no player has mucked yet. A hand may be shown before the last cards are dealt (R41), but not mucked.
-    fn check_nobody_has_mucked(&self, text: &str) -> Result<(), Problem> {
+    fn check_no_player_has_mucked(&self, text: &str) -> Result<(), Problem> {
         let mucker = self.players_still_in().find(|&player| self.last_shows[player] == Some(ShowKind::Muck));
         mucker.map_or(Ok(()), |player| {
             Err(deal_error(text, format!("p{} has mucked", player + 1), "all cards before the first muck"))
@@ -256,7 +257,7 @@ impl<'a> Reader<'a> {
 
     /// Records an `sm` action, and checks it against the player's earlier ones. A hand may be shown twice, as some
     /// programs do after an all-in.
-    fn note_show(&mut self, action: &str, player: usize, kind: ShowKind) -> Result<(), Problem> {
+    fn record_show(&mut self, action: &str, player: usize, kind: ShowKind) -> Result<(), Problem> {
         let done = match (self.last_shows[player], kind) {
             (Some(ShowKind::Muck), _) => "mucked",
             (Some(ShowKind::Full), ShowKind::Muck) => "shown",
@@ -266,11 +267,11 @@ impl<'a> Reader<'a> {
                 return Ok(());
             }
         };
-        Err(Problem::Illegal { text: tidied(action), reason: format!("p{} has already {done}", player + 1) })
+        Err(Problem::Illegal { text: normalise_action(action), reason: format!("p{} has already {done}", player + 1) })
     }
 
-    fn show(&mut self, line: usize, action: &str, name: &str, shown: Option<&str>) -> Result<(), Problem> {
-        let player = self.player(action, name)?;
+    fn read_show(&mut self, line: usize, action: &str, name: &str, shown: Option<&str>) -> Result<(), Problem> {
+        let player = self.player_index(action, name)?;
         self.check_street_is_dealt(action)?;
         let hand = &self.actions.hands[player];
         let held = hand.len();
@@ -279,7 +280,7 @@ impl<'a> Reader<'a> {
             Some("-") => {
                 let dealt: Option<Vec<Card>> = hand.iter().map(|dealt| dealt.card.known()).collect();
                 let reason = "a dash stands for the cards that were dealt";
-                Some(dealt.ok_or_else(|| Problem::UnknownCard { text: tidied(action), reason })?)
+                Some(dealt.ok_or_else(|| Problem::UnknownCard { text: normalise_action(action), reason })?)
             }
             Some(cards) => {
                 let written = read_cards(action, cards)?;
@@ -295,14 +296,14 @@ impl<'a> Reader<'a> {
                 let fits = self.fill_in_unknown_cards(line, player, &known)?;
                 if is_partial {
                     // A partial show does not affect the result, so it is not added to `shows`.
-                    self.note_show(action, player, ShowKind::Partial)?;
+                    self.record_show(action, player, ShowKind::Partial)?;
                     let reason = || format!("{name} does not have these cards");
                     return if fits { Ok(()) } else { Err(deal_error(action, reason(), "cards that were dealt")) };
                 }
                 Some(known)
             }
         };
-        self.note_show(action, player, if cards.is_some() { ShowKind::Full } else { ShowKind::Muck })?;
+        self.record_show(action, player, if cards.is_some() { ShowKind::Full } else { ShowKind::Muck })?;
         self.actions.shows.push(Show { line, player, cards, held });
         Ok(())
     }
@@ -315,14 +316,14 @@ impl<'a> Reader<'a> {
         let new: Vec<Card> = shown.iter().copied().filter(is_new).collect();
         for &card in &new {
             // Match partly known cards such as `K?` first, so that each gets the first shown card that fits.
-            let unknown = hand.iter_mut().filter(|dealt| dealt.card.known().is_none() && dealt.card.fits(card));
-            let Some(dealt) = unknown.min_by_key(|dealt| matches!(dealt.card, Written::Unknown)) else {
+            let unknown = hand.iter_mut().filter(|dealt| dealt.card.known().is_none() && dealt.card.matches(card));
+            let Some(dealt) = unknown.min_by_key(|dealt| matches!(dealt.card, CardPattern::Unknown)) else {
                 return Ok(false);
             };
-            dealt.card = Written::Known(card);
+            dealt.card = CardPattern::Known(card);
         }
         for card in new {
-            self.check_is_new(Written::Known(card), line)?;
+            self.check_card_is_new(CardPattern::Known(card), line)?;
         }
         self.actions.hands[player] = hand;
         Ok(true)
@@ -333,10 +334,10 @@ impl<'a> Reader<'a> {
         let is_unknown = |dealt: &&DealtCard<'a>| dealt.card.known().is_none();
         let mut up_cards = self.actions.hands.iter().flat_map(|hand| hand.iter().skip(2).take(4));
         if let Some(dealt) = up_cards.find(is_unknown) {
-            return Err(dealt.must_be_known("up cards decide who acts first"));
+            return Err(dealt.unknown_card_error("up cards decide who acts first"));
         }
         let players: Vec<usize> = self.players_still_in().collect();
-        let is_dealt = self.street == LAST_STREET && self.check_street_is_dealt("").is_ok();
+        let is_dealt = self.street == SEVENTH_STREET_CARDS && self.check_street_is_dealt("").is_ok();
         self.actions.street = self.street();
         self.actions.lacks_cards = players.len() > 1 && !is_dealt;
         if players.len() < 2 || !is_dealt {
@@ -344,15 +345,15 @@ impl<'a> Reader<'a> {
         }
         let reason = "the hand goes to showdown";
         if let Some(dealt) = self.actions.common_card.iter().find(is_unknown) {
-            return Err(dealt.must_be_known(reason));
+            return Err(dealt.unknown_card_error(reason));
         }
         for player in players {
             let mut unknown = self.actions.hands[player].iter().filter(is_unknown);
             // The replay can substitute any card for `??`, but not for a partly known card.
-            if let Some(dealt) = unknown.clone().find(|dealt| !matches!(dealt.card, Written::Unknown)) {
-                return Err(dealt.must_be_known(reason));
+            if let Some(dealt) = unknown.clone().find(|dealt| !matches!(dealt.card, CardPattern::Unknown)) {
+                return Err(dealt.unknown_card_error(reason));
             }
-            self.actions.hidden.extend(unknown.next().map(|dealt| (player, dealt.must_be_known(reason))));
+            self.actions.hidden.extend(unknown.next().map(|dealt| (player, dealt.unknown_card_error(reason))));
         }
         Ok(self.actions)
     }

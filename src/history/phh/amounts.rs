@@ -8,9 +8,9 @@ use crate::engine::{Chips, Legal};
 const MAX_PLACES: u32 = 9;
 
 /// The expected value in the error for an invalid amount.
-pub const AMOUNT: &str = "an amount, such as 25 or 0.25";
-/// The expected value in the error for a number that [`Unit::chips`] rejects.
-pub const EXACT_AMOUNT: &str = "an amount with at most 15 digits, of which at most 9 are decimal places";
+pub const EXPECTED_AMOUNT: &str = "an amount, such as 25 or 0.25";
+/// The expected value in the error for a number that [`Unit::amount_to_chips`] rejects.
+pub const EXPECTED_PRECISION: &str = "an amount with at most 15 digits, of which at most 9 are decimal places";
 
 /// A non-negative number: `digits` times ten to the power of `exponent`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -20,7 +20,7 @@ pub struct Decimal {
 }
 
 impl Decimal {
-    pub fn whole(number: i64) -> Option<Decimal> {
+    pub fn from_integer(number: i64) -> Option<Decimal> {
         (number >= 0).then_some(Decimal { digits: number.into(), exponent: 0 })
     }
 
@@ -57,20 +57,20 @@ pub struct Unit {
 impl Unit {
     /// Returns the largest unit in which all `amounts` are whole numbers. Amounts with too many decimal places are
     /// ignored.
-    pub(super) fn fitting(amounts: impl Iterator<Item = Decimal>) -> Unit {
+    pub(super) fn largest_for(amounts: impl Iterator<Item = Decimal>) -> Unit {
         let places = amounts.map(|amount| amount.exponent.min(0).unsigned_abs());
         Unit { places: places.filter(|&places| places <= MAX_PLACES).max().unwrap_or(0) }
     }
 
     /// Converts an amount to chips. Returns `None` if the result is fractional or too large for the engine.
-    pub(super) fn chips(self, amount: Decimal) -> Option<i64> {
+    pub(super) fn amount_to_chips(self, amount: Decimal) -> Option<i64> {
         let shift = u32::try_from(amount.exponent.checked_add_unsigned(self.places)?).ok()?;
         let chips = amount.digits.checked_mul(10_i128.checked_pow(shift)?)?;
         Chips::new(chips.try_into().ok()?).map(Chips::units)
     }
 
     /// Formats a non-negative number of chips as an amount in the file's unit.
-    pub fn write(self, chips: i64) -> String {
+    pub fn format(self, chips: i64) -> String {
         if self.places == 0 {
             return chips.to_string();
         }
@@ -79,13 +79,13 @@ impl Unit {
     }
 
     /// Formats the legal actions as [`Legal`] does, but with amounts in the file's unit.
-    pub(super) fn write_legal(self, legal: &Legal) -> String {
+    pub(super) fn format_legal_actions(self, legal: &Legal) -> String {
         let mut text = String::new();
         for offer in legal.offers() {
             // Writing to a string cannot fail.
             let _ = write!(text, "{}{}", if text.is_empty() { "" } else { ", " }, offer.action);
             if !offer.to.is_zero() {
-                let _ = write!(text, " {}", self.write(offer.to.units()));
+                let _ = write!(text, " {}", self.format(offer.to.units()));
             }
             if offer.all_in {
                 text += " all-in";

@@ -4,7 +4,7 @@ use crate::engine::Card;
 
 /// A card as written in an action. Its rank, its suit or both may be `?`.
 #[derive(Clone, Copy, Debug)]
-pub enum Written {
+pub enum CardPattern {
     Known(Card),
     /// A completely unknown card, written `??`.
     Unknown,
@@ -14,39 +14,39 @@ pub enum Written {
     SuitOf(Card),
 }
 
-impl Written {
-    fn parse(name: &str) -> Option<Written> {
+impl CardPattern {
+    fn parse(name: &str) -> Option<CardPattern> {
         let with_ace_of_clubs = |letter| name.replace('?', letter).parse().ok();
         match name.as_bytes() {
-            b"??" => Some(Written::Unknown),
-            [_, b'?'] => with_ace_of_clubs("c").map(Written::RankOf),
-            [b'?', _] => with_ace_of_clubs("A").map(Written::SuitOf),
-            _ => name.parse().ok().map(Written::Known),
+            b"??" => Some(CardPattern::Unknown),
+            [_, b'?'] => with_ace_of_clubs("c").map(CardPattern::RankOf),
+            [b'?', _] => with_ace_of_clubs("A").map(CardPattern::SuitOf),
+            _ => name.parse().ok().map(CardPattern::Known),
         }
     }
 
     pub const fn known(self) -> Option<Card> {
-        if let Written::Known(card) = self { Some(card) } else { None }
+        if let CardPattern::Known(card) = self { Some(card) } else { None }
     }
 
     /// Whether `card` matches the known rank and suit.
-    pub fn fits(self, card: Card) -> bool {
+    pub fn matches(self, card: Card) -> bool {
         match self {
-            Written::Known(known) => known == card,
-            Written::Unknown => true,
-            Written::RankOf(other) => other.rank() == card.rank(),
-            Written::SuitOf(other) => other.suit() == card.suit(),
+            CardPattern::Known(known) => known == card,
+            CardPattern::Unknown => true,
+            CardPattern::RankOf(other) => other.rank() == card.rank(),
+            CardPattern::SuitOf(other) => other.suit() == card.suit(),
         }
     }
 }
 
 /// Parses cards such as `6dKd??`. On failure, returns the text that is not a card.
-pub fn read(mut cards: &str) -> Result<Vec<Written>, &str> {
+pub fn read(mut cards: &str) -> Result<Vec<CardPattern>, &str> {
     let mut read = Vec::new();
     while !cards.is_empty() {
         let name;
         (name, cards) = cards.split_at(cards.char_indices().nth(2).map_or(cards.len(), |(end, _)| end));
-        read.push(Written::parse(name).ok_or(name)?);
+        read.push(CardPattern::parse(name).ok_or(name)?);
     }
     Ok(read)
 }

@@ -17,7 +17,7 @@ enum Encoding {
 impl Encoding {
     /// Detects the encoding from the first two bytes. TOML begins with an ASCII character, so a zero byte identifies
     /// UTF-16 even without a byte order mark.
-    fn of(start: &[u8]) -> Encoding {
+    fn detect(start: &[u8]) -> Encoding {
         match start {
             [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => Encoding::Utf16(u16::from_le_bytes),
             [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => Encoding::Utf16(u16::from_be_bytes),
@@ -26,7 +26,7 @@ impl Encoding {
     }
 
     /// Returns the number of bytes that can be decoded without waiting for more input.
-    fn whole_bytes(self, bytes: &[u8]) -> usize {
+    fn decodable_len(self, bytes: &[u8]) -> usize {
         match self {
             Encoding::Utf8 => {
                 let last_lead = bytes.iter().rev().take(3).position(|&byte| byte >= 0xc0);
@@ -59,8 +59,8 @@ impl<R: Read> Decoder<R> {
         if has_more && self.bytes.len() < 2 {
             return Ok(true);
         }
-        let encoding = *self.encoding.get_or_insert_with(|| Encoding::of(&self.bytes));
-        let end = if has_more { encoding.whole_bytes(&self.bytes) } else { self.bytes.len() };
+        let encoding = *self.encoding.get_or_insert_with(|| Encoding::detect(&self.bytes));
+        let end = if has_more { encoding.decodable_len(&self.bytes) } else { self.bytes.len() };
         // Remove byte order marks everywhere, because concatenated files have them in the middle too.
         match encoding {
             Encoding::Utf8 => text.extend(String::from_utf8_lossy(&self.bytes[..end]).split(BYTE_ORDER_MARK)),
@@ -96,21 +96,21 @@ mod tests {
     use super::*;
 
     /// A reader that returns one byte at a time.
-    struct Trickle<'a>(&'a [u8]);
+    struct OneByteReader<'a>(&'a [u8]);
 
-    impl Read for Trickle<'_> {
+    impl Read for OneByteReader<'_> {
         fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
             self.0.read(&mut buffer[..1])
         }
     }
 
     #[test]
-    fn a_character_may_span_chunks() {
+    fn characters_split_across_chunks_are_decoded() {
         let plain = "a = 'é李🂡'\n";
         for text in [plain.to_owned(), format!("{BYTE_ORDER_MARK}{plain}")] {
             let utf16 = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
             for bytes in [text.clone().into_bytes(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
-                let (mut decoder, mut read) = (Decoder::new(Trickle(&bytes)), String::new());
+                let (mut decoder, mut read) = (Decoder::new(OneByteReader(&bytes)), String::new());
                 while decoder.read_into(&mut read).expect("bytes in memory") {}
                 assert_eq!(read, plain);
             }

@@ -2,8 +2,8 @@
 
 use toml_edit::{Item, Table, Value};
 
-use super::amounts::{AMOUNT, Decimal, EXACT_AMOUNT, Unit};
-use super::lines::Lines;
+use super::amounts::{Decimal, EXPECTED_AMOUNT, EXPECTED_PRECISION, Unit};
+use super::lines::LineIndex;
 use super::{Expected, LineResult, Player, Problem, actions};
 use crate::engine::{Seat, SeatSet};
 
@@ -22,12 +22,12 @@ const AMOUNT_FIELDS: [&str; 11] = [
     "_rake_cap",
 ];
 
-const AMOUNTS: &str = "an array of amounts, one for each player";
-const STRINGS: &str = "an array of strings";
+const EXPECTED_AMOUNTS: &str = "an array of amounts, one for each player";
+const EXPECTED_STRINGS: &str = "an array of strings";
 
 /// The fields of one hand, from either the top level of a file or one of its tables.
 pub struct Fields<'a> {
-    lines: &'a Lines<'a>,
+    lines: &'a LineIndex<'a>,
     table: &'a Table,
     /// The line on which the table begins.
     pub line: usize,
@@ -60,13 +60,13 @@ impl Field<'_> {
     }
 
     /// Returns the error for an invalid value of the field as a whole.
-    pub fn wrong_value(&self, expected: &str) -> (usize, Problem) {
-        self.error(self.line, one_line(self.value), expected)
+    pub fn value_error(&self, expected: &str) -> (usize, Problem) {
+        self.error(self.line, format_on_one_line(self.value), expected)
     }
 }
 
 /// Formats a value on one line, without its surrounding comments. Long values are truncated.
-fn one_line(value: &Value) -> String {
+fn format_on_one_line(value: &Value) -> String {
     let value = value.clone().decorated("", "").to_string();
     let mut text: String = value.split_whitespace().collect::<Vec<_>>().join(" ");
     if text.chars().count() > 40 {
@@ -76,33 +76,35 @@ fn one_line(value: &Value) -> String {
 }
 
 impl<'a> Fields<'a> {
-    pub fn new(lines: &'a Lines<'a>, table: &'a Table, line: usize) -> Fields<'a> {
+    pub fn new(lines: &'a LineIndex<'a>, table: &'a Table, line: usize) -> Fields<'a> {
         let fields = Fields { lines, table, line, unit: Unit::default() };
         let values = |name| {
             let value = table.get(name).and_then(Item::as_value);
             value.into_iter().chain(value.and_then(Value::as_array).into_iter().flatten())
         };
-        let amounts = AMOUNT_FIELDS.into_iter().flat_map(values).filter_map(|value| fields.decimal(value));
-        let wagers = values("actions").filter_map(Value::as_str).filter_map(actions::wager);
-        Fields { unit: Unit::fitting(amounts.chain(wagers)), ..fields }
+        let amounts = AMOUNT_FIELDS.into_iter().flat_map(values).filter_map(|value| fields.read_decimal(value));
+        let wagers = values("actions").filter_map(Value::as_str).filter_map(actions::wager_amount);
+        Fields { unit: Unit::largest_for(amounts.chain(wagers)), ..fields }
     }
 
     /// Reads a number. A float is parsed from its source text, because its binary value is rounded.
-    fn decimal(&self, value: &Value) -> Option<Decimal> {
+    fn read_decimal(&self, value: &Value) -> Option<Decimal> {
         match value {
-            Value::Integer(number) => Decimal::whole(*number.value()),
+            Value::Integer(number) => Decimal::from_integer(*number.value()),
             Value::Float(number) => Decimal::parse(&self.lines.text.get(number.span()?)?.replace('_', "")),
             _ => None,
         }
     }
 
     /// Converts `value` to chips. `value` is either the field's value or one of its array elements, and is on `line`.
-    fn chips(&self, field: Field<'_>, line: usize, value: &Value) -> LineResult<i64> {
+    fn read_chips(&self, field: Field<'_>, line: usize, value: &Value) -> LineResult<i64> {
         let wrong = |expected| {
             let written = value.span().filter(|_| value.is_float()).and_then(|span| self.lines.text.get(span));
-            field.error(line, written.map_or_else(|| one_line(value), str::to_owned), expected)
+            field.error(line, written.map_or_else(|| format_on_one_line(value), str::to_owned), expected)
         };
-        self.unit.chips(self.decimal(value).ok_or_else(|| wrong(AMOUNT))?).ok_or_else(|| wrong(EXACT_AMOUNT))
+        self.unit
+            .amount_to_chips(self.read_decimal(value).ok_or_else(|| wrong(EXPECTED_AMOUNT))?)
+            .ok_or_else(|| wrong(EXPECTED_PRECISION))
     }
 
     /// Returns the line number of a value, or `default` if the parser recorded no position.
@@ -125,23 +127,28 @@ impl<'a> Fields<'a> {
         self.find(field)?.ok_or((self.line, Problem::MissingField { field, expected }))
     }
 
-    pub fn amount(&self, field: Field<'_>) -> LineResult<i64> {
-        self.chips(field, field.line, field.value)
+    pub fn read_amount(&self, field: Field<'_>) -> LineResult<i64> {
+        self.read_chips(field, field.line, field.value)
     }
 
-    pub fn bool(field: Field<'_>) -> LineResult<bool> {
-        field.value.as_bool().ok_or_else(|| field.wrong_value("true or false"))
+    pub fn read_bool(field: Field<'_>) -> LineResult<bool> {
+        field.value.as_bool().ok_or_else(|| field.value_error("true or false"))
     }
 
     /// Returns the elements of an array, each with its line number.
-    fn elements(&self, field: Field<'a>, expected: &str) -> LineResult<Vec<(usize, &'a Value)>> {
-        let array = field.value.as_array().ok_or_else(|| field.wrong_value(expected))?;
+    fn read_array(&self, field: Field<'a>, expected: &str) -> LineResult<Vec<(usize, &'a Value)>> {
+        let array = field.value.as_array().ok_or_else(|| field.value_error(expected))?;
         Ok(array.iter().map(|value| (self.line_of(value, field.line), value)).collect())
     }
 
     /// Returns the elements of an array, and checks that there is one for each player.
-    fn one_per_player(&self, field: Field<'a>, players: usize, expected: &str) -> LineResult<Vec<(usize, &'a Value)>> {
-        let elements = self.elements(field, expected)?;
+    fn read_player_array(
+        &self,
+        field: Field<'a>,
+        players: usize,
+        expected: &str,
+    ) -> LineResult<Vec<(usize, &'a Value)>> {
+        let elements = self.read_array(field, expected)?;
         if elements.len() == players {
             return Ok(elements);
         }
@@ -149,44 +156,44 @@ impl<'a> Fields<'a> {
         Err(field.error(field.line, found, format!("{players} values, one for each player")))
     }
 
-    fn amounts(&self, field: Field<'a>, players: usize) -> LineResult<Vec<i64>> {
-        let read = |(line, value)| self.chips(field, line, value);
-        self.one_per_player(field, players, AMOUNTS)?.into_iter().map(read).collect()
+    fn read_amounts(&self, field: Field<'a>, players: usize) -> LineResult<Vec<i64>> {
+        let read = |(line, value)| self.read_chips(field, line, value);
+        self.read_player_array(field, players, EXPECTED_AMOUNTS)?.into_iter().map(read).collect()
     }
 
-    /// Like [`Fields::amounts`], but reads `inf` as an unknown stack.
-    fn stacks(&self, field: Field<'a>, players: usize) -> LineResult<Vec<Option<i64>>> {
+    /// Like [`Fields::read_amounts`], but reads `inf` as an unknown stack.
+    fn read_stacks(&self, field: Field<'a>, players: usize) -> LineResult<Vec<Option<i64>>> {
         let read = |(line, value): (usize, &Value)| {
             let is_unknown = value.as_float() == Some(f64::INFINITY);
-            (!is_unknown).then(|| self.chips(field, line, value)).transpose()
+            (!is_unknown).then(|| self.read_chips(field, line, value)).transpose()
         };
-        self.one_per_player(field, players, AMOUNTS)?.into_iter().map(read).collect()
+        self.read_player_array(field, players, EXPECTED_AMOUNTS)?.into_iter().map(read).collect()
     }
 
     /// Returns the strings in an array, each with its line number.
-    fn strings(&self, field: Field<'a>) -> LineResult<Vec<(usize, &'a str)>> {
+    fn read_strings(&self, field: Field<'a>) -> LineResult<Vec<(usize, &'a str)>> {
         let read = |(line, value): (usize, &'a Value)| {
-            let text = value.as_str().ok_or_else(|| field.error(line, one_line(value), "a string"))?;
+            let text = value.as_str().ok_or_else(|| field.error(line, format_on_one_line(value), "a string"))?;
             Ok((line, text))
         };
-        self.elements(field, STRINGS)?.into_iter().map(read).collect()
+        self.read_array(field, EXPECTED_STRINGS)?.into_iter().map(read).collect()
     }
 
     /// Reads the stakes and the players, and checks the variant.
-    pub fn setup(&self) -> LineResult<Setup> {
+    pub fn read_setup(&self) -> LineResult<Setup> {
         let variant = self.require("variant", "'FR' (fixed-limit Razz)")?;
         if variant.value.as_str() != Some("FR") {
-            return Err((variant.line, Problem::Variant(one_line(variant.value))));
+            return Err((variant.line, Problem::Variant(format_on_one_line(variant.value))));
         }
-        let trims_antes = self.find("ante_trimming_status")?.map(Self::bool).transpose()?.unwrap_or(false);
-        let stacks = self.starting_stacks()?;
-        let seats = self.seats(stacks.len())?;
-        let ante = self.ante(&stacks)?;
-        let bring_in = self.amount(self.require("bring_in", AMOUNT)?)?;
-        let small_bet = self.amount(self.require("small_bet", AMOUNT)?)?;
-        let big_bet = self.require("big_bet", AMOUNT)?;
-        if self.amount(big_bet)? != small_bet * 2 {
-            return Err(big_bet.wrong_value(&format!("{}, twice small_bet (R5)", self.unit.write(small_bet * 2))));
+        let trims_antes = self.find("ante_trimming_status")?.map(Self::read_bool).transpose()?.unwrap_or(false);
+        let stacks = self.read_starting_stacks()?;
+        let seats = self.read_seats(stacks.len())?;
+        let ante = self.read_ante(&stacks)?;
+        let bring_in = self.read_amount(self.require("bring_in", EXPECTED_AMOUNT)?)?;
+        let small_bet = self.read_amount(self.require("small_bet", EXPECTED_AMOUNT)?)?;
+        let big_bet = self.require("big_bet", EXPECTED_AMOUNT)?;
+        if self.read_amount(big_bet)? != small_bet * 2 {
+            return Err(big_bet.value_error(&format!("{}, twice small_bet (R5)", self.unit.format(small_bet * 2))));
         }
         // Compute a stack large enough to replace an unknown one. The ante and each action add at most one big bet, and
         // the engine may offer one more action after the last.
@@ -200,69 +207,69 @@ impl<'a> Fields<'a> {
 
     /// Reads the ante, which must be the same for all players. A player who cannot cover it may be listed with their
     /// whole stack instead (R8).
-    fn ante(&self, stacks: &[Option<i64>]) -> LineResult<i64> {
-        let field = self.require("antes", AMOUNTS)?;
-        let antes = self.amounts(field, stacks.len())?;
+    fn read_ante(&self, stacks: &[Option<i64>]) -> LineResult<i64> {
+        let field = self.require("antes", EXPECTED_AMOUNTS)?;
+        let antes = self.read_amounts(field, stacks.len())?;
         let highest = antes.iter().copied().max().unwrap_or(0);
         let is_full = |&(player, &ante): &(usize, &i64)| ante == highest || stacks[player] != Some(ante);
         let mut full = antes.iter().enumerate().filter(is_full);
         let Some((first, &ante)) = full.next() else { return Ok(highest) };
         let Some((second, &other)) = full.find(|(_, other)| **other != ante) else { return Ok(ante) };
-        let (ante, other) = (self.unit.write(ante), self.unit.write(other));
+        let (ante, other) = (self.unit.format(ante), self.unit.format(other));
         let found = format!("{ante} for p{} and {other} for p{}", first + 1, second + 1);
         Err(field.error(field.line, found, "the same ante for every player (R6)"))
     }
 
-    fn starting_stacks(&self) -> LineResult<Vec<Option<i64>>> {
-        let field = self.require("starting_stacks", AMOUNTS)?;
-        let count = self.elements(field, AMOUNTS)?.len();
+    fn read_starting_stacks(&self) -> LineResult<Vec<Option<i64>>> {
+        let field = self.require("starting_stacks", EXPECTED_AMOUNTS)?;
+        let count = self.read_array(field, EXPECTED_AMOUNTS)?.len();
         if !(2..=Seat::COUNT).contains(&count) {
             return Err(field.error(field.line, format!("an array of length {count}"), "2 to 8 players (R1)"));
         }
-        let stacks = self.stacks(field, count)?;
+        let stacks = self.read_stacks(field, count)?;
         if let Some(player) = stacks.iter().position(|&stack| stack == Some(0)) {
-            let expected = format!("at least {} for every player", self.unit.write(1));
+            let expected = format!("at least {} for every player", self.unit.format(1));
             return Err(field.error(field.line, format!("0 for p{}", player + 1), expected));
         }
         Ok(stacks)
     }
 
-    fn seats(&self, players: usize) -> LineResult<Vec<Seat>> {
+    fn read_seats(&self, players: usize) -> LineResult<Vec<Seat>> {
         let Some(field) = self.find("seats")? else { return Ok(Seat::all().take(players).collect()) };
         let mut seats = Vec::new();
-        for (line, value) in self.one_per_player(field, players, "an array of seats")? {
+        for (line, value) in self.read_player_array(field, players, "an array of seats")? {
             let seat = value.as_integer().and_then(|number| Seat::new(u8::try_from(number).ok()?));
             let seat = seat.filter(|seat| !seats.contains(seat));
             let expected = "a seat from 1 to 8 that no other player has";
-            seats.push(seat.ok_or_else(|| field.error(line, one_line(value), expected))?);
+            seats.push(seat.ok_or_else(|| field.error(line, format_on_one_line(value), expected))?);
         }
         Ok(seats)
     }
 
     /// Returns the actions, each with its line number.
-    pub fn actions(&self) -> LineResult<Vec<(usize, &'a str)>> {
-        self.strings(self.require("actions", STRINGS)?)
+    pub fn read_actions(&self) -> LineResult<Vec<(usize, &'a str)>> {
+        self.read_strings(self.require("actions", EXPECTED_STRINGS)?)
     }
 
     /// Reads `finishing_stacks`. A player's entry is `None` if their starting or finishing stack is unknown.
-    pub fn finishing_stacks(&self, setup: &Setup) -> LineResult<Option<Vec<Option<i64>>>> {
+    pub fn read_finishing_stacks(&self, setup: &Setup) -> LineResult<Option<Vec<Option<i64>>>> {
         let Some(field) = self.find("finishing_stacks")? else { return Ok(None) };
-        let stacks = self.stacks(field, setup.players.len())?.into_iter().zip(&setup.players);
+        let stacks = self.read_stacks(field, setup.players.len())?.into_iter().zip(&setup.players);
         Ok(Some(stacks.map(|(stack, player)| stack.filter(|_| !setup.unknown_stacks.contains(player.seat))).collect()))
     }
 
-    pub fn winnings(&self, players: usize) -> LineResult<Option<Vec<i64>>> {
-        self.find("winnings")?.map(|field| self.amounts(field, players)).transpose()
+    pub fn read_winnings(&self, players: usize) -> LineResult<Option<Vec<i64>>> {
+        self.find("winnings")?.map(|field| self.read_amounts(field, players)).transpose()
     }
 
     /// Reads the results that the replay is compared with. The stacks are included only if all are known.
-    pub fn expected(&self, stacks: Option<&[Option<i64>]>) -> LineResult<Expected> {
-        let legal = self.find("_legal")?.map(|field| self.strings(field)).transpose()?;
+    pub fn read_expected_results(&self, stacks: Option<&[Option<i64>]>) -> LineResult<Expected> {
+        let legal = self.find("_legal")?.map(|field| self.read_strings(field)).transpose()?;
         let string =
-            |field: Field<'_>| field.value.as_str().map(str::to_owned).ok_or_else(|| field.wrong_value("a string"));
+            |field: Field<'_>| field.value.as_str().map(str::to_owned).ok_or_else(|| field.value_error("a string"));
         Ok(Expected {
             stacks: stacks.and_then(|stacks| stacks.iter().copied().collect()),
-            rake: self.find("_rake")?.map(|rake| self.amount(rake)).transpose()?,
+            rake: self.find("_rake")?.map(|rake| self.read_amount(rake)).transpose()?,
             legal: legal.map(|lines| lines.into_iter().map(|(line, text)| (line, text.to_owned())).collect()),
             show_order: self.find("_show_order")?.map(string).transpose()?,
         })

@@ -7,15 +7,15 @@ use std::path::Path;
 use toml_edit::{Document, Key, Table};
 
 use super::fields::Fields;
-use super::lines::Lines;
-use super::names::Names;
+use super::lines::LineIndex;
+use super::names::RecentNames;
 use super::parts::{Part, Parts};
 use super::{LineResult, ParsedHand, PhhError, Problem, RecordedHand, nested, play, read_hand};
 
 /// The codes of the other games in the specification. Any other code may be a misspelt `FR`.
 const OTHER_GAMES: [&str; 10] = ["FT", "NT", "NS", "PO", "FO/8", "F7S", "F7S/8", "N2L1D", "F2L3D", "FB"];
 /// Phrases that identify a hand history from a poker site.
-const SITE_WORDS: [&str; 7] = ["PokerStars", "Hand #", "Game #", "Hand History", "\nSeat ", "*** ", "<game"];
+const POKER_SITE_PHRASES: [&str; 7] = ["PokerStars", "Hand #", "Game #", "Hand History", "\nSeat ", "*** ", "<game"];
 
 /// A hand of a file, or an error in the file.
 #[derive(Debug)]
@@ -31,14 +31,14 @@ pub struct Entry {
 ///
 /// A hand of another game is returned as an error, and so is a hand that ends before its last card.
 pub fn read<'a>(file: &'a str, text: &'a str) -> Box<dyn Iterator<Item = Entry> + Send + 'a> {
-    Box::new(Hands::new(file, text.as_bytes()).map(move |(name, found)| {
+    Box::new(HandReader::new(file, text.as_bytes()).map(move |(name, found)| {
         let hand = found.into_result().and_then(play::with_final_deck);
         Entry { name, hand: hand.map_err(|(line, problem)| PhhError { file: file.to_owned(), line, problem }) }
     }))
 }
 
 /// The result of parsing one entry of a file.
-pub enum Found {
+pub enum ParsedEntry {
     Razz(Box<ParsedHand>),
     /// A hand of another game, with the line number and value of its `variant` field.
     OtherGame(usize, &'static str),
@@ -46,36 +46,36 @@ pub enum Found {
     Error(usize, Problem),
 }
 
-impl Found {
-    fn of(lines: &Lines<'_>, table: &Table, line: usize) -> Found {
+impl ParsedEntry {
+    fn from_table(lines: &LineIndex<'_>, table: &Table, line: usize) -> ParsedEntry {
         let fields = Fields::new(lines, table, line);
         if let Ok(Some(variant)) = fields.find("variant")
             && let Some(code) = OTHER_GAMES.into_iter().find(|code| variant.value.as_str() == Some(code))
         {
-            return Found::OtherGame(variant.line, code);
+            return ParsedEntry::OtherGame(variant.line, code);
         }
-        read_hand(&fields).map_or_else(Found::error, |hand| Found::Razz(Box::new(hand)))
+        read_hand(&fields).map_or_else(ParsedEntry::from_error, |hand| ParsedEntry::Razz(Box::new(hand)))
     }
 
-    fn error((line, problem): (usize, Problem)) -> Found {
-        Found::Error(line, problem)
+    fn from_error((line, problem): (usize, Problem)) -> ParsedEntry {
+        ParsedEntry::Error(line, problem)
     }
 
     fn into_result(self) -> LineResult<ParsedHand> {
         match self {
-            Found::Razz(hand) => Ok(*hand),
-            Found::OtherGame(line, code) => Err(not_razz(line, code)),
-            Found::Error(line, problem) => Err((line, problem)),
+            ParsedEntry::Razz(hand) => Ok(*hand),
+            ParsedEntry::OtherGame(line, code) => Err(not_razz_error(line, code)),
+            ParsedEntry::Error(line, problem) => Err((line, problem)),
         }
     }
 }
 
-fn not_razz(line: usize, code: &str) -> (usize, Problem) {
+fn not_razz_error(line: usize, code: &str) -> (usize, Problem) {
     (line, Problem::Variant(format!("\"{code}\"")))
 }
 
 /// An iterator over the hands of a file, each with its name as in [`Entry`].
-pub struct Hands<R> {
+pub struct HandReader<R> {
     parts: Parts<R>,
     /// Whether the file has the extension `.phhs`, which indicates several hands. This only affects how errors are
     /// handled.
@@ -83,50 +83,50 @@ pub struct Hands<R> {
     /// Whether the file begins with the fields of a hand. If so, its tables may be user-defined fields of that hand.
     has_top_level_hand: bool,
     has_only_other_games: bool,
-    names: Names,
-    ready: VecDeque<(Option<String>, Found)>,
+    names: RecentNames,
+    ready: VecDeque<(Option<String>, ParsedEntry)>,
 }
 
-impl<R: Read> Hands<R> {
-    pub fn new(file: &str, input: R) -> Hands<R> {
-        Hands {
+impl<R: Read> HandReader<R> {
+    pub fn new(file: &str, input: R) -> HandReader<R> {
+        HandReader {
             parts: Parts::new(input),
             is_phhs: Path::new(file).extension().is_some_and(|extension| extension.eq_ignore_ascii_case("phhs")),
             has_top_level_hand: false,
             has_only_other_games: true,
-            names: Names::default(),
+            names: RecentNames::default(),
             ready: VecDeque::new(),
         }
     }
 
     fn read_part(&mut self, part: &Part) {
-        let lines = Lines::new(&part.text, part.line);
+        let lines = LineIndex::new(&part.text, part.line);
         let document = part.problem.clone().map_or_else(|| parse(&lines), |problem| Err((part.line, problem)));
         match document {
             Ok(document) if part.is_first => self.read_top_level(&lines, document.as_table()),
             Ok(document) => self.read_tables(&lines, document.as_table()),
             Err(error) if part.is_first => {
-                let foreign = foreign_format(&part.text);
+                let foreign = detect_other_format(&part.text);
                 if foreign.is_some() || !self.is_phhs {
                     self.parts.stop();
                 }
-                self.ready.push_back((None, Found::error(foreign.map_or(error, |problem| (1, problem)))));
+                self.ready.push_back((None, ParsedEntry::from_error(foreign.map_or(error, |problem| (1, problem)))));
             }
-            Err(error) => self.ready.push_back((name_in_header(&part.text), Found::error(error))),
+            Err(error) => self.ready.push_back((name_in_header(&part.text), ParsedEntry::from_error(error))),
         }
     }
 
     /// Reads the fields before the first table header.
-    fn read_top_level(&mut self, lines: &Lines<'_>, root: &Table) {
+    fn read_top_level(&mut self, lines: &LineIndex<'_>, root: &Table) {
         let has_tables = root.iter().any(|(_, item)| item.is_table() || item.is_array_of_tables());
-        let is_all = self.parts.is_done();
-        let nested = nested::in_table(lines, &[], root);
-        if is_hand(root) || (is_all && !self.is_phhs && !has_tables && nested.is_none()) {
+        let is_whole_file = self.parts.is_done();
+        let nested = nested::find_in_table(lines, &[], root);
+        if is_hand(root) || (is_whole_file && !self.is_phhs && !has_tables && nested.is_none()) {
             self.has_top_level_hand = true;
-            self.ready.push_back((Some("1".to_owned()), Found::of(lines, root, 1)));
-            self.report(nested);
-        } else if is_all && root.is_empty() {
-            self.ready.push_back((None, Found::Error(1, Problem::NoHands)));
+            self.ready.push_back((Some("1".to_owned()), ParsedEntry::from_table(lines, root, 1)));
+            self.queue_error(nested);
+        } else if is_whole_file && root.is_empty() {
+            self.ready.push_back((None, ParsedEntry::Error(1, Problem::NoHands)));
         } else {
             self.read_tables(lines, root);
         }
@@ -134,40 +134,40 @@ impl<R: Read> Hands<R> {
 
     /// Reads the tables in a part, which is usually one hand. A part can also contain fields outside any hand, or
     /// sub-tables of other hands.
-    fn read_tables(&mut self, lines: &Lines<'_>, root: &Table) {
+    fn read_tables(&mut self, lines: &LineIndex<'_>, root: &Table) {
         for (name, item) in root {
             if self.has_top_level_hand && !item.as_table().is_some_and(is_hand) {
-                self.report(nested::in_field(lines, &[], root, name));
+                self.queue_error(nested::find_in_field(lines, &[], root, name));
                 continue;
             }
             let line = lines.line_of(root.key(name).and_then(Key::span).map_or(0, |span| span.start));
             let Some(table) = item.as_table() else {
                 // Report only the first stray field, because further ones usually have the same cause.
-                let inline = nested::in_field(lines, &[], root, name).filter(|_| item.is_value());
-                self.report(inline.or_else(|| Some((line, Problem::NotAHand(name.to_owned())))));
+                let inline = nested::find_in_field(lines, &[], root, name).filter(|_| item.is_value());
+                self.queue_error(inline.or_else(|| Some((line, Problem::NotAHand(name.to_owned())))));
                 break;
             };
-            let nested = nested::in_table(lines, &[name], table);
+            let nested = nested::find_in_table(lines, &[name], table);
             if nested.is_some() && !is_hand(table) {
-                self.report(nested);
+                self.queue_error(nested);
                 continue;
             }
             let found = match self.names.insert(name, line) {
-                Some(first) => Found::Error(line, Problem::DuplicateHand { first }),
-                None => Found::of(lines, table, line),
+                Some(first) => ParsedEntry::Error(line, Problem::DuplicateHand { first }),
+                None => ParsedEntry::from_table(lines, table, line),
             };
             self.ready.push_back((Some(name.to_owned()), found));
-            self.report(nested);
+            self.queue_error(nested);
         }
     }
 
     /// Queues an error that belongs to no hand.
-    fn report(&mut self, error: Option<(usize, Problem)>) {
-        self.ready.extend(error.map(|error| (None, Found::error(error))));
+    fn queue_error(&mut self, error: Option<(usize, Problem)>) {
+        self.ready.extend(error.map(|error| (None, ParsedEntry::from_error(error))));
     }
 
     /// Reads parts until an entry is ready. Returns false at the end of the file.
-    fn fill(&mut self) -> bool {
+    fn fill_queue(&mut self) -> bool {
         while self.ready.is_empty() {
             let Some(part) = self.parts.next() else { return false };
             self.read_part(&part);
@@ -176,19 +176,19 @@ impl<R: Read> Hands<R> {
     }
 }
 
-impl<R: Read> Iterator for Hands<R> {
-    type Item = (Option<String>, Found);
+impl<R: Read> Iterator for HandReader<R> {
+    type Item = (Option<String>, ParsedEntry);
 
     fn next(&mut self) -> Option<Self::Item> {
-        self.fill();
+        self.fill_queue();
         let (name, found) = self.ready.pop_front()?;
-        let Found::OtherGame(line, code) = found else {
+        let ParsedEntry::OtherGame(line, code) = found else {
             self.has_only_other_games = false;
             return Some((name, found));
         };
         // A file without any Razz hand is an error, which is reported on its last hand.
-        let is_error = self.has_only_other_games && !self.fill();
-        Some((name, if is_error { Found::error(not_razz(line, code)) } else { found }))
+        let is_error = self.has_only_other_games && !self.fill_queue();
+        Some((name, if is_error { ParsedEntry::from_error(not_razz_error(line, code)) } else { found }))
     }
 }
 
@@ -196,7 +196,7 @@ fn is_hand(table: &Table) -> bool {
     ["variant", "actions", "starting_stacks"].iter().any(|field| table.contains_key(field))
 }
 
-fn parse<'a>(lines: &Lines<'a>) -> LineResult<Document<&'a str>> {
+fn parse<'a>(lines: &LineIndex<'a>) -> LineResult<Document<&'a str>> {
     Document::parse(lines.text).map_err(|error| {
         // Attribute an error at the end of the text to the last non-empty line.
         let position = error.span().map_or(0, |span| span.start).min(lines.text.trim_end().len());
@@ -206,14 +206,14 @@ fn parse<'a>(lines: &Lines<'a>) -> LineResult<Document<&'a str>> {
 
 /// Detects a file that is in another format rather than broken PHH. `text` is the start of the file, which failed to
 /// parse.
-fn foreign_format(text: &str) -> Option<Problem> {
+fn detect_other_format(text: &str) -> Option<Problem> {
     if text.lines().any(|line| line.trim_start().starts_with("variant")) {
         return None;
     }
     if text.contains('\0') {
         return Some(Problem::NotReadable("the file is binary".to_owned()));
     }
-    SITE_WORDS.iter().any(|word| text.contains(word)).then(|| Problem::Field {
+    POKER_SITE_PHRASES.iter().any(|word| text.contains(word)).then(|| Problem::Field {
         field: "this",
         found: "the text of a poker site".to_owned(),
         expected: "PHH (Poker Hand History): replay reads PHH only, as from `export --format phh`".to_owned(),

@@ -28,7 +28,7 @@ pub enum Limit {
 
 impl Limit {
     /// Returns the `found` and `expected` texts of the error for this limit.
-    pub fn words(self) -> (&'static str, String) {
+    pub fn describe(self) -> (&'static str, String) {
         match self {
             Limit::Bytes => ("too large", format!("at most {} MiB for one hand", MAX_BYTES >> 20)),
             Limit::Tokens => ("too large", format!("at most {MAX_TOKENS} TOML tokens for one hand")),
@@ -42,16 +42,16 @@ impl Limit {
 pub fn find(text: &str, from: usize) -> Result<Option<usize>, Limit> {
     let tokens = Source::new(text).lex();
     let mut headers =
-        Headers { tokens, count: 0, keys: 0, line: Vec::new(), arrays: 0, tables: 0, possible_header: None };
+        HeaderScanner { tokens, count: 0, keys: 0, line: Vec::new(), arrays: 0, tables: 0, possible_header: None };
     while let Some(start) = headers.read_line()? {
-        if let Some(header) = headers.header(start)?.filter(|&header| header >= from) {
+        if let Some(header) = headers.detect_header(start)?.filter(|&header| header >= from) {
             return Ok(Some(header));
         }
     }
     Ok(None)
 }
 
-struct Headers<'a> {
+struct HeaderScanner<'a> {
     tokens: Lexer<'a>,
     /// The number of tokens read so far, excluding whitespace.
     count: usize,
@@ -67,7 +67,7 @@ struct Headers<'a> {
     possible_header: Option<usize>,
 }
 
-impl Headers<'_> {
+impl HeaderScanner<'_> {
     /// Reads the next line, and returns the offset of its first token.
     fn read_line(&mut self) -> Result<Option<usize>, Limit> {
         self.line.clear();
@@ -97,7 +97,7 @@ impl Headers<'_> {
 
     /// Returns the offset of a header if the current line, which begins at `start`, is a header or shows that an
     /// earlier line was one.
-    fn header(&mut self, start: usize) -> Result<Option<usize>, Limit> {
+    fn detect_header(&mut self, start: usize) -> Result<Option<usize>, Limit> {
         match self.line[..] {
             [LeftSquareBracket, Atom | LiteralString | BasicString, RightSquareBracket] if self.arrays > 0 => {
                 self.possible_header = Some(start);

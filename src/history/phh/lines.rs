@@ -1,7 +1,7 @@
 //! Line numbers for error messages.
 
 /// A text, and an index of its lines.
-pub struct Lines<'a> {
+pub struct LineIndex<'a> {
     pub text: &'a str,
     /// The line number in the file at which the text begins.
     first: usize,
@@ -9,10 +9,10 @@ pub struct Lines<'a> {
     starts: Vec<usize>,
 }
 
-impl Lines<'_> {
+impl LineIndex<'_> {
     /// Indexes a text that begins on line `first` of its file.
-    pub fn new(text: &str, first: usize) -> Lines<'_> {
-        Lines { text, first, starts: text.match_indices('\n').map(|(end, _)| end + 1).collect() }
+    pub fn new(text: &str, first: usize) -> LineIndex<'_> {
+        LineIndex { text, first, starts: text.match_indices('\n').map(|(end, _)| end + 1).collect() }
     }
 
     /// Returns the line number in the file for a byte offset in the text.

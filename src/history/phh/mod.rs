@@ -24,7 +24,7 @@ mod write;
 pub(crate) use amounts::Unit;
 pub use error::{PhhError, Problem};
 pub use file::{Entry, read};
-pub(crate) use file::{Found, Hands};
+pub(crate) use file::{HandReader, ParsedEntry};
 pub use write::{write, write_table};
 pub(crate) use write::{write_at_level, write_table_at_level};
 
@@ -181,14 +181,14 @@ impl ParsedHand {
 type LineResult<T> = Result<T, (usize, Problem)>;
 
 fn read_hand(fields: &Fields<'_>) -> LineResult<ParsedHand> {
-    let setup = fields.setup()?;
-    let actions = actions::read(&setup.players, fields.unit, &fields.actions()?)?;
+    let setup = fields.read_setup()?;
+    let actions = actions::read(&setup.players, fields.unit, &fields.read_actions()?)?;
     let (deck, fillers) = deck::build(&setup.players, &actions)?;
-    let stacks = fields.finishing_stacks(&setup)?;
+    let stacks = fields.read_finishing_stacks(&setup)?;
     Ok(ParsedHand {
         unit: fields.unit,
         unknown_stacks: setup.unknown_stacks,
-        winnings: fields.winnings(setup.players.len())?,
+        winnings: fields.read_winnings(setup.players.len())?,
         trims_antes: setup.trims_antes,
         street: actions.street,
         lacks_cards: actions.lacks_cards,
@@ -202,7 +202,7 @@ fn read_hand(fields: &Fields<'_>) -> LineResult<ParsedHand> {
             deck,
             moves: actions.moves,
             shows: actions.shows,
-            expected: fields.expected(stacks.as_deref())?,
+            expected: fields.read_expected_results(stacks.as_deref())?,
             rules: rules::read(fields)?,
             rake: rules::read_rake(fields)?,
             players: setup.players,

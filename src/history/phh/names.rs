@@ -5,19 +5,19 @@ use std::hash::{DefaultHasher, Hasher};
 
 /// The minimum number of recent names that are remembered. A hand that duplicates an older name is played like any
 /// other.
-const REMEMBERED: usize = 50_000;
+const MIN_REMEMBERED_NAMES: usize = 50_000;
 
 /// The hashes of recent hand names, each with its line number.
 #[derive(Default)]
-pub struct Names {
+pub struct RecentNames {
     newer: BTreeMap<u64, usize>,
     older: BTreeMap<u64, usize>,
 }
 
-impl Names {
+impl RecentNames {
     /// Remembers a name, and returns the line on which it was last seen.
     pub fn insert(&mut self, name: &str, line: usize) -> Option<usize> {
-        if self.newer.len() == REMEMBERED {
+        if self.newer.len() == MIN_REMEMBERED_NAMES {
             self.older = std::mem::take(&mut self.newer);
         }
         let mut hasher = DefaultHasher::new();

@@ -4,16 +4,21 @@
 use toml_edit::{Item, TableLike, Value};
 
 use super::Problem;
-use super::lines::Lines;
+use super::lines::LineIndex;
 
 /// Returns the error for the first hand nested in `table`, at any depth. `path` holds the keys that lead to `table`.
-pub fn in_table(lines: &Lines<'_>, path: &[&str], table: &dyn TableLike) -> Option<(usize, Problem)> {
-    table.iter().find_map(|(name, _)| in_field(lines, path, table, name))
+pub fn find_in_table(lines: &LineIndex<'_>, path: &[&str], table: &dyn TableLike) -> Option<(usize, Problem)> {
+    table.iter().find_map(|(name, _)| find_in_field(lines, path, table, name))
 }
 
 /// Returns the error for the first hand nested in the field `name`. User-defined fields, whose names begin with `_`,
 /// may contain anything.
-pub fn in_field(lines: &Lines<'_>, path: &[&str], table: &dyn TableLike, name: &str) -> Option<(usize, Problem)> {
+pub fn find_in_field(
+    lines: &LineIndex<'_>,
+    path: &[&str],
+    table: &dyn TableLike,
+    name: &str,
+) -> Option<(usize, Problem)> {
     let (key, item) = table.get_key_value(name).filter(|_| !name.starts_with('_'))?;
     let path = [path, &[name]].concat();
     let (kind, tables): (_, Vec<&dyn TableLike>) = match item {
@@ -24,7 +29,7 @@ pub fn in_field(lines: &Lines<'_>, path: &[&str], table: &dyn TableLike, name: &
     };
     tables.into_iter().find_map(|table| {
         if !table.contains_key("variant") && !table.contains_key("actions") {
-            return in_table(lines, &path, table);
+            return find_in_table(lines, &path, table);
         }
         let found = format!("in the {kind} {}", path.join("."));
         let expected = "a separate header for each hand, such as [1]".to_owned();

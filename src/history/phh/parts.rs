@@ -58,7 +58,7 @@ impl<R: Read> Parts<R> {
     }
 
     /// Returns the rest of the window, excluding a last line that may be incomplete.
-    fn whole_lines(&self) -> &str {
+    fn complete_lines(&self) -> &str {
         let rest = self.rest();
         if self.has_more_input { &rest[..rest.rfind('\n').map_or(0, |end| end + 1)] } else { rest }
     }
@@ -75,10 +75,10 @@ impl<R: Read> Parts<R> {
     }
 
     /// Reads until the next part is in the window, and returns its length.
-    fn measure(&mut self) -> io::Result<Result<usize, Limit>> {
+    fn buffer_next_part(&mut self) -> io::Result<Result<usize, Limit>> {
         loop {
             // Every part except the first begins with its own header, which the search must skip.
-            let length = match headers::find(self.whole_lines(), usize::from(!self.is_first)) {
+            let length = match headers::find(self.complete_lines(), usize::from(!self.is_first)) {
                 Err(limit) => return Ok(Err(limit)),
                 Ok(Some(length)) => length,
                 Ok(None) if self.has_more_input && self.rest().len() <= MAX_BYTES => {
@@ -93,10 +93,10 @@ impl<R: Read> Parts<R> {
 
     /// Skips to the next line that looks like a header, or to the end of the file. Returns false if it reaches
     /// `MAX_SKIPPED_BYTES` first.
-    fn skip(&mut self) -> io::Result<bool> {
+    fn skip_to_next_header(&mut self) -> io::Result<bool> {
         let mut skipped = 0;
         while skipped <= MAX_SKIPPED_BYTES {
-            let lines = self.whole_lines();
+            let lines = self.complete_lines();
             if let Some((end, _)) = lines.match_indices('\n').find(|(end, _)| begins_with_header(&lines[end + 1..])) {
                 self.advance(end + 1);
                 return Ok(true);
@@ -117,7 +117,7 @@ impl<R: Read> Parts<R> {
 
     fn read_part(&mut self) -> io::Result<Part> {
         let (line, is_first) = (self.line, self.is_first);
-        let limit = match self.measure()? {
+        let limit = match self.buffer_next_part()? {
             Ok(length) => {
                 let text = self.rest()[..length].to_owned();
                 self.advance(length);
@@ -127,10 +127,10 @@ impl<R: Read> Parts<R> {
             Err(limit) => limit,
         };
         let text = self.rest()[..self.rest().floor_char_boundary(EXCERPT_BYTES)].to_owned();
-        let (found, mut expected) = limit.words();
+        let (found, mut expected) = limit.describe();
         if is_first {
             self.stop();
-        } else if !self.skip()? {
+        } else if !self.skip_to_next_header()? {
             self.stop();
             expected += " (the rest of the file was not read)";
         }

@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use super::amounts::AMOUNT;
+use super::amounts::EXPECTED_AMOUNT;
 use super::fields::Fields;
 use super::{LineResult, Problem, RecordedRake};
 use crate::engine::{
@@ -13,20 +13,22 @@ use crate::engine::{
 };
 
 /// The name in a PHH file for each value of a rule.
-type Words<T> = [(T, &'static str)];
+type ValueNames<T> = [(T, &'static str)];
 
-const SUIT_ORDER: &Words<SuitOrder> = &[(SuitOrder::SpadesHigh, "spades_high"), (SuitOrder::ClubsHigh, "clubs_high")];
-const HEADS_UP_CAP: &Words<HeadsUpCap> = &[(HeadsUpCap::Always, "always"), (HeadsUpCap::NotHeadsUp, "not_heads_up")];
-const FIRST_TO_SHOW: &Words<FirstToShow> = &[
+const SUIT_ORDER: &ValueNames<SuitOrder> =
+    &[(SuitOrder::SpadesHigh, "spades_high"), (SuitOrder::ClubsHigh, "clubs_high")];
+const HEADS_UP_CAP: &ValueNames<HeadsUpCap> =
+    &[(HeadsUpCap::Always, "always"), (HeadsUpCap::NotHeadsUp, "not_heads_up")];
+const FIRST_TO_SHOW: &ValueNames<FirstToShow> = &[
     (FirstToShow::LastAggressor, "last_aggressor"),
     (FirstToShow::SeventhStreetThenSeat, "seventh_street_then_seat"),
     (FirstToShow::SeatOrder, "seat_order"),
     (FirstToShow::SeventhStreetThenBoard, "seventh_street_then_board"),
 ];
-const LOSING_HANDS: &Words<LosingHands> = &[(LosingHands::MayMuck, "may_muck"), (LosingHands::Shown, "shown")];
-const MUCKED_HANDS: &Words<MuckedHands> =
+const LOSING_HANDS: &ValueNames<LosingHands> = &[(LosingHands::MayMuck, "may_muck"), (LosingHands::Shown, "shown")];
+const MUCKED_HANDS: &ValueNames<MuckedHands> =
     &[(MuckedHands::PlayersOfTheHand, "players_of_the_hand"), (MuckedHands::Owner, "owner")];
-const ODD_CHIP: &Words<OddChip> = &[(OddChip::LowestSeat, "lowest_seat"), (OddChip::HighCard, "high_card")];
+const ODD_CHIP: &ValueNames<OddChip> = &[(OddChip::LowestSeat, "lowest_seat"), (OddChip::HighCard, "high_card")];
 
 /// Writes the rules and the rake of a hand.
 pub fn write(hand: &Hand) -> String {
@@ -44,21 +46,21 @@ pub fn write(hand: &Hand) -> String {
         };
     }
     fields! {
-        "_suit_order" suit_order |value| word(SUIT_ORDER, value);
+        "_suit_order" suit_order |value| quoted_name(SUIT_ORDER, value);
         "_bring_in_may_fold" bring_in_may_fold bool::to_string;
         "_fold_without_bet" fold_without_bet bool::to_string;
         "_max_raises" max_raises u8::to_string;
-        "_heads_up_cap" heads_up_cap |value| word(HEADS_UP_CAP, value);
-        "_first_to_show" first_to_show |value| word(FIRST_TO_SHOW, value);
-        "_losing_hands" losing_hands |value| word(LOSING_HANDS, value);
+        "_heads_up_cap" heads_up_cap |value| quoted_name(HEADS_UP_CAP, value);
+        "_first_to_show" first_to_show |value| quoted_name(FIRST_TO_SHOW, value);
+        "_losing_hands" losing_hands |value| quoted_name(LOSING_HANDS, value);
         "_open_all_in_hands" open_all_in_hands bool::to_string;
-        "_mucked_hands" mucked_hands |value| word(MUCKED_HANDS, value);
-        "_odd_chip" odd_chip |value| word(ODD_CHIP, value);
+        "_mucked_hands" mucked_hands |value| quoted_name(MUCKED_HANDS, value);
+        "_odd_chip" odd_chip |value| quoted_name(ODD_CHIP, value);
     }
     lines.join("\n") + "\n" + &rules.rake.map(|rake| write_rake(&rake, hand)).unwrap_or_default()
 }
 
-fn word<T: PartialEq>(words: &Words<T>, value: &T) -> String {
+fn quoted_name<T: PartialEq>(words: &ValueNames<T>, value: &T) -> String {
     let word = words.iter().find(|(other, _)| other == value).map(|(_, word)| word);
     format!("'{}'", word.copied().unwrap_or_default())
 }
@@ -79,37 +81,37 @@ fn write_rake(rake: &Rake, hand: &Hand) -> String {
 pub fn read(fields: &Fields<'_>) -> LineResult<Option<HouseRules>> {
     let Some(field) = fields.find("_rules")? else { return Ok(None) };
     let expected = || format!("one of {}", Preset::ALL.map(Preset::name).join(", "));
-    let preset = field.value.as_str().and_then(Preset::named).ok_or_else(|| field.wrong_value(&expected()))?;
+    let preset = field.value.as_str().and_then(Preset::named).ok_or_else(|| field.value_error(&expected()))?;
     let mut rules = preset.rules();
-    read_word(fields, "_suit_order", SUIT_ORDER, &mut rules.suit_order)?;
+    read_enum(fields, "_suit_order", SUIT_ORDER, &mut rules.suit_order)?;
     read_bool(fields, "_bring_in_may_fold", &mut rules.bring_in_may_fold)?;
     read_bool(fields, "_fold_without_bet", &mut rules.fold_without_bet)?;
     if let Some(field) = fields.find("_max_raises")? {
         let raises = field.value.as_integer().and_then(|raises| u8::try_from(raises).ok());
         let raises = raises.filter(|raises| (1..=20).contains(raises));
-        rules.max_raises = raises.ok_or_else(|| field.wrong_value("1 to 20 (R17)"))?;
+        rules.max_raises = raises.ok_or_else(|| field.value_error("1 to 20 (R17)"))?;
     }
-    read_word(fields, "_heads_up_cap", HEADS_UP_CAP, &mut rules.heads_up_cap)?;
-    read_word(fields, "_first_to_show", FIRST_TO_SHOW, &mut rules.first_to_show)?;
-    read_word(fields, "_losing_hands", LOSING_HANDS, &mut rules.losing_hands)?;
+    read_enum(fields, "_heads_up_cap", HEADS_UP_CAP, &mut rules.heads_up_cap)?;
+    read_enum(fields, "_first_to_show", FIRST_TO_SHOW, &mut rules.first_to_show)?;
+    read_enum(fields, "_losing_hands", LOSING_HANDS, &mut rules.losing_hands)?;
     read_bool(fields, "_open_all_in_hands", &mut rules.open_all_in_hands)?;
-    read_word(fields, "_mucked_hands", MUCKED_HANDS, &mut rules.mucked_hands)?;
-    read_word(fields, "_odd_chip", ODD_CHIP, &mut rules.odd_chip)?;
+    read_enum(fields, "_mucked_hands", MUCKED_HANDS, &mut rules.mucked_hands)?;
+    read_enum(fields, "_odd_chip", ODD_CHIP, &mut rules.odd_chip)?;
     Ok(Some(rules))
 }
 
 fn read_bool(fields: &Fields<'_>, name: &'static str, rule: &mut bool) -> LineResult<()> {
     if let Some(field) = fields.find(name)? {
-        *rule = Fields::bool(field)?;
+        *rule = Fields::read_bool(field)?;
     }
     Ok(())
 }
 
-fn read_word<T: Copy>(fields: &Fields<'_>, name: &'static str, words: &Words<T>, rule: &mut T) -> LineResult<()> {
+fn read_enum<T: Copy>(fields: &Fields<'_>, name: &'static str, words: &ValueNames<T>, rule: &mut T) -> LineResult<()> {
     let Some(field) = fields.find(name)? else { return Ok(()) };
     let found = words.iter().find(|(_, word)| field.value.as_str() == Some(word));
     let expected = || words.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(" or ");
-    *rule = found.ok_or_else(|| field.wrong_value(&expected()))?.0;
+    *rule = found.ok_or_else(|| field.value_error(&expected()))?.0;
     Ok(())
 }
 
@@ -125,9 +127,9 @@ pub fn read_rake(fields: &Fields<'_>) -> LineResult<Option<RecordedRake>> {
         return Ok(None);
     };
     Ok(Some(RecordedRake {
-        amount: fields.amount(amount)?,
-        step: fields.amount(fields.require("_rake_step", AMOUNT)?)?,
-        cap: fields.find("_rake_cap")?.map(|cap| fields.amount(cap)).transpose()?,
-        none_on_third_street: fields.find("_no_rake_on_third")?.map(Fields::bool).transpose()?.unwrap_or(false),
+        amount: fields.read_amount(amount)?,
+        step: fields.read_amount(fields.require("_rake_step", EXPECTED_AMOUNT)?)?,
+        cap: fields.find("_rake_cap")?.map(|cap| fields.read_amount(cap)).transpose()?,
+        none_on_third_street: fields.find("_no_rake_on_third")?.map(Fields::read_bool).transpose()?.unwrap_or(false),
     }))
 }

@@ -6,8 +6,8 @@ use toml_edit::{Array, Value};
 
 use super::rules;
 use crate::engine::{Action, Card, Hand, PerSeat, Seat};
-use crate::history::times::utc;
-use crate::history::{EndedHand, GameEvent, Missing, Named, What};
+use crate::history::times::to_utc;
+use crate::history::{EndedHand, GameEvent, Missing, PlayerLabel, What};
 use crate::text::for_json;
 
 /// Writes a hand as a complete `.phh` file. Returns `None` for a voided hand, which the format cannot represent.
@@ -27,10 +27,10 @@ pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<St
     let stakes = hand.stakes();
     let players = ended.players();
     let antes = players.clone().map(|_| stakes.ante().units());
-    let began = utc(ended.began_at);
+    let began = to_utc(ended.began_at);
     let (year, month, day, time) = (began.year(), began.month(), began.day(), began.strftime("%H:%M:%S"));
-    let (actions, show_order) = Actions::of(ended);
-    let (ids, names) = (array(players.clone().map(|(_, player)| player.as_str())), display_names(ended));
+    let (actions, show_order) = ActionWriter::write_all(ended);
+    let (ids, names) = (format_array(players.clone().map(|(_, player)| player.as_str())), display_names(ended));
     let mut text = format!(
         "variant = 'FR'\n\
          ante_trimming_status = true\n\
@@ -50,14 +50,14 @@ pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<St
          day = {day}\n\
          time = {time}\n\
          time_zone = 'UTC'\n",
-        antes = array(antes),
+        antes = format_array(antes),
         bring_in = stakes.bring_in(),
         small_bet = stakes.small_bet(),
         big_bet = stakes.big_bet(),
-        brought = array(hand.players().map(|(_, player)| player.brought.units())),
-        seats = array(players.map(|(seat, _)| i64::from(seat.number()))),
+        brought = format_array(hand.players().map(|(_, player)| player.brought.units())),
+        seats = format_array(players.map(|(seat, _)| i64::from(seat.number()))),
         names = names.as_ref().unwrap_or(&ids),
-        stacks = array(hand.stacks().into_iter().map(|(_, stack)| stack.units())),
+        stacks = format_array(hand.stacks().into_iter().map(|(_, stack)| stack.units())),
     );
     let opening = hand.opening();
     // Writing to a string cannot fail.
@@ -88,27 +88,27 @@ pub(crate) fn write_table_at_level(ended: &EndedHand, level: Option<u32>) -> Opt
     Some(format!("[{}]\n{}\n", ended.id, write_at_level(ended, level)?))
 }
 
-fn array<T: Into<Value>>(values: impl Iterator<Item = T>) -> String {
+fn format_array<T: Into<Value>>(values: impl Iterator<Item = T>) -> String {
     values.collect::<Array>().to_string()
 }
 
 /// Returns the players' labels as a TOML array, or `None` if no player has a display name.
 fn display_names(ended: &EndedHand) -> Option<String> {
-    ended.names().find_map(Named::name)?;
+    ended.names().find_map(PlayerLabel::name)?;
     // Quote the names as JSON strings, which are also valid TOML and never span lines.
     let quoted = ended.names().map(|player| serde_json::Value::from(player.label(ended.names())).to_string());
     Some(format!("[{}]", for_json(&quoted.collect::<Vec<_>>().join(", "))))
 }
 
 /// Returns the name used for a player in actions, such as `p1`.
-fn name(hand: &Hand, seat: Seat) -> String {
+fn player_name(hand: &Hand, seat: Seat) -> String {
     let index = hand.players().position(|(other, _)| other == seat).unwrap_or_default();
     format!("p{}", index + 1)
 }
 
 /// Builds the lines of the `actions` array.
 #[derive(Default)]
-struct Actions {
+struct ActionWriter {
     text: String,
     /// The cards that each player has, in the order dealt.
     held: PerSeat<String>,
@@ -116,20 +116,20 @@ struct Actions {
     shows: Vec<(Seat, bool)>,
 }
 
-impl Actions {
+impl ActionWriter {
     /// Returns the lines of the `actions` array, and the value of `_show_order`.
-    fn of(ended: &EndedHand) -> (String, String) {
-        let mut actions = Actions::default();
+    fn write_all(ended: &EndedHand) -> (String, String) {
+        let mut actions = ActionWriter::default();
         for event in &ended.story {
-            actions.add(ended, event);
+            actions.add_event(ended, event);
         }
         // Other software expects all `sm` actions at the end, even for hands that were shown before the last cards
         // (R41).
         let mut show_order = Vec::new();
         for (seat, is_shown) in std::mem::take(&mut actions.shows) {
-            let (player, held) = (name(&ended.hand, seat), std::mem::take(&mut actions.held[seat]));
+            let (player, held) = (player_name(&ended.hand, seat), std::mem::take(&mut actions.held[seat]));
             let wins = ended.hand.awards().iter().flat_map(|award| &award.shares).any(|share| share.0 == seat);
-            actions.line(&match (is_shown, wins) {
+            actions.write_line(&match (is_shown, wins) {
                 (true, _) => format!("{player} sm {held}"),
                 (false, false) => format!("{player} sm"),
                 // The last player in a side pot wins it without showing (R34). Write the cards anyway, because a bare
@@ -141,20 +141,20 @@ impl Actions {
         (actions.text, show_order.join(" "))
     }
 
-    fn add(&mut self, ended: &EndedHand, event: &GameEvent) {
-        let cards = || event.cards(&ended.known).into_iter().map(spelled).collect::<String>();
+    fn add_event(&mut self, ended: &EndedHand, event: &GameEvent) {
+        let cards = || event.cards(&ended.known).into_iter().map(format_card).collect::<String>();
         let Some((seat, _)) = event.about else {
             // The common card is the only one that no player gets.
             if matches!(event.what, What::CardsDealt(_)) {
-                self.line(&format!("d db {}", cards()));
+                self.write_line(&format!("d db {}", cards()));
             }
             return;
         };
-        let player = name(&ended.hand, seat);
+        let player = player_name(&ended.hand, seat);
         match &event.what {
             What::CardsDealt(_) => {
                 let cards = cards();
-                self.line(&format!("d dh {player} {cards}"));
+                self.write_line(&format!("d dh {player} {cards}"));
                 self.held[seat] += &cards;
             }
             What::HandShown(..) => self.shows.push((seat, true)),
@@ -173,17 +173,17 @@ impl Actions {
                     Some(Missing::TimedOut) => " # time is up",
                     Some(Missing::Away) => " # away",
                 };
-                self.line(&format!("{player} {act}{comment}"));
+                self.write_line(&format!("{player} {act}{comment}"));
             }
             _ => {}
         }
     }
 
-    fn line(&mut self, action: &str) {
+    fn write_line(&mut self, action: &str) {
         let _ = writeln!(self.text, "  '{action}',");
     }
 }
 
-fn spelled(card: Option<Card>) -> String {
+fn format_card(card: Option<Card>) -> String {
     card.map_or_else(|| "??".to_owned(), |card| card.to_string())
 }

@@ -3,7 +3,7 @@
 //! A chip of the default currency is written as one cent, because trackers expect dollars from `PokerStars` and many
 //! skip play-money hands. Other currencies are written as plain chips.
 
-mod head;
+mod header;
 mod names;
 mod summary;
 
@@ -32,21 +32,21 @@ pub(crate) fn write_at_table(
     if ended.is_voided() {
         return None;
     }
-    let mut text = head::write(ended, seat_count, level);
-    let names = names::players(ended);
+    let mut text = header::write(ended, seat_count, level);
+    let names = names::player_names(ended);
     for (seat, _) in ended.players() {
         let player = &names[seat];
         let brought = ended.hand.player(seat).map_or(Chips::ZERO, |player| player.brought);
         let state = if sitting_out.contains(seat) { " is sitting out" } else { "" };
         // Writing to a string cannot fail.
-        let _ = writeln!(text, "Seat {seat}: {player} ({} in chips){state}", amount(ended, brought));
+        let _ = writeln!(text, "Seat {seat}: {player} ({} in chips){state}", format_amount(ended, brought));
     }
-    let mut play = Play::new(ended, &names, sitting_out, text);
+    let mut play = HandWriter::new(ended, &names, sitting_out, text);
     for event in &ended.story {
-        play.tell(event);
+        play.write_event(event);
     }
-    play.show_down();
-    Some(play.text + &play.won + &summary::write(ended, &names, &play.ends) + "\n\n\n")
+    play.write_showdown();
+    Some(play.text + &play.winnings_text + &summary::write(ended, &names, &play.outcomes) + "\n\n\n")
 }
 
 /// Derives the number that trackers use to identify a hand. It must fit into 63 bits, whereas a hand ID has 128.
@@ -62,7 +62,7 @@ pub fn hand_number(hand: HandId) -> u64 {
 
 /// Formats an amount as dollars, such as `$0.04` or `$10`, or as plain chips, such as `1000`, if the currency is not
 /// the default.
-fn amount(ended: &EndedHand, chips: Chips) -> String {
+fn format_amount(ended: &EndedHand, chips: Chips) -> String {
     if !ended.hand.opening().currency.is_default() {
         return chips.to_string();
     }
@@ -72,12 +72,12 @@ fn amount(ended: &EndedHand, chips: Chips) -> String {
     }
 }
 
-fn spelled(cards: &[Card]) -> String {
+fn format_cards(cards: &[Card]) -> String {
     cards.iter().map(Card::to_string).collect::<Vec<_>>().join(" ")
 }
 
 /// Formats a low, such as `Lo: 9,7,6,5,A`. Pairs come first.
-fn low_in_letters(low: Low) -> String {
+fn format_low(low: Low) -> String {
     let counts: &[usize] = match low.class() {
         LowClass::Unpaired => &[],
         LowClass::OnePair => &[2],
@@ -93,7 +93,7 @@ fn low_in_letters(low: Low) -> String {
 
 /// The outcome of the hand for one player.
 #[derive(Clone, Copy, Default)]
-struct End {
+struct PlayerOutcome {
     folded_on: Option<Street>,
     /// Whether the player has put in more than the ante.
     has_bet: bool,
@@ -103,12 +103,12 @@ struct End {
 }
 
 /// The text of a hand so far, and the state needed to write the rest.
-struct Play<'a> {
+struct HandWriter<'a> {
     ended: &'a EndedHand,
     names: &'a PerSeat<String>,
     text: String,
     /// The lines that report winnings, which are appended after the showdown.
-    won: String,
+    winnings_text: String,
     street: Option<Street>,
     /// Each player's cards that the viewer has seen, in the order dealt.
     seen: PerSeat<Vec<Card>>,
@@ -116,37 +116,37 @@ struct Play<'a> {
     highest: Chips,
     /// Whether each player is sitting out, according to the text written so far.
     sitting_out: PerSeat<bool>,
-    ends: PerSeat<End>,
+    outcomes: PerSeat<PlayerOutcome>,
     /// The seats that have shown (`true`) or mucked (`false`), in order.
     shown: Vec<(Seat, bool)>,
 }
 
-impl<'a> Play<'a> {
-    fn new(ended: &'a EndedHand, names: &'a PerSeat<String>, sitting_out: SeatSet, text: String) -> Play<'a> {
-        Play {
+impl<'a> HandWriter<'a> {
+    fn new(ended: &'a EndedHand, names: &'a PerSeat<String>, sitting_out: SeatSet, text: String) -> HandWriter<'a> {
+        HandWriter {
             ended,
             names,
             text,
-            won: String::new(),
+            winnings_text: String::new(),
             street: None,
             seen: PerSeat::default(),
             highest: Chips::ZERO,
             sitting_out: PerSeat::from_fn(|seat| sitting_out.contains(seat)),
-            ends: PerSeat::default(),
+            outcomes: PerSeat::default(),
             shown: Vec::new(),
         }
     }
 
-    fn line(&mut self, line: &str) {
+    fn write_line(&mut self, line: &str) {
         self.text.extend([line, "\n"]);
     }
 
-    fn tell(&mut self, event: &GameEvent) {
+    fn write_event(&mut self, event: &GameEvent) {
         if let What::StreetDealt(street) = event.what {
             (self.street, self.highest) = (Some(street), Chips::ZERO);
             let common = self.ended.hand.common().filter(|_| street == Street::Seventh);
             let common = common.map(|card| format!(" [{card}]")).unwrap_or_default();
-            self.line(&format!("*** {} ***{common}", heading(street)));
+            self.write_line(&format!("*** {} ***{common}", street_heading(street)));
         }
         let Some((seat, _)) = &event.about else { return };
         let player = &self.names[*seat];
@@ -154,27 +154,27 @@ impl<'a> Play<'a> {
             What::AntePaid { chips, all_in } => {
                 // An unmatched part of the ante is returned before the first card. Subtract it here, because trackers
                 // only understand returned bets.
-                let paid = amount(self.ended, chips.less(self.unmatched_ante(*seat)));
-                self.line(&format!("{player}: posts the ante {paid}{}", all_in_words(*all_in)));
+                let paid = format_amount(self.ended, chips.less(self.unmatched_ante(*seat)));
+                self.write_line(&format!("{player}: posts the ante {paid}{}", all_in_suffix(*all_in)));
             }
-            What::CardsDealt(_) => self.deal(*seat, player, event),
+            What::CardsDealt(_) => self.write_dealt_cards(*seat, player, event),
             What::Acted { action, chips, total_bet, all_in, missing } => {
-                self.tell_absence(*seat, *missing == Some(Missing::Away));
+                self.write_absence(*seat, *missing == Some(Missing::Away));
                 match (missing, action) {
                     (Some(Missing::TimedOut), Action::Show | Action::Muck) => {
-                        self.ends[*seat].timed_out_at_showdown = true;
+                        self.outcomes[*seat].timed_out_at_showdown = true;
                     }
-                    (Some(Missing::TimedOut), _) => self.line(&timed_out(player)),
+                    (Some(Missing::TimedOut), _) => self.write_line(&timeout_line(player)),
                     _ => {}
                 }
-                self.act(*seat, player, *action, [*chips, *total_bet], *all_in);
+                self.write_action(*seat, player, *action, [*chips, *total_bet], *all_in);
             }
             What::BetReturned(chips) if self.street.is_some() => {
-                self.line(&format!("Uncalled bet ({}) returned to {player}", amount(self.ended, *chips)));
+                self.write_line(&format!("Uncalled bet ({}) returned to {player}", format_amount(self.ended, *chips)));
             }
             What::HandShown(..) => self.shown.push((*seat, true)),
             What::PotWon { chips, pot, .. } => {
-                self.ends[*seat].won += *chips;
+                self.outcomes[*seat].won += *chips;
                 let pot = match pot {
                     PotPart::Only => "pot".to_owned(),
                     PotPart::Main => "main pot".to_owned(),
@@ -182,7 +182,8 @@ impl<'a> Play<'a> {
                     PotPart::Side(number) => format!("side pot-{number}"),
                 };
                 // Writing to a string cannot fail.
-                let _ = writeln!(self.won, "{player} collected {} from {pot}", amount(self.ended, *chips));
+                let _ =
+                    writeln!(self.winnings_text, "{player} collected {} from {pot}", format_amount(self.ended, *chips));
             }
             _ => {}
         }
@@ -190,13 +191,13 @@ impl<'a> Play<'a> {
 
     /// Writes a line if the player has started or stopped sitting out. A hand records absence only on the player's
     /// turn, so the line appears there.
-    fn tell_absence(&mut self, seat: Seat, is_away: bool) {
+    fn write_absence(&mut self, seat: Seat, is_away: bool) {
         // Only in tournaments does being away mean sitting out. At a cash table, a player who sits out finishes the
         // hand, and one who is away may be leaving.
         let is_tournament = self.ended.hand.opening().level.is_some();
         if is_tournament && std::mem::replace(&mut self.sitting_out[seat], is_away) != is_away {
             let words = if is_away { "is sitting out" } else { "has returned" };
-            self.line(&format!("{} {words}", self.names[seat]));
+            self.write_line(&format!("{} {words}", self.names[seat]));
         }
     }
 
@@ -208,7 +209,7 @@ impl<'a> Play<'a> {
     }
 
     /// Writes the cards dealt to a player: the up cards, plus the down cards if the player is the viewer.
-    fn deal(&mut self, seat: Seat, player: &str, event: &GameEvent) {
+    fn write_dealt_cards(&mut self, seat: Seat, player: &str, event: &GameEvent) {
         let is_own = self.ended.own_seat() == Some(seat);
         let cards: Vec<Card> = match &event.what {
             _ if is_own => event.cards(&self.ended.known).into_iter().flatten().collect(),
@@ -221,18 +222,18 @@ impl<'a> Play<'a> {
         if cards.is_empty() {
             return;
         }
-        let old = spelled(&self.seen[seat]);
+        let old = format_cards(&self.seen[seat]);
         let old = if old.is_empty() { old } else { format!("[{old}] ") };
-        self.line(&format!("Dealt to {player} {old}[{}]", spelled(&cards)));
+        self.write_line(&format!("Dealt to {player} {old}[{}]", format_cards(&cards)));
         self.seen[seat].extend(cards);
     }
 
-    fn act(&mut self, seat: Seat, player: &str, action: Action, [chips, to]: [Chips; 2], all_in: bool) {
-        let raised_by = amount(self.ended, to.less(self.highest));
-        let (chips_in, total) = (amount(self.ended, chips), amount(self.ended, to));
+    fn write_action(&mut self, seat: Seat, player: &str, action: Action, [chips, to]: [Chips; 2], all_in: bool) {
+        let raised_by = format_amount(self.ended, to.less(self.highest));
+        let (chips_in, total) = (format_amount(self.ended, chips), format_amount(self.ended, to));
         let words = match action {
             Action::Fold => {
-                self.ends[seat].folded_on = self.street;
+                self.outcomes[seat].folded_on = self.street;
                 "folds".to_owned()
             }
             Action::Check => "checks".to_owned(),
@@ -245,35 +246,35 @@ impl<'a> Play<'a> {
             Action::Show => return,
         };
         self.highest = self.highest.max(to);
-        self.ends[seat].has_bet |= !chips.is_zero();
-        self.line(&format!("{player}: {words}{}", all_in_words(all_in)));
+        self.outcomes[seat].has_bet |= !chips.is_zero();
+        self.write_line(&format!("{player}: {words}{}", all_in_suffix(all_in)));
     }
 
     /// Writes the showdown, including hands that were shown before the last cards.
-    fn show_down(&mut self) {
+    fn write_showdown(&mut self) {
         if self.shown.is_empty() {
             return;
         }
-        self.line("*** SHOW DOWN ***");
+        self.write_line("*** SHOW DOWN ***");
         for (seat, is_shown) in std::mem::take(&mut self.shown) {
             let hand = &self.ended.hand;
             let player = &self.names[seat];
-            if self.ends[seat].timed_out_at_showdown {
-                self.line(&timed_out(player));
+            if self.outcomes[seat].timed_out_at_showdown {
+                self.write_line(&timeout_line(player));
             }
             let line = match hand.shown_low(seat).filter(|_| is_shown) {
                 Some(low) => {
                     let cards = all_cards(self.ended, seat).unwrap_or_default();
-                    format!("{player}: shows [{}] ({})", spelled(&cards), low_in_letters(low))
+                    format!("{player}: shows [{}] ({})", format_cards(&cards), format_low(low))
                 }
                 None => format!("{player}: mucks hand"),
             };
-            self.line(&line);
+            self.write_line(&line);
         }
     }
 }
 
-const fn heading(street: Street) -> &'static str {
+const fn street_heading(street: Street) -> &'static str {
     match street {
         Street::Third => "3rd STREET",
         Street::Fourth => "4th STREET",
@@ -283,11 +284,11 @@ const fn heading(street: Street) -> &'static str {
     }
 }
 
-fn timed_out(player: &str) -> String {
+fn timeout_line(player: &str) -> String {
     format!("{player} has timed out")
 }
 
-const fn all_in_words(all_in: bool) -> &'static str {
+const fn all_in_suffix(all_in: bool) -> &'static str {
     if all_in { " and is all-in" } else { "" }
 }
 

@@ -3,12 +3,12 @@
 use sha2::{Digest, Sha256};
 
 use crate::engine::PerSeat;
-use crate::history::{EndedHand, Named};
+use crate::history::{EndedHand, PlayerLabel};
 use crate::text::for_history;
 
 /// Phrases that trackers search for anywhere in a hand, not only at the start of a line. In a name, they would add a
 /// player, a bet or a street, or make the tracker drop the hand.
-const PHRASES: &[&str] = &[
+const TRACKER_PHRASES: &[&str] = &[
     "*** 3rd STREET",
     "*** 4th STREET",
     "*** 5th STREET",
@@ -45,44 +45,46 @@ const PHRASES: &[&str] = &[
 ];
 
 /// In a hand without dollar signs, trackers read any number after this phrase as winnings.
-const PLAIN_WIN: &str = "collected ";
+const PLAIN_WIN_PHRASE: &str = "collected ";
 
 /// Further phrases to escape in a player's name, because the name precedes actions and cards.
-const IN_PLAYERS: &[&str] = &[": ", "[", PLAIN_WIN, "has timed out", "sits out", "wins ", "finished the tournament"];
+const PLAYER_NAME_PHRASES: &[&str] =
+    &[": ", "[", PLAIN_WIN_PHRASE, "has timed out", "sits out", "wins ", "finished the tournament"];
 
 /// Prefixes of other kinds of line. A player's name also begins lines, so it must not start with any of these.
 const LINE_STARTS: &[&str] = &["Seat ", "Table ", "Board ", "***"];
 
 /// The length to which fpdb-3 truncates a player's name.
-const KEPT_CHARS: usize = 32;
+const MAX_NAME_CHARS: usize = 32;
 
 /// Returns the table's escaped name, or its ID if it has none. Apostrophes are replaced, because they delimit the name.
-pub(super) fn table(ended: &EndedHand) -> String {
+pub(super) fn table_name(ended: &EndedHand) -> String {
     if ended.table_name.is_empty() {
         return ended.table.to_string();
     }
     let is_plain = !ended.hand.opening().currency.is_default();
-    let is_phrase = |rest: &str| begins_with_any(rest, PHRASES) || (is_plain && begins_with(rest, PLAIN_WIN));
+    let is_phrase =
+        |rest: &str| begins_with_any(rest, TRACKER_PHRASES) || (is_plain && begins_with(rest, PLAIN_WIN_PHRASE));
     for_history(&ended.table_name, is_phrase).replace('\'', "’")
 }
 
 /// Returns the name to write for the player in each seat.
-pub(super) fn players(ended: &EndedHand) -> PerSeat<String> {
+pub(super) fn player_names(ended: &EndedHand) -> PerSeat<String> {
     let mut names = PerSeat::<String>::default();
     for dealt in &ended.hand.opening().dealt_in {
-        names[dealt.seat] = distinct(player(dealt.into()), dealt.player.as_str());
+        names[dealt.seat] = disambiguate_long_name(format_player_name(dealt.into()), dealt.player.as_str());
     }
     names
 }
 
 /// Prefixes a hash of the ID to a name that is so long that truncation would cut off the ID at its end. The result does
 /// not depend on other players, so it is the same in every hand.
-fn distinct(name: String, id: &str) -> String {
+fn disambiguate_long_name(name: String, id: &str) -> String {
     // A random UUID needs no prefix: its start is as unique as the hash, and the player keeps their tracker statistics.
     // A counter formatted as a UUID is recognised by the zeros before its last digits.
     let is_random = uuid::Uuid::try_parse(id)
         .is_ok_and(|id| matches!(id.get_version_num(), 4 | 7) && id.as_bytes()[10..14] != [0; 4]);
-    if name.chars().count() <= KEPT_CHARS || is_random && name == id {
+    if name.chars().count() <= MAX_NAME_CHARS || is_random && name == id {
         name
     } else {
         format!("{} {name}", hex::encode(&Sha256::digest(id)[..6]))
@@ -93,16 +95,16 @@ fn distinct(name: String, id: &str) -> String {
 /// the same name. It is not in parentheses, where trackers look for a position such as `(button)`.
 ///
 /// IDs are not escaped. They are printable ASCII without spaces, so none can be mistaken for a phrase.
-fn player(player: Named<'_>) -> String {
+fn format_player_name(player: PlayerLabel<'_>) -> String {
     let Some(name) = player.name() else { return player.id.to_owned() };
     // The surrounding text can complete a phrase, so take into account the `Seat 1: ` before the name and the space
     // after it.
     let name = format!("{name} ");
-    let starts_badly = begins_with_any(&name, LINE_STARTS) || begins_with_any(&format!(": {name}"), PHRASES);
+    let starts_badly = begins_with_any(&name, LINE_STARTS) || begins_with_any(&format!(": {name}"), TRACKER_PHRASES);
     let is_phrase = |rest: &str| {
         (starts_badly && rest.len() == name.len())
-            || begins_with_any(rest, PHRASES)
-            || begins_with_any(rest, IN_PLAYERS)
+            || begins_with_any(rest, TRACKER_PHRASES)
+            || begins_with_any(rest, PLAYER_NAME_PHRASES)
     };
     format!("{}<{}>", for_history(&name, is_phrase), player.id)
 }
@@ -122,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_name_of_a_player_forges_nothing() {
+    fn tracker_phrases_in_player_names_are_escaped() {
         let cases = [
             ("", "u1"),
             ("u1", "u1"),
@@ -137,7 +139,7 @@ mod tests {
             ("a\u{2028}b", r"a\u{2028}b <u1>"),
         ];
         for (name, expected) in cases {
-            assert_eq!(player(Named { id: "u1", name }), expected);
+            assert_eq!(format_player_name(PlayerLabel { id: "u1", name }), expected);
         }
     }
 }

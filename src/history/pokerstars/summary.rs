@@ -2,39 +2,39 @@
 
 use std::fmt::Write;
 
-use super::{End, all_cards, amount, low_in_letters, spelled};
+use super::{PlayerOutcome, all_cards, format_amount, format_cards, format_low};
 use crate::engine::{Award, Chips, PerSeat, Player, Seat, Showing, Street};
 use crate::history::EndedHand;
 
 /// Writes the summary section: the pot, the rake and each player's outcome.
-pub fn write(ended: &EndedHand, names: &PerSeat<String>, ends: &PerSeat<End>) -> String {
+pub fn write(ended: &EndedHand, names: &PerSeat<String>, outcomes: &PerSeat<PlayerOutcome>) -> String {
     let hand = &ended.hand;
-    let (pot, rake) = (amount(ended, hand.total_pot()), amount(ended, hand.rake_taken()));
-    let mut text = format!("*** SUMMARY ***\nTotal pot {pot}{} | Rake {rake}\n", pots(ended));
+    let (pot, rake) = (format_amount(ended, hand.total_pot()), format_amount(ended, hand.rake_taken()));
+    let mut text = format!("*** SUMMARY ***\nTotal pot {pot}{} | Rake {rake}\n", format_pots(ended));
     // Writing to a string cannot fail.
     if let Some(card) = hand.common() {
         let _ = writeln!(text, "Board [{card}]");
     }
     for (seat, _) in ended.players() {
-        let _ = writeln!(text, "Seat {seat}: {} {}", names[seat], end_in_words(ended, seat, &ends[seat]));
+        let _ = writeln!(text, "Seat {seat}: {} {}", names[seat], describe_outcome(ended, seat, &outcomes[seat]));
     }
     text
 }
 
 /// Lists the pots net of rake, if there are several. Together with the rake, they add up to the total.
-fn pots(ended: &EndedHand) -> String {
+fn format_pots(ended: &EndedHand) -> String {
     let [sides @ .., main] = ended.hand.awards() else { return String::new() };
     if sides.is_empty() {
         return String::new();
     }
-    let net = |award: &Award| amount(ended, award.amount - award.rake);
+    let net = |award: &Award| format_amount(ended, award.amount - award.rake);
     let name = |award: &Award| if sides.len() == 1 { String::new() } else { format!("-{}", award.pot) };
     let sides = sides.iter().rev().map(|award| format!(" Side pot{} {}.", name(award), net(award)));
     format!(" Main pot {}.{}", net(main), sides.collect::<String>())
 }
 
-fn end_in_words(ended: &EndedHand, seat: Seat, end: &End) -> String {
-    if let Some(street) = end.folded_on {
+fn describe_outcome(ended: &EndedHand, seat: Seat, outcome: &PlayerOutcome) -> String {
+    if let Some(street) = outcome.folded_on {
         let street_name = match street {
             Street::Third => "3rd Street",
             Street::Fourth => "4th Street",
@@ -42,20 +42,20 @@ fn end_in_words(ended: &EndedHand, seat: Seat, end: &End) -> String {
             Street::Sixth => "6th Street",
             Street::Seventh => "River",
         };
-        let did_not_bet = if street == Street::Third && !end.has_bet { " (didn't bet)" } else { "" };
+        let did_not_bet = if street == Street::Third && !outcome.has_bet { " (didn't bet)" } else { "" };
         return format!("folded on the {street_name}{did_not_bet}");
     }
     let showing = ended.hand.player(seat).map(Player::showing);
-    let cards = all_cards(ended, seat).map(|cards| spelled(&cards));
-    let won = amount(ended, end.won);
+    let cards = all_cards(ended, seat).map(|cards| format_cards(&cards));
+    let won = format_amount(ended, outcome.won);
     match (showing, cards, ended.hand.shown_low(seat)) {
         // A side pot can be won without showing, and trackers read that win only from this line.
-        (Some(Showing::Mucked), ..) if end.won > Chips::ZERO => format!("collected ({won})"),
-        (Some(Showing::Shown), Some(cards), Some(low)) if end.won > Chips::ZERO => {
-            format!("showed [{cards}] and won ({won}) with {}", low_in_letters(low))
+        (Some(Showing::Mucked), ..) if outcome.won > Chips::ZERO => format!("collected ({won})"),
+        (Some(Showing::Shown), Some(cards), Some(low)) if outcome.won > Chips::ZERO => {
+            format!("showed [{cards}] and won ({won}) with {}", format_low(low))
         }
         (Some(Showing::Shown), Some(cards), Some(low)) => {
-            format!("showed [{cards}] and lost with {}", low_in_letters(low))
+            format!("showed [{cards}] and lost with {}", format_low(low))
         }
         (Some(Showing::Mucked), Some(cards), _) => format!("mucked [{cards}]"),
         (Some(Showing::Mucked), None, _) => "mucked".to_owned(),

@@ -1,6 +1,6 @@
 //! Simple bots that play at a table of a running service, alone or alongside real players.
 
-mod calls;
+mod retrying_client;
 pub mod step;
 
 use std::sync::Arc;
@@ -11,18 +11,19 @@ use tokio::task::JoinSet;
 
 use super::players::{Bots, Dice};
 use crate::client::{Client, Done, Failed, Request, follow, view_of};
-use crate::cutter::{cut_for_bots, has_cut_time};
+use crate::cutter::{has_cut_time, spawn_bot_cutters};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::pb::{self, Coded};
-use calls::Calls;
+use retrying_client::RetryingClient;
 use step::{Step, next_step};
 
-const NAMES: [&str; 8] = ["bot-ada", "bot-bela", "bot-chen", "bot-dora", "bot-emil", "bot-fay", "bot-gus", "bot-hana"];
+const BOT_IDS: [&str; 8] =
+    ["bot-ada", "bot-bela", "bot-chen", "bot-dora", "bot-emil", "bot-fay", "bot-gus", "bot-hana"];
 /// How often the bots retry a deal during a tournament break.
-const BREAK_POLL: Duration = Duration::from_secs(1);
+const BREAK_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Error reasons that only mean that another caller changed the table first. The next table update shows the new state.
-const TOO_LATE: [&str; 13] = [
+const LOST_RACE_REASONS: [&str; 13] = [
     "ALREADY_SEATED",
     "HAND_ALREADY_DEALT",
     "HAND_CHANGED",
@@ -47,7 +48,7 @@ pub fn room_for(table: &pb::Table, bots: usize) -> Result<usize, String> {
         return Err(format!("table {} is closed and accepts no new players", table.table_id));
     }
     let seat_count = table.settings.as_ref().map_or(0, |settings| usize::try_from(settings.seat_count).unwrap_or(0));
-    let names = &NAMES[..bots.min(NAMES.len())];
+    let names = &BOT_IDS[..bots.min(BOT_IDS.len())];
     let seated = table.players.iter().filter(|seat| names.contains(&seat.player_id.as_str())).count();
     match bots.min(seated + seat_count.saturating_sub(table.players.len())) {
         0 => Err(format!("table {} is full: all {seat_count} seats are taken", table.table_id)),
@@ -70,10 +71,10 @@ pub struct Plan {
 
 /// Bots at a table.
 pub struct TableBots {
-    calls: Calls,
+    client: RetryingClient,
     plan: Plan,
     players: &'static [&'static str],
-    choices: Bots,
+    strategy: Bots,
     dice: Dice,
 }
 
@@ -81,10 +82,10 @@ impl TableBots {
     /// Creates the bots for a table. Each run needs a different random seed.
     pub fn new(client: Client, plan: Plan, seed: u64) -> TableBots {
         TableBots {
-            calls: Calls::new(client, seed),
-            players: &NAMES[..plan.players.min(NAMES.len())],
+            client: RetryingClient::new(client, seed),
+            players: &BOT_IDS[..plan.players.min(BOT_IDS.len())],
             plan,
-            choices: Bots::new(seed),
+            strategy: Bots::new(seed),
             dice: Dice::new(seed, 0),
         }
     }
@@ -97,35 +98,35 @@ impl TableBots {
     pub async fn play(mut self, stop: impl Future<Output = ()>, lost: fn(&Failed)) -> Result<(), Failed> {
         // Watch as the first bot, because a spectator's updates may be delayed.
         let viewer = self.players.first().copied().unwrap_or_default();
-        let mut newest = newest(follow(self.calls.client(), &self.plan.table_id, viewer), lost);
+        let mut latest = watch_latest_table(follow(self.client.inner(), &self.plan.table_id, viewer), lost);
         let mut cutters = None;
         tokio::pin!(stop);
         loop {
-            let table = newest.borrow_and_update().clone()?;
+            let table = latest.borrow_and_update().clone()?;
             if table.status() == pb::TableStatus::Closed {
-                return self.leave().await;
+                return self.leave_table().await;
             }
             if cutters.is_none() && has_cut_time(&table) {
                 cutters = self.start_cutters();
             }
             if let Some(step) = next_step(&table, self.players) {
                 tokio::select! {
-                    () = &mut stop => return self.leave().await,
-                    () = tokio::time::sleep(self.pause(&step, &table)) => {}
+                    () = &mut stop => return self.leave_table().await,
+                    () = tokio::time::sleep(self.delay_before(&step, &table)) => {}
                 }
-                match self.take(step, &table).await {
+                match self.execute_step(step, &table).await {
                     // Poll during a break, because no table update announces its end.
                     Err(failed) if failed.reason == "TOURNAMENT_PAUSED" => tokio::select! {
-                        () = &mut stop => return self.leave().await,
-                        () = tokio::time::sleep(BREAK_POLL) => continue,
+                        () = &mut stop => return self.leave_table().await,
+                        () = tokio::time::sleep(BREAK_POLL_INTERVAL) => continue,
                     },
-                    taken => taken?,
+                    result => result?,
                 }
             }
             // Wait for the next update. Either this step changed the table, or another caller changed it first.
             tokio::select! {
-                () = &mut stop => return self.leave().await,
-                changed = newest.changed() => if changed.is_err() { return Ok(()) },
+                () = &mut stop => return self.leave_table().await,
+                changed = latest.changed() => if changed.is_err() { return Ok(()) },
             }
         }
     }
@@ -134,12 +135,12 @@ impl TableBots {
     fn start_cutters(&self) -> Option<JoinSet<anyhow::Result<()>>> {
         let table = TableId(uuid::Uuid::try_parse(&self.plan.table_id).ok()?.into_bytes());
         let players = self.players.iter().copied().filter_map(PlayerId::new).collect();
-        Some(cut_for_bots(self.calls.client(), table, players))
+        Some(spawn_bot_cutters(self.client.inner(), table, players))
     }
 
-    async fn leave(&mut self) -> Result<(), Failed> {
+    async fn leave_table(&mut self) -> Result<(), Failed> {
         for player in self.players {
-            let (table_id, request_id) = (self.plan.table_id.clone(), self.calls.request_id());
+            let (table_id, request_id) = (self.plan.table_id.clone(), self.client.next_request_id());
             let player_id = (*player).to_owned();
             let leave = pb::LeaveSeatRequest {
                 table_id,
@@ -148,21 +149,21 @@ impl TableBots {
                 after_hand: true,
                 ..pb::LeaveSeatRequest::default()
             };
-            passed(self.calls.send(&Request::LeaveSeat(leave)).await)?;
+            ignore_lost_race(self.client.send(&Request::LeaveSeat(leave)).await)?;
         }
         Ok(())
     }
 
     /// Returns how long the bots wait before `step`.
-    fn pause(&mut self, step: &Step, table: &pb::Table) -> Duration {
+    fn delay_before(&mut self, step: &Step, table: &pb::Table) -> Duration {
         let pace = self.plan.pace;
         match step {
             // Think for 0.5 to 1.5 times the pace, but for at most half of the time left to act.
             Step::Act(..) => {
-                let thought = pace / 2 + pace * u32::try_from(self.dice.below(1000)).unwrap_or_default() / 1000;
+                let thinking_time = pace / 2 + pace * u32::try_from(self.dice.below(1000)).unwrap_or_default() / 1000;
                 let turn = table.hand.as_ref().and_then(|hand| hand.turn.as_ref());
                 let left = turn.and_then(|turn| Duration::try_from(turn.time_left?).ok());
-                left.map_or(thought, |left| thought.min(left / 2))
+                left.map_or(thinking_time, |left| thinking_time.min(left / 2))
             }
             // Give the players time to read the result of the last hand.
             Step::Deal(_) => pace * 3,
@@ -170,9 +171,9 @@ impl TableBots {
         }
     }
 
-    async fn take(&mut self, step: Step, table: &pb::Table) -> Result<(), Failed> {
-        let (table_id, request_id) = (self.plan.table_id.clone(), self.calls.request_id());
-        let buy_in = self.plan.buy_in.unwrap_or_else(|| usual_buy_in(table));
+    async fn execute_step(&mut self, step: Step, table: &pb::Table) -> Result<(), Failed> {
+        let (table_id, request_id) = (self.plan.table_id.clone(), self.client.next_request_id());
+        let buy_in = self.plan.buy_in.unwrap_or_else(|| default_buy_in(table));
         let currency = table.settings.as_ref().map_or("", |settings| &settings.currency);
         let request = match step {
             Step::Sit(player) => {
@@ -186,16 +187,16 @@ impl TableBots {
                     ..pb::TakeSeatRequest::default()
                 };
                 let sit = |buy_in| Request::TakeSeat(pb::TakeSeatRequest { buy_in, ..sit.clone() });
-                return passed(self.calls.buy(player, currency, buy_in, sit).await);
+                return ignore_lost_race(self.client.buy_chips(player, currency, buy_in, sit).await);
             }
             Step::Refill(player, hand) => {
                 // Use one request ID per player and hand, so that a stale table update cannot cause a second rebuy.
-                let request_id = self.calls.request_id_of(&format!("{player}-{hand}"));
+                let request_id = self.client.fixed_request_id(&format!("{player}-{hand}"));
                 let add = pb::AddChipsRequest { table_id, player_id: player.to_owned(), amount: 0, request_id };
                 let add = |amount| Request::AddChips(pb::AddChipsRequest { amount, ..add.clone() });
-                return passed(self.calls.buy(player, currency, buy_in, add).await);
+                return ignore_lost_race(self.client.buy_chips(player, currency, buy_in, add).await);
             }
-            Step::Act(player, hand_id) => return passed(self.act(player, hand_id).await),
+            Step::Act(player, hand_id) => return ignore_lost_race(self.act(player, hand_id).await),
             Step::SitIn(player) => {
                 Request::SitIn(pb::SitInRequest { table_id, player_id: player.to_owned(), request_id })
             }
@@ -203,47 +204,50 @@ impl TableBots {
                 Request::Deal(pb::DealRequest { table_id, hand_number, request_id, during_pause: false })
             }
         };
-        passed(self.calls.send(&request).await)
+        ignore_lost_race(self.client.send(&request).await)
     }
 
     /// Fetches the player's view of the hand, and acts if it is their turn.
     async fn act(&mut self, player: &str, hand_id: String) -> Result<Done, Failed> {
         let player_id = player.to_owned();
         let get = pb::GetHandRequest { hand_id: hand_id.clone(), as_player: player_id.clone() };
-        let seen = self.calls.send(&Request::GetHand(get)).await?;
+        let response = self.client.send(&Request::GetHand(get)).await?;
         let is_turn = |hand: &&pb::Hand| hand.turn.as_ref().is_some_and(|turn| turn.player_id == player);
-        let Some(view) = seen.hand.as_ref().filter(is_turn).and_then(view_of) else { return Ok(seen) };
-        let Some((_, action)) = self.choices.choose(&view) else { return Ok(seen) };
-        let (action, expected_seq, request_id) = (action.code(), seen.seq, self.calls.request_id());
+        let Some(view) = response.hand.as_ref().filter(is_turn).and_then(view_of) else { return Ok(response) };
+        let Some((_, action)) = self.strategy.choose(&view) else { return Ok(response) };
+        let (action, expected_seq, request_id) = (action.code(), response.seq, self.client.next_request_id());
         let as_player = String::new();
         let act = pb::ActRequest { hand_id, player_id, action, expected_seq, request_id, as_player };
-        self.calls.send(&Request::Act(act)).await
+        self.client.send(&Request::Act(act)).await
     }
 }
 
 /// Returns fifty big bets, clamped to the table's buy-in limits.
-fn usual_buy_in(table: &pb::Table) -> i64 {
+fn default_buy_in(table: &pb::Table) -> i64 {
     let settings = table.settings.clone().unwrap_or_default();
     let most = if settings.max_buy_in > 0 { settings.max_buy_in } else { i64::MAX };
     settings.stakes.unwrap_or_default().small_bet.saturating_mul(100).min(most).max(settings.min_buy_in)
 }
 
 /// Returns the error of a failed call, unless the call only lost a race with another caller.
-fn passed(answer: Result<Done, Failed>) -> Result<(), Failed> {
-    match answer {
-        Err(failed) if !TOO_LATE.contains(&failed.reason.as_str()) => Err(failed),
+fn ignore_lost_race(result: Result<Done, Failed>) -> Result<(), Failed> {
+    match result {
+        Err(failed) if !LOST_RACE_REASONS.contains(&failed.reason.as_str()) => Err(failed),
         _ => Ok(()),
     }
 }
 
-type Newest = watch::Receiver<Result<Arc<pb::Table>, Failed>>;
+type LatestTable = watch::Receiver<Result<Arc<pb::Table>, Failed>>;
 
 /// Turns a stream of table updates into a channel that holds only the latest state.
-fn newest(mut updates: mpsc::Receiver<Result<pb::WatchTableResponse, Failed>>, lost: fn(&Failed)) -> Newest {
-    let (sender, newest) = watch::channel(Ok(Arc::default()));
+fn watch_latest_table(
+    mut updates: mpsc::Receiver<Result<pb::WatchTableResponse, Failed>>,
+    lost: fn(&Failed),
+) -> LatestTable {
+    let (sender, latest) = watch::channel(Ok(Arc::default()));
     tokio::spawn(async move {
-        while let Some(news) = updates.recv().await {
-            let news = match news {
+        while let Some(next) = updates.recv().await {
+            let next = match next {
                 Ok(update) => Ok(Arc::new(update.table.unwrap_or_default())),
                 Err(failed) if failed.again => {
                     lost(&failed);
@@ -251,10 +255,10 @@ fn newest(mut updates: mpsc::Receiver<Result<pb::WatchTableResponse, Failed>>, l
                 }
                 Err(failed) => Err(failed),
             };
-            if sender.send(news).is_err() {
+            if sender.send(next).is_err() {
                 return;
             }
         }
     });
-    newest
+    latest
 }

@@ -25,8 +25,10 @@ pub fn next_step(table: &pb::Table, players: &[&'static str]) -> Option<Step> {
     {
         return Some(Step::Act(player, hand.hand_id.clone()));
     }
-    let is_over = hand.is_none_or(|hand| matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::Voided));
-    let is_free = |id: &str| is_over || !hand.is_some_and(|hand| hand.players.iter().any(|it| it.player_id == id));
+    let is_between_hands =
+        hand.is_none_or(|hand| matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::Voided));
+    let is_free =
+        |id: &str| is_between_hands || !hand.is_some_and(|hand| hand.players.iter().any(|it| it.player_id == id));
     let seat = |id: &str| table.players.iter().find(|seat| seat.player_id == id);
     let seated = players.iter().filter_map(|player| Some((*player, seat(player)?)));
     for (player, seat) in seated {
@@ -43,5 +45,5 @@ pub fn next_step(table: &pb::Table, players: &[&'static str]) -> Option<Step> {
         return Some(Step::Sit(player));
     }
     let ready = table.players.iter().filter(|seat| seat.chips > 0 && !seat.sitting_out).count();
-    (is_over && ready > 1 && settings.deal_after.is_none()).then_some(Step::Deal(table.next_hand_number))
+    (is_between_hands && ready > 1 && settings.deal_after.is_none()).then_some(Step::Deal(table.next_hand_number))
 }

@@ -1,13 +1,13 @@
 //! The club of `demo --web`: bots at a real dealer, with three days of past hands.
 //!
-//! `cast` defines the bots and tables, `past` generates the history, and `live` plays in real time. The last two call
-//! the dealer through `desk`.
+//! `roster` defines the bots and tables, `history` generates the history, and `live` plays in real time. The last two
+//! call the dealer through `local_client`.
 
-mod cast;
-mod desk;
+mod history;
 mod live;
-mod past;
+mod local_client;
+mod roster;
 
-pub(crate) use cast::{CUT_TABLE, VISITOR};
+pub(crate) use history::generate_history;
 pub(crate) use live::Club;
-pub(crate) use past::play_past;
+pub(crate) use roster::{CUT_TABLE, VISITOR};

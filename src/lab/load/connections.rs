@@ -50,10 +50,10 @@ impl Connections {
         let start = self.clock.now();
         let (mut last, mut pause) = (None, FIRST_PAUSE);
         loop {
-            let index = self.choose(last);
+            let index = self.choose_connection(last);
             let failed = match request.send(&mut self.clients[index], CALL_TIMEOUT).await {
                 Err(failed) if failed.again => failed,
-                answer => return Ok(answer),
+                result => return Ok(result),
             };
             metrics.add_retry(&failed.reason);
             if self.clock.now() - start > RETRY_TIMEOUT {
@@ -66,7 +66,7 @@ impl Connections {
     }
 
     /// Returns the index of a random connection other than `last`, unless there is only one connection.
-    fn choose(&mut self, last: Option<usize>) -> usize {
+    fn choose_connection(&mut self, last: Option<usize>) -> usize {
         let others = self.clients.len() - usize::from(last.is_some());
         if others == 0 {
             return 0;

@@ -8,19 +8,19 @@ pub(super) const SERVICE_THREADS: &str = "razz-service";
 
 /// CPU time since the start of the processes, in nanoseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) struct Cpu {
+pub(super) struct CpuTime {
     pub service: u64,
     pub database: u64,
 }
 
-impl Cpu {
+impl CpuTime {
     /// Sums the CPU time of all services and databases on this machine: the service threads of this process, other
     /// processes of this program that run `serve`, SQLite's threads, and Postgres servers. Returns `None` on systems
     /// other than Linux.
-    pub fn now() -> Option<Cpu> {
-        let mut cpu = Cpu::default();
+    pub fn now() -> Option<CpuTime> {
+        let mut cpu = CpuTime::default();
         let own_id = std::process::id().to_string();
-        let own_name = name(Path::new("/proc/self"))?;
+        let own_name = read_task_name(Path::new("/proc/self"))?;
         for process in fs::read_dir("/proc").ok()?.flatten() {
             let (path, id) = (process.path(), process.file_name());
             // Skip non-numeric entries, because `self` and `thread-self` would count this process again.
@@ -29,16 +29,18 @@ impl Cpu {
             }
             let is_own = id.to_str() == Some(&own_id);
             // Skip a process that has exited since the directory was listed.
-            let Some(command) = name(&path) else { continue };
+            let Some(command) = read_task_name(&path) else { continue };
             if !is_own && command != "postgres" && !(command == own_name && is_serving(&path)) {
                 continue;
             }
             for thread in fs::read_dir(path.join("task")).into_iter().flatten().flatten() {
                 let thread = thread.path();
-                let (Some(time), Some(of_thread)) = (time(&thread), name(&thread)) else { continue };
-                if command == "postgres" || of_thread.starts_with("sqlx-sqlite") {
+                let (Some(time), Some(thread_name)) = (read_cpu_nanos(&thread), read_task_name(&thread)) else {
+                    continue;
+                };
+                if command == "postgres" || thread_name.starts_with("sqlx-sqlite") {
                     cpu.database += time;
-                } else if !is_own || of_thread == SERVICE_THREADS {
+                } else if !is_own || thread_name == SERVICE_THREADS {
                     cpu.service += time;
                 }
             }
@@ -47,8 +49,8 @@ impl Cpu {
     }
 
     /// Returns the CPU time used since `before`.
-    pub const fn since(self, before: Cpu) -> Cpu {
-        Cpu {
+    pub const fn since(self, before: CpuTime) -> CpuTime {
+        CpuTime {
             service: self.service.saturating_sub(before.service),
             database: self.database.saturating_sub(before.database),
         }
@@ -56,7 +58,7 @@ impl Cpu {
 }
 
 /// Reads the name of a process or thread.
-fn name(path: &Path) -> Option<String> {
+fn read_task_name(path: &Path) -> Option<String> {
     fs::read_to_string(path.join("comm")).ok().map(|name| name.trim_end().to_owned())
 }
 
@@ -66,6 +68,6 @@ fn is_serving(path: &Path) -> bool {
 }
 
 /// Reads the CPU time of a thread, in nanoseconds.
-fn time(path: &Path) -> Option<u64> {
+fn read_cpu_nanos(path: &Path) -> Option<u64> {
     fs::read_to_string(path.join("schedstat")).ok()?.split(' ').next()?.parse().ok()
 }

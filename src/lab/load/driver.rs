@@ -29,7 +29,7 @@ const MAX_REFUSALS: u32 = 20;
 const MAX_SETUPS: usize = 64;
 
 /// State shared by all drivers of a run.
-pub(super) struct Run {
+pub(super) struct SharedState {
     pub metrics: Metrics,
     pub journal: Option<Journal>,
     pub clock: World,
@@ -43,9 +43,9 @@ pub(super) struct Run {
     pause: Option<Duration>,
 }
 
-impl Run {
-    pub fn new(clock: World, plan: &Plan) -> anyhow::Result<Run> {
-        Ok(Run {
+impl SharedState {
+    pub fn new(clock: World, plan: &Plan) -> anyhow::Result<SharedState> {
+        Ok(SharedState {
             metrics: Metrics::new()?,
             journal: plan.journal.as_deref().map(Journal::open).transpose()?,
             id: clock.random()?,
@@ -60,7 +60,7 @@ impl Run {
 
 /// When a driver stops playing.
 #[derive(Clone, Copy)]
-pub(super) enum Goal {
+pub(super) enum StopCondition {
     /// When all players are seated.
     Seated,
     /// At this time, in microseconds. The last hand may stay unfinished.
@@ -72,12 +72,12 @@ pub(super) enum Goal {
 /// The driver of one table.
 pub(super) struct Driver {
     pub number: u32,
-    run: Arc<Run>,
+    run: Arc<SharedState>,
     connections: Connections,
     bots: Bots,
     table_id: String,
     /// The number of request IDs generated so far.
-    request_ids: u64,
+    request_count: u64,
     /// Requests that must be sent before play continues.
     queue: VecDeque<Request>,
     /// The latest hand, and its view.
@@ -88,11 +88,11 @@ pub(super) struct Driver {
     /// The schedule of this table's actions, if the plan sets a rate.
     pace: Option<Pace>,
     /// If set, collects the responses to `Act`.
-    pub answers: Option<Vec<pb::Hand>>,
+    pub responses: Option<Vec<pb::Hand>>,
 }
 
 impl Driver {
-    pub fn new(run: &Arc<Run>, number: u32, seed: u64, connections: Connections) -> Driver {
+    pub fn new(run: &Arc<SharedState>, number: u32, seed: u64, connections: Connections) -> Driver {
         // The table ID is a version 7 UUID made of the time, six bytes of the run's ID, and the table's number.
         let mut random = [0; 10];
         random[..6].copy_from_slice(&run.id[..6]);
@@ -105,15 +105,15 @@ impl Driver {
             connections,
             bots,
             table_id,
-            request_ids: 0,
+            request_count: 0,
             queue: VecDeque::new(),
             hand: None,
             finished_hands: 0,
             refusals: 0,
             pace: run.pause.map(|pause| Pace::new(pause, Dice::new(!seed, u64::from(number)), run.clock.clone())),
-            answers: None,
+            responses: None,
         };
-        driver.set_up();
+        driver.queue_table_setup();
         driver
     }
 
@@ -121,18 +121,18 @@ impl Driver {
     ///
     /// # Errors
     /// If the services do not respond for a minute, or a response cannot be decoded.
-    pub async fn play(mut self, goal: Goal) -> anyhow::Result<Driver> {
+    pub async fn play(mut self, goal: StopCondition) -> anyhow::Result<Driver> {
         let run = Arc::clone(&self.run);
         let _permit = match goal {
-            Goal::Seated => Some(run.setups.acquire().await?),
-            Goal::Time(_) | Goal::Hands(_) => None,
+            StopCondition::Seated => Some(run.setups.acquire().await?),
+            StopCondition::Time(_) | StopCondition::Hands(_) => None,
         };
         let hands_before = self.finished_hands;
         while self.refusals < MAX_REFUSALS {
             let reached = match goal {
-                Goal::Seated => self.queue.is_empty(),
-                Goal::Time(end) => run.clock.now() >= end,
-                Goal::Hands(hands) => self.finished_hands - hands_before >= hands,
+                StopCondition::Seated => self.queue.is_empty(),
+                StopCondition::Time(end) => run.clock.now() >= end,
+                StopCondition::Hands(hands) => self.finished_hands - hands_before >= hands,
             };
             if reached {
                 break;
@@ -145,13 +145,13 @@ impl Driver {
                 _ => false,
             };
             if let Some(pace) = self.pace.as_mut().filter(|_| is_paced)
-                && !pace.wait(if let Goal::Time(end) = goal { end } else { i64::MAX }).await
+                && !pace.wait_until_due(if let StopCondition::Time(end) = goal { end } else { i64::MAX }).await
             {
                 break;
             }
             let sent = run.clock.now();
             match self.connections.send(&request, &run.metrics).await? {
-                Ok(done) => self.handle_answer(&request, done, sent)?,
+                Ok(done) => self.handle_response(&request, done, sent)?,
                 Err(refusal) => {
                     run.metrics.add_error(&refusal.reason);
                     self.refusals += 1;
@@ -160,24 +160,24 @@ impl Driver {
             }
         }
         if let Some(pace) = &mut self.pace {
-            pace.stop();
+            pace.suspend();
         }
         Ok(self)
     }
 
-    fn handle_answer(&mut self, request: &Request, done: Done, sent: i64) -> anyhow::Result<()> {
+    fn handle_response(&mut self, request: &Request, done: Done, sent: i64) -> anyhow::Result<()> {
         if matches!(request, Request::Act(_)) {
             self.run.metrics.add_act(self.run.clock.now() - sent);
         }
         self.run.metrics.add_command();
         if let Some(journal) = &self.run.journal {
-            journal.add(request, &done)?;
+            journal.append(request, &done)?;
         }
         self.refusals = 0;
         if let Some(hand) = done.hand {
             self.update_hand(&hand)?;
-            if let (Some(answers), Request::Act(_)) = (&mut self.answers, request) {
-                answers.push(hand);
+            if let (Some(responses), Request::Act(_)) = (&mut self.responses, request) {
+                responses.push(hand);
             }
         }
         Ok(())
@@ -187,13 +187,13 @@ impl Driver {
     fn update_hand(&mut self, hand: &pb::Hand) -> anyhow::Result<()> {
         let view = view_of(hand)
             .ok_or_else(|| anyhow!("table {}: the service sent a hand that cannot be read", self.table_id))?;
-        let was_over = |before: &View| before.number == view.number && is_over(before);
-        if is_over(&view) && !self.hand.as_ref().is_some_and(|(_, before)| was_over(before)) {
+        let was_finished = |before: &View| before.number == view.number && is_finished(before);
+        if is_finished(&view) && !self.hand.as_ref().is_some_and(|(_, before)| was_finished(before)) {
             self.run.metrics.add_hand();
             self.finished_hands += 1;
             let broke = view.seats.iter().filter(|seat| seat.stack == Chips::ZERO);
             for seat in broke.map(|seat| seat.seat) {
-                self.top_up(seat.number().into());
+                self.queue_top_up(seat.number().into());
             }
         }
         self.hand = Some((hand.clone(), view));
@@ -203,7 +203,7 @@ impl Driver {
     /// Reloads the hand after a rejected request, because the driver's copy may be stale.
     async fn handle_refusal(&mut self, reason: &str) -> anyhow::Result<()> {
         if reason == "NOT_ENOUGH_PLAYERS" {
-            (1..=PLAYERS).for_each(|seat| self.top_up(seat));
+            (1..=PLAYERS).for_each(|seat| self.queue_top_up(seat));
         }
         let get = pb::GetTableRequest { table_id: self.table_id.clone(), as_player: String::new() };
         match self.connections.send(&Request::GetTable(get), &self.run.metrics).await? {
@@ -221,7 +221,7 @@ impl Driver {
         if let Some(request) = self.queue.pop_front() {
             return request;
         }
-        let (table_id, request_id) = (self.table_id.clone(), self.request_id());
+        let (table_id, request_id) = (self.table_id.clone(), self.next_request_id());
         match &self.hand {
             Some((hand, view)) if view.status == Status::PlayedOut => {
                 Request::Settle(pb::SettleRequest { hand_id: hand.hand_id.clone(), request_id })
@@ -247,17 +247,17 @@ impl Driver {
         }
     }
 
-    fn request_id(&mut self) -> String {
-        self.request_ids += 1;
-        format!("{:016x}-{}-{}", u64::from_be_bytes(self.run.id), self.number, self.request_ids)
+    fn next_request_id(&mut self) -> String {
+        self.request_count += 1;
+        format!("{:016x}-{}-{}", u64::from_be_bytes(self.run.id), self.number, self.request_count)
     }
 
-    fn player(&self, seat: i32) -> String {
+    fn player_id(&self, seat: i32) -> String {
         format!("{:016x}-{}-{seat}", u64::from_be_bytes(self.run.id), self.number)
     }
 
     /// Queues the requests that create the table and seat the players.
-    fn set_up(&mut self) {
+    fn queue_table_setup(&mut self) {
         let seconds = |seconds| self.run.timed.then_some(prost_types::Duration { seconds, nanos: 0 });
         let settings = pb::TableSettings {
             time_to_act: seconds(30),
@@ -267,12 +267,13 @@ impl Driver {
             rake: Some(pb::Rake { none: true, ..pb::Rake::default() }),
             ..pb::TableSettings::default()
         };
-        let (table_id, request_id) = (self.table_id.clone(), self.request_id());
+        let (table_id, request_id) = (self.table_id.clone(), self.next_request_id());
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         self.queue.push_back(Request::CreateTable(create));
         for seat in 1..=PLAYERS {
-            self.deposit(seat);
-            let (table_id, player_id, request_id) = (self.table_id.clone(), self.player(seat), self.request_id());
+            self.queue_deposit(seat);
+            let (table_id, player_id, request_id) =
+                (self.table_id.clone(), self.player_id(seat), self.next_request_id());
             let sit = pb::TakeSeatRequest {
                 table_id,
                 player_id,
@@ -286,9 +287,9 @@ impl Driver {
     }
 
     /// Queues the requests that bring a new buy-in to a seat.
-    fn top_up(&mut self, seat: i32) {
-        self.deposit(seat);
-        let (table_id, player_id, request_id) = (self.table_id.clone(), self.player(seat), self.request_id());
+    fn queue_top_up(&mut self, seat: i32) {
+        self.queue_deposit(seat);
+        let (table_id, player_id, request_id) = (self.table_id.clone(), self.player_id(seat), self.next_request_id());
         self.queue.push_back(Request::AddChips(pb::AddChipsRequest {
             table_id,
             player_id,
@@ -297,8 +298,8 @@ impl Driver {
         }));
     }
 
-    fn deposit(&mut self, seat: i32) {
-        let (player_id, request_id) = (self.player(seat), self.request_id());
+    fn queue_deposit(&mut self, seat: i32) {
+        let (player_id, request_id) = (self.player_id(seat), self.next_request_id());
         self.queue.push_back(Request::Deposit(pb::DepositRequest {
             player_id,
             amount: BUY_IN,
@@ -308,6 +309,6 @@ impl Driver {
     }
 }
 
-fn is_over(hand: &View) -> bool {
+fn is_finished(hand: &View) -> bool {
     matches!(hand.status, Status::Settled | Status::Voided(_))
 }

@@ -19,14 +19,14 @@ use crate::store::Store;
 use crate::world::World;
 
 /// A running echo service, and its measurements so far.
-pub(super) struct Echo {
+pub(super) struct EchoService {
     addr: SocketAddr,
     clock: World,
     /// Whether the service commits a record for each call.
     commits: bool,
     request: Request,
     /// The size of a response, in bytes.
-    answer_bytes: usize,
+    response_bytes: usize,
     metrics: Arc<Metrics>,
     /// The total time measured so far, in microseconds.
     micros: i64,
@@ -34,13 +34,17 @@ pub(super) struct Echo {
     server: JoinHandle<anyhow::Result<()>>,
 }
 
-impl Echo {
+impl EchoService {
     /// Starts an echo service that always responds with the median-sized hand of `hands`. If `store` is set, the
     /// service commits a record for each call.
-    pub async fn start(mut hands: Vec<pb::Hand>, store: Option<Arc<dyn Store>>, clock: World) -> anyhow::Result<Echo> {
+    pub async fn start(
+        mut hands: Vec<pb::Hand>,
+        store: Option<Arc<dyn Store>>,
+        clock: World,
+    ) -> anyhow::Result<EchoService> {
         hands.sort_by_key(Message::encoded_len);
         let hand = hands.swap_remove(hands.len() / 2);
-        let answer_bytes = pb::ActResponse { hand: Some(hand.clone()) }.encoded_len();
+        let response_bytes = pb::ActResponse { hand: Some(hand.clone()) }.encoded_len();
         let request = Request::Act(pb::ActRequest {
             hand_id: hand.hand_id.clone(),
             player_id: "0123456789abcdef-10-6".to_owned(),
@@ -59,7 +63,7 @@ impl Echo {
         };
         let server = tokio::spawn(grpc::echo::serve(listener, hand, store, clock.clone(), stopped));
         let metrics = Arc::new(Metrics::new()?);
-        Ok(Echo { addr, clock, commits, request, answer_bytes, metrics, micros: 0, stop, server })
+        Ok(EchoService { addr, clock, commits, request, response_bytes, metrics, micros: 0, stop, server })
     }
 
     /// Calls the service for `micros` microseconds, and adds the results to the earlier measurements.
@@ -93,6 +97,6 @@ impl Echo {
         let _ = self.stop.send(());
         self.server.await??;
         let calls = self.metrics.snapshot().acts;
-        Ok(EchoResult { commits: self.commits, calls, micros: self.micros, answer_bytes: self.answer_bytes })
+        Ok(EchoResult { commits: self.commits, calls, micros: self.micros, response_bytes: self.response_bytes })
     }
 }

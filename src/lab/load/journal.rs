@@ -21,7 +21,7 @@ impl Journal {
     }
 
     /// Appends the line for a command. The write is unbuffered, so the line survives even if this process is killed.
-    pub fn add(&self, request: &Request, done: &Done) -> anyhow::Result<()> {
+    pub fn append(&self, request: &Request, done: &Done) -> anyhow::Result<()> {
         let (kind, scope) = match (&done.hand, request) {
             (Some(hand), _) => ("hand", hand.hand_id.as_str()),
             (None, Request::Deposit(deposit)) => ("wallet", deposit.player_id.as_str()),

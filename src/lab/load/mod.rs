@@ -21,9 +21,9 @@ use crate::client::Address;
 use crate::store::Store;
 use crate::world::World;
 use connections::Connections;
-use cpu::Cpu;
-use driver::{Driver, Goal, Run};
-use echo::Echo;
+use cpu::CpuTime;
+use driver::{Driver, SharedState, StopCondition};
+use echo::EchoService;
 pub use report::Report;
 pub use watchers::{WatchPlan, WatchReport, Watchers};
 
@@ -64,7 +64,7 @@ pub enum Length {
 
 const SECOND: i64 = 1_000_000;
 /// How long to wait for a service's threads to shut down.
-const CLEAN_UP: Duration = Duration::from_secs(1);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
 /// The number of hands played to sample typical responses for the echo services.
 const SAMPLE_HANDS: u64 = 3;
 
@@ -102,7 +102,7 @@ impl Drop for ServiceThreads {
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
             // The join fails only after a panic, which has already been reported.
-            let _ = std::thread::spawn(move || runtime.shutdown_timeout(CLEAN_UP)).join();
+            let _ = std::thread::spawn(move || runtime.shutdown_timeout(SHUTDOWN_TIMEOUT)).join();
         }
     }
 }
@@ -110,7 +110,7 @@ impl Drop for ServiceThreads {
 /// The players of all tables. They only play during a measurement and its warm-up.
 pub struct Players {
     plan: Plan,
-    run: Arc<Run>,
+    run: Arc<SharedState>,
     tables: Vec<Driver>,
 }
 
@@ -120,10 +120,10 @@ impl Players {
     /// # Errors
     /// If the services do not respond for a minute.
     pub async fn seat(plan: Plan, clock: World) -> anyhow::Result<Players> {
-        let run = Arc::new(Run::new(clock, &plan)?);
+        let run = Arc::new(SharedState::new(clock, &plan)?);
         let connections = (0..).zip(Connections::for_callers(plan.tables, &plan.addresses, plan.seed, &run.clock));
         let tables = connections.map(|(number, connections)| Driver::new(&run, number, plan.seed, connections));
-        let tables = play(tables.collect(), Goal::Seated).await?;
+        let tables = run_drivers(tables.collect(), StopCondition::Seated).await?;
         Ok(Players { plan, run, tables })
     }
 
@@ -137,31 +137,31 @@ impl Players {
         let (clock, drivers) = (&run.clock, plan.tables);
         let mut echoes = Vec::new();
         if plan.echo || plan.scratch.is_some() {
-            let answers = sample(&mut tables).await?;
+            let responses = sample_responses(&mut tables).await?;
             if plan.echo {
-                echoes.push(Echo::start(answers.clone(), None, clock.clone()).await?);
+                echoes.push(EchoService::start(responses.clone(), None, clock.clone()).await?);
             }
             if let Some(scratch) = &plan.scratch {
-                echoes.push(Echo::start(answers, Some(Arc::clone(scratch)), clock.clone()).await?);
+                echoes.push(EchoService::start(responses, Some(Arc::clone(scratch)), clock.clone()).await?);
             }
         }
         let warm_up = i64::from(plan.warm_up.unwrap_or_else(|| u32::from(seconds.is_some())));
         if warm_up > 0 {
-            tables = play(tables, Goal::Time(clock.now() + warm_up * SECOND)).await?;
+            tables = run_drivers(tables, StopCondition::Time(clock.now() + warm_up * SECOND)).await?;
         }
         let micros = seconds.map(|seconds| i64::from(seconds) * SECOND);
         for echo in &mut echoes {
             echo.measure(drivers, micros.unwrap_or(SECOND) / 4).await?;
         }
-        run.metrics.begin();
-        let (start, cpu) = (clock.now(), Cpu::now());
+        run.metrics.start_measurement();
+        let (start, cpu) = (clock.now(), CpuTime::now());
         let goal = match plan.length {
-            Length::Seconds(seconds) => Goal::Time(start + i64::from(seconds) * SECOND),
-            Length::Hands(hands) => Goal::Hands(hands),
+            Length::Seconds(seconds) => StopCondition::Time(start + i64::from(seconds) * SECOND),
+            Length::Hands(hands) => StopCondition::Hands(hands),
         };
-        self.tables = play(tables, goal).await?;
+        self.tables = run_drivers(tables, goal).await?;
         let measured = clock.now() - start;
-        let cpu = Cpu::now().zip(cpu).map(|(after, before)| after.since(before));
+        let cpu = CpuTime::now().zip(cpu).map(|(after, before)| after.since(before));
         let metrics = run.metrics.snapshot();
         let mut results = Vec::new();
         for mut echo in echoes {
@@ -173,7 +173,7 @@ impl Players {
 }
 
 /// Runs all drivers concurrently until they reach `goal`.
-async fn play(drivers: Vec<Driver>, goal: Goal) -> anyhow::Result<Vec<Driver>> {
+async fn run_drivers(drivers: Vec<Driver>, goal: StopCondition) -> anyhow::Result<Vec<Driver>> {
     let mut tasks = JoinSet::new();
     for driver in drivers {
         tasks.spawn(driver.play(goal));
@@ -188,12 +188,12 @@ async fn play(drivers: Vec<Driver>, goal: Goal) -> anyhow::Result<Vec<Driver>> {
 }
 
 /// Plays a few hands at one table, and returns the responses to its `Act` calls.
-async fn sample(tables: &mut Vec<Driver>) -> anyhow::Result<Vec<crate::pb::Hand>> {
+async fn sample_responses(tables: &mut Vec<Driver>) -> anyhow::Result<Vec<crate::pb::Hand>> {
     let mut driver = tables.remove(0);
-    driver.answers = Some(Vec::new());
-    let mut driver = driver.play(Goal::Hands(SAMPLE_HANDS)).await?;
-    let answers = driver.answers.take().unwrap_or_default();
+    driver.responses = Some(Vec::new());
+    let mut driver = driver.play(StopCondition::Hands(SAMPLE_HANDS)).await?;
+    let responses = driver.responses.take().unwrap_or_default();
     tables.insert(0, driver);
-    anyhow::ensure!(!answers.is_empty(), "no action succeeded, so the echo service has no sample response");
-    Ok(answers)
+    anyhow::ensure!(!responses.is_empty(), "no action succeeded, so the echo service has no sample response");
+    Ok(responses)
 }

@@ -12,13 +12,13 @@ use crate::world::World;
 pub(super) struct Pace {
     dice: Dice,
     clock: World,
-    longest: u64,
-    next: Next,
+    max_pause: u64,
+    next: NextAction,
 }
 
 /// When the next action is due, in microseconds.
 #[derive(Clone, Copy)]
-enum Next {
+enum NextAction {
     /// The action is due at this time.
     At(i64),
     /// The action is due this long after the table starts or resumes play.
@@ -28,38 +28,39 @@ enum Next {
 impl Pace {
     /// Creates a schedule whose pauses average `pause`.
     pub fn new(pause: Duration, mut dice: Dice, clock: World) -> Pace {
-        let longest = u64::try_from(2 * pause.as_micros()).unwrap_or(u64::MAX);
+        let max_pause = u64::try_from(2 * pause.as_micros()).unwrap_or(u64::MAX);
         // Start partway through a pause, so that the rate is right from the start. The remaining time is distributed
         // like the shorter of two pauses.
-        let next = Next::After(dice.below(longest).min(dice.below(longest)));
-        Pace { dice, clock, longest, next }
+        let next = NextAction::After(dice.below(max_pause).min(dice.below(max_pause)));
+        Pace { dice, clock, max_pause, next }
     }
 
-    /// Returns the time at which the next action is due. Resumes the countdown if `stop` suspended it.
-    fn due(&mut self) -> i64 {
+    /// Returns the time at which the next action is due. Resumes the countdown if `suspend` suspended it.
+    fn due_time(&mut self) -> i64 {
         let due = match self.next {
-            Next::At(due) => due,
-            Next::After(rest) => self.clock.now().saturating_add_unsigned(rest),
+            NextAction::At(due) => due,
+            NextAction::After(rest) => self.clock.now().saturating_add_unsigned(rest),
         };
-        self.next = Next::At(due);
+        self.next = NextAction::At(due);
         due
     }
 
     /// Suspends the countdown and saves the remaining time. Otherwise all tables would act at once when play resumes.
-    pub fn stop(&mut self) {
-        if let Next::At(due) = self.next {
-            self.next = Next::After(u64::try_from(due - self.clock.now()).unwrap_or_default());
+    pub fn suspend(&mut self) {
+        if let NextAction::At(due) = self.next {
+            self.next = NextAction::After(u64::try_from(due - self.clock.now()).unwrap_or_default());
         }
     }
 
     /// Waits until the next action is due or `end` is reached, whichever is first. Returns whether the action is due.
-    pub async fn wait(&mut self, end: i64) -> bool {
-        let due = self.due();
+    pub async fn wait_until_due(&mut self, end: i64) -> bool {
+        let due = self.due_time();
         let left = u64::try_from(due.min(end) - self.clock.now()).unwrap_or_default();
         sleep(Duration::from_micros(left)).await;
         if due <= end {
             // Start the next pause no earlier than the current time, so that a late table does not catch up in a burst.
-            self.next = Next::At(due.max(self.clock.now()).saturating_add_unsigned(self.dice.below(self.longest)));
+            self.next =
+                NextAction::At(due.max(self.clock.now()).saturating_add_unsigned(self.dice.below(self.max_pause)));
         }
         due <= end
     }
@@ -72,7 +73,7 @@ mod tests {
     const SECOND: i64 = 1_000_000;
 
     #[test]
-    fn the_rate_is_right_from_the_start_and_after_a_break() {
+    fn action_rate_holds_at_start_and_after_resuming() {
         let (start, later) = (World::scripted(0, 0, 0), World::scripted(3600 * SECOND, 0, 0));
         let new = |table| Pace::new(Duration::from_secs(10), Dice::new(1, table), start.clone());
         let mut tables: Vec<Pace> = (0..10_000).map(new).collect();
@@ -80,8 +81,8 @@ mod tests {
             let mut due = 0;
             for table in &mut tables {
                 table.clock = clock.clone();
-                due += u32::from(table.due() < clock.now() + SECOND);
-                table.stop();
+                due += u32::from(table.due_time() < clock.now() + SECOND);
+                table.suspend();
             }
             assert!((900..1100).contains(&due), "{due} of 10,000 tables act in the first tenth of a pause");
         }

@@ -6,25 +6,25 @@ use hdrhistogram::Histogram;
 use parking_lot::Mutex;
 
 use super::connections::CALLERS_PER_CONNECTION;
-use super::cpu::Cpu;
+use super::cpu::CpuTime;
 
 /// The highest latency that a histogram can record, in microseconds. It exceeds the retry timeout.
-const LONGEST_LATENCY: u64 = 120_000_000;
+const MAX_LATENCY: u64 = 120_000_000;
 
 /// How often each error reason occurred.
-pub(super) type Reasons = BTreeMap<String, u64>;
+pub(super) type ReasonCounts = BTreeMap<String, u64>;
 
 /// Creates an empty histogram for latencies in microseconds.
-pub(super) fn latencies() -> anyhow::Result<Histogram<u64>> {
-    Ok(Histogram::new_with_bounds(1, LONGEST_LATENCY, 3)?)
+pub(super) fn new_latency_histogram() -> anyhow::Result<Histogram<u64>> {
+    Ok(Histogram::new_with_bounds(1, MAX_LATENCY, 3)?)
 }
 
 /// The combined measurements of all callers.
-pub(super) struct Metrics(Mutex<Snapshot>);
+pub(super) struct Metrics(Mutex<MetricsSnapshot>);
 
 /// The measurements at one moment.
 #[derive(Clone)]
-pub(super) struct Snapshot {
+pub(super) struct MetricsSnapshot {
     /// The latency of each `Act` call during the measurement, in microseconds.
     pub acts: Histogram<u64>,
     /// The number of commands of any kind, including deals, that succeeded during the measurement.
@@ -32,19 +32,19 @@ pub(super) struct Snapshot {
     /// The number of hands that ended during the measurement.
     pub hands: u64,
     /// The rejected requests of the whole run, by reason.
-    pub errors: Reasons,
+    pub errors: ReasonCounts,
     /// The retries of the whole run, by reason.
-    pub retries: Reasons,
+    pub retries: ReasonCounts,
 }
 
 impl Metrics {
     pub fn new() -> anyhow::Result<Metrics> {
-        Ok(Metrics(Mutex::new(Snapshot {
-            acts: latencies()?,
+        Ok(Metrics(Mutex::new(MetricsSnapshot {
+            acts: new_latency_histogram()?,
             commands: 0,
             hands: 0,
-            errors: Reasons::new(),
-            retries: Reasons::new(),
+            errors: ReasonCounts::new(),
+            retries: ReasonCounts::new(),
         })))
     }
 
@@ -63,27 +63,27 @@ impl Metrics {
     }
 
     pub fn add_error(&self, reason: &str) {
-        count(&mut self.0.lock().errors, reason);
+        count_reason(&mut self.0.lock().errors, reason);
     }
 
     pub fn add_retry(&self, reason: &str) {
-        count(&mut self.0.lock().retries, reason);
+        count_reason(&mut self.0.lock().retries, reason);
     }
 
     /// Starts the measurement by resetting the latencies and counters. Errors and retries are kept.
-    pub fn begin(&self) {
+    pub fn start_measurement(&self) {
         let mut metrics = self.0.lock();
         metrics.acts.reset();
         metrics.commands = 0;
         metrics.hands = 0;
     }
 
-    pub fn snapshot(&self) -> Snapshot {
+    pub fn snapshot(&self) -> MetricsSnapshot {
         self.0.lock().clone()
     }
 }
 
-pub(super) fn count(reasons: &mut Reasons, reason: &str) {
+pub(super) fn count_reason(reasons: &mut ReasonCounts, reason: &str) {
     *reasons.entry(reason.to_owned()).or_default() += 1;
 }
 
@@ -96,7 +96,7 @@ pub(super) struct EchoResult {
     /// The duration of the measurement, in microseconds.
     pub micros: i64,
     /// The size of a response, in bytes.
-    pub answer_bytes: usize,
+    pub response_bytes: usize,
 }
 
 /// The report of a run.
@@ -106,9 +106,9 @@ pub struct Report {
     pub(super) start: i64,
     /// The duration of the measurement, in microseconds.
     pub(super) micros: i64,
-    pub(super) metrics: Snapshot,
+    pub(super) metrics: MetricsSnapshot,
     /// The CPU time that services and databases used during the measurement, if available.
-    pub(super) cpu: Option<Cpu>,
+    pub(super) cpu: Option<CpuTime>,
     pub(super) echoes: Vec<EchoResult>,
 }
 
@@ -122,7 +122,7 @@ fn per_second(count: u64, micros: i64) -> f64 {
 }
 
 /// Converts microseconds to milliseconds.
-fn millis(micros: u64) -> f64 {
+fn micros_to_millis(micros: u64) -> f64 {
     ratio(micros, 1000)
 }
 
@@ -130,7 +130,9 @@ fn millis(micros: u64) -> f64 {
 const QUANTILES: [(&str, f64); 5] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p99.9", 0.999), ("max", 1.0)];
 
 fn quantiles(latency: &Histogram<u64>) -> impl Iterator<Item = (&'static str, f64)> + '_ {
-    QUANTILES.iter().map(|&(name, quantile)| (name, millis(latency.value_at_quantile(quantile).min(latency.max()))))
+    QUANTILES
+        .iter()
+        .map(|&(name, quantile)| (name, micros_to_millis(latency.value_at_quantile(quantile).min(latency.max()))))
 }
 
 impl Report {
@@ -147,15 +149,15 @@ impl Report {
     }
 
     /// Returns the `Act` calls per second divided by the echo calls per second.
-    fn ratio(&self, echo: &EchoResult) -> f64 {
+    fn ratio_to_echo(&self, echo: &EchoResult) -> f64 {
         let calls = per_second(echo.calls.len(), echo.micros);
         if calls > 0.0 { self.acts_per_second() / calls } else { 0.0 }
     }
 
     /// Returns the CPU time per command of the service and of the database, in microseconds.
     fn cpu_per_command(&self) -> Option<(f64, f64)> {
-        let of = |nanos: u64| ratio(nanos, self.metrics.commands) / 1000.0;
-        self.cpu.map(|cpu| (of(cpu.service), of(cpu.database)))
+        let per_command = |nanos: u64| ratio(nanos, self.metrics.commands) / 1000.0;
+        self.cpu.map(|cpu| (per_command(cpu.service), per_command(cpu.database)))
     }
 
     /// Whether the service refused any request.
@@ -180,8 +182,8 @@ impl Report {
             lines.push(format!("CPU per command: {service:.0} us service, {database:.0} us database"));
         }
         for echo in &self.echoes {
-            let (calls, ratio) = (per_second(echo.calls.len(), echo.micros), self.ratio(echo));
-            let (name, bytes) = (if echo.commits { "commits:" } else { "echo:   " }, echo.answer_bytes);
+            let (calls, ratio) = (per_second(echo.calls.len(), echo.micros), self.ratio_to_echo(echo));
+            let (name, bytes) = (if echo.commits { "commits:" } else { "echo:   " }, echo.response_bytes);
             lines.push(format!("{name} {}", latency_text(&echo.calls)));
             lines.push(format!("         {calls:.0} calls/s, responses of {bytes} bytes; acts/calls {ratio:.3}"));
         }
@@ -203,9 +205,9 @@ impl Report {
             Some(serde_json::json!({
                 "calls": echo.calls.len(),
                 "calls_per_second": per_second(echo.calls.len(), echo.micros),
-                "answer_bytes": echo.answer_bytes,
+                "answer_bytes": echo.response_bytes,
                 "latency_ms": latency_json(&echo.calls),
-                "ratio": self.ratio(echo),
+                "ratio": self.ratio_to_echo(echo),
             }))
         };
         let cpu = self.cpu_per_command();
@@ -241,7 +243,7 @@ pub(super) fn latency_json(latency: &Histogram<u64>) -> serde_json::Value {
     quantiles(latency).map(|(name, millis)| (name.to_owned(), millis.into())).collect::<serde_json::Map<_, _>>().into()
 }
 
-pub(super) fn reasons_text(reasons: &Reasons) -> String {
+pub(super) fn reasons_text(reasons: &ReasonCounts) -> String {
     if reasons.is_empty() {
         return "none".to_owned();
     }

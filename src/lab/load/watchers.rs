@@ -11,7 +11,7 @@ use tokio::sync::mpsc::Receiver;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::report::{Reasons, count, latencies, latency_json, latency_text, reasons_text};
+use super::report::{ReasonCounts, count_reason, latency_json, latency_text, new_latency_histogram, reasons_text};
 use crate::client::{Address, Client, EventTimes, Failed, follow_times};
 use crate::pb;
 use crate::world::World;
@@ -50,9 +50,9 @@ pub struct WatchReport {
     /// The watchers that have received an update during the measurement, and have not lost their stream since.
     active: BTreeSet<usize>,
     /// The stream failures that were retried, by reason.
-    retries: Reasons,
+    retries: ReasonCounts,
     /// The permanent stream failures, by reason.
-    errors: Reasons,
+    errors: ReasonCounts,
 }
 
 impl WatchReport {
@@ -106,11 +106,11 @@ impl Watchers {
         let tables = wait_for_tables(&plan).await?;
         let report = WatchReport {
             period: [0; 2],
-            delays: latencies()?,
+            delays: new_latency_histogram()?,
             watchers: plan.watchers,
             active: BTreeSet::new(),
-            retries: Reasons::new(),
-            errors: Reasons::new(),
+            retries: ReasonCounts::new(),
+            errors: ReasonCounts::new(),
         };
         let report = Arc::new(Mutex::new(report));
         let (mut clients, mut streams): (Vec<Client>, _) = (Vec::new(), Vec::new());
@@ -123,7 +123,7 @@ impl Watchers {
         let mut tasks = JoinSet::new();
         for (number, mut stream) in streams.into_iter().enumerate() {
             stream.recv().await.transpose()?;
-            tasks.spawn(receive(number, stream, Arc::clone(&report), clock.clone()));
+            tasks.spawn(record_updates(number, stream, Arc::clone(&report), clock.clone()));
         }
         Ok(Watchers { plan, clock, report, _tasks: tasks })
     }
@@ -145,7 +145,7 @@ impl Watchers {
     }
 }
 
-async fn receive(
+async fn record_updates(
     number: usize,
     mut stream: Receiver<Result<EventTimes, Failed>>,
     report: Arc<Mutex<WatchReport>>,
@@ -164,8 +164,8 @@ async fn receive(
             }
             // A heartbeat has no events.
             Ok(None) => {}
-            Err(failed) if failed.again => count(&mut report.retries, &failed.reason),
-            Err(failed) => count(&mut report.errors, &failed.reason),
+            Err(failed) if failed.again => count_reason(&mut report.retries, &failed.reason),
+            Err(failed) => count_reason(&mut report.errors, &failed.reason),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::service::Service;
 use crate::client::CallError;
-use crate::history::phh::play::{Compared, Fallback, Game, Replayed, replay};
+use crate::history::phh::play::{ComparedStacks, FallbackRules, Game, Replayed, replay};
 use crate::history::phh::{ParsedHand, Problem, RecordedHand};
 
 /// A hand that was played to its end, or to the first difference from the file.
@@ -30,30 +30,31 @@ pub enum ReplayError {
 /// # Errors
 /// If the recorded hand breaks the rules, or the service fails.
 pub async fn play(service: &mut Service, hand: &RecordedHand) -> Result<Played, ReplayError> {
-    let (parsed, fallback) = (ParsedHand::complete(hand.clone()), Fallback::Named(service.default_rules()));
+    let (parsed, fallback) = (ParsedHand::complete(hand.clone()), FallbackRules::Chosen(service.default_rules()));
     let replayed = play_parsed(Some(service), &parsed, fallback).await?;
     // `Played` cannot represent an unfinished hand, so report the missing action as an error.
     if replayed.unfinished.is_some() && replayed.difference.is_none() {
-        let (line, problem) = replayed.game.missing_action(hand);
+        let (line, problem) = replayed.game.missing_action_error(hand);
         return Err(ReplayError::File(line, problem));
     }
     let stacks = replayed.stacks.iter().map(|(seat, stack)| (seat.number(), *stack)).collect();
-    Ok(Played { difference: replayed.difference, compared: replayed.compared == Compared::All, stacks })
+    Ok(Played { difference: replayed.difference, compared: replayed.compared == ComparedStacks::All, stacks })
 }
 
 /// Plays a hand in the engine, and then through `service` if set. The service's default rules must match `fallback`.
 pub(crate) async fn play_parsed(
     service: Option<&mut Service>,
     parsed: &ParsedHand,
-    fallback: Fallback,
+    fallback: FallbackRules,
 ) -> Result<Replayed, ReplayError> {
     let mut replayed = replay(parsed, fallback).map_err(|(line, problem)| ReplayError::File(line, problem))?;
     if let Some(service) = service {
         let hand = RecordedHand { deck: replayed.game.deck.clone(), ..parsed.recorded.clone() };
-        let disagreement = repeat(service, &hand, &replayed.game).await.map_err(|error| match error {
-            CallError::Refused(reason) => ReplayError::File(hand.line, Problem::Refused(reason)),
-            CallError::Failed(error) => ReplayError::Service(error),
-        })?;
+        let disagreement =
+            replay_through_service(service, &hand, &replayed.game).await.map_err(|error| match error {
+                CallError::Refused(reason) => ReplayError::File(hand.line, Problem::Refused(reason)),
+                CallError::Failed(error) => ReplayError::Service(error),
+            })?;
         replayed.difference = disagreement.or(replayed.difference);
     }
     Ok(replayed)
@@ -61,16 +62,20 @@ pub(crate) async fn play_parsed(
 
 /// Replays the actions of `game` through the service. Returns a description of the first disagreement with the engine,
 /// if any.
-async fn repeat(service: &mut Service, hand: &RecordedHand, game: &Game) -> Result<Option<String>, CallError> {
+async fn replay_through_service(
+    service: &mut Service,
+    hand: &RecordedHand,
+    game: &Game,
+) -> Result<Option<String>, CallError> {
     let (mut table, mut view) = service.deal(hand).await?;
     for turn in &game.turns {
         if view.legal != turn.legal {
-            return Ok(disagreement("the legal actions", &view.legal, &turn.legal));
+            return Ok(describe_mismatch("the legal actions", &view.legal, &turn.legal));
         }
         view = table.act(&view, turn.seat, turn.action, None).await?;
     }
     if view.legal != game.hand.legal() {
-        return Ok(disagreement("the legal actions", &view.legal, &game.hand.legal()));
+        return Ok(describe_mismatch("the legal actions", &view.legal, &game.hand.legal()));
     }
     let mut stacks = view.seats.iter().map(|seat| (seat.seat.number(), seat.stack.units())).collect();
     if game.hand.is_played_out() {
@@ -80,11 +85,11 @@ async fn repeat(service: &mut Service, hand: &RecordedHand, game: &Game) -> Resu
     }
     let expected: Vec<_> = game.hand.stacks().iter().map(|(seat, stack)| (seat.number(), stack.units())).collect();
     let rake = view.awards.iter().map(|award| award.rake).sum();
-    Ok(disagreement("the order of showing", &table.showdown().await?, &game.showdown)
-        .or_else(|| disagreement("the stacks", &stacks, &expected))
-        .or_else(|| disagreement("the rake", &rake, &game.hand.rake_taken())))
+    Ok(describe_mismatch("the order of showing", &table.showdown().await?, &game.showdown)
+        .or_else(|| describe_mismatch("the stacks", &stacks, &expected))
+        .or_else(|| describe_mismatch("the rake", &rake, &game.hand.rake_taken())))
 }
 
-fn disagreement<T: PartialEq + std::fmt::Debug>(what: &str, service: &T, engine: &T) -> Option<String> {
+fn describe_mismatch<T: PartialEq + std::fmt::Debug>(what: &str, service: &T, engine: &T) -> Option<String> {
     (service != engine).then(|| format!("the service and the engine disagree on {what}: {service:?} and {engine:?}"))
 }

@@ -85,43 +85,43 @@ impl Service {
         let settings = pb::TableSettings {
             stakes: Some(pb::Stakes { small_bet: hand.small_bet, ante: Some(hand.ante), bring_in: hand.bring_in }),
             rules: Some(pb::house_rules(&hand.rules.unwrap_or(self.default_rules.rules()))),
-            rake: Some(hand.rake.map_or(pb::Rake { none: true, ..pb::Rake::default() }, rake)),
+            rake: Some(hand.rake.map_or(pb::Rake { none: true, ..pb::Rake::default() }, encode_rake)),
             // Delay automatic settlement, so that the stacks can be compared both before and after it.
             settle_after: Some(prost_types::Duration { seconds: 3600, nanos: 0 }),
             ..pb::TableSettings::default()
         };
-        let (table_id, request_id) = (table.id.clone(), table.request_id());
+        let (table_id, request_id) = (table.id.clone(), table.next_request_id());
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         table.client.tables.create_table(create).await?;
         for (number, player) in (1..).zip(&hand.players) {
-            table.sit(&format!("table-{}-p{number}", self.tables), player.seat, player.stack).await?;
+            table.seat_player(&format!("table-{}-p{number}", self.tables), player.seat, player.stack).await?;
         }
-        let (table_id, request_id) = (table.id.clone(), table.request_id());
+        let (table_id, request_id) = (table.id.clone(), table.next_request_id());
         let deal = pb::DealRequest { table_id, hand_number: 1, request_id, during_pause: false };
         let hand = table.client.dealer.deal(deal).await?.into_inner().hand;
-        let view = table.update(hand)?;
+        let view = table.update_hand(hand)?;
         Ok((table, view))
     }
 }
 
 impl Table<'_> {
-    fn request_id(&mut self) -> String {
+    fn next_request_id(&mut self) -> String {
         self.requests += 1;
         format!("replay-{}", self.requests)
     }
 
-    fn update(&mut self, hand: Option<pb::Hand>) -> Result<View, CallError> {
+    fn update_hand(&mut self, hand: Option<pb::Hand>) -> Result<View, CallError> {
         self.hand = hand.unwrap_or_default();
         let unreadable = || CallError::Failed(anyhow!("the service sent a hand that cannot be read"));
         view_of(&self.hand).ok_or_else(unreadable)
     }
 
-    async fn sit(&mut self, name: &str, seat: Seat, chips: i64) -> Result<(), CallError> {
-        let (player_id, request_id) = (name.to_owned(), self.request_id());
+    async fn seat_player(&mut self, name: &str, seat: Seat, chips: i64) -> Result<(), CallError> {
+        let (player_id, request_id) = (name.to_owned(), self.next_request_id());
         let deposit =
             pb::DepositRequest { player_id: player_id.clone(), amount: chips, request_id, ..Default::default() };
         self.client.wallets.deposit(deposit).await?;
-        let (table_id, seat, request_id) = (self.id.clone(), i32::from(seat.number()), self.request_id());
+        let (table_id, seat, request_id) = (self.id.clone(), i32::from(seat.number()), self.next_request_id());
         let sit = pb::TakeSeatRequest {
             table_id,
             player_id,
@@ -147,19 +147,19 @@ impl Table<'_> {
             player_id: player.map(|view| view.player.to_string()).unwrap_or_default(),
             action: action.code(),
             expected_seq: self.hand.seq,
-            request_id: self.request_id(),
+            request_id: self.next_request_id(),
             as_player: String::new(),
         };
         let hand = self.client.dealer.act(act).await?.into_inner().hand;
-        self.update(hand)
+        self.update_hand(hand)
     }
 
     /// Settles the hand.
     pub async fn settle(&mut self) -> Result<View, CallError> {
-        let (hand_id, request_id) = (self.hand.hand_id.clone(), self.request_id());
+        let (hand_id, request_id) = (self.hand.hand_id.clone(), self.next_request_id());
         let settle = pb::SettleRequest { hand_id, request_id };
         let hand = self.client.dealer.settle(settle).await?.into_inner().hand;
-        self.update(hand)
+        self.update_hand(hand)
     }
 
     /// Returns the seats that have shown or mucked their cards, in the order in which they did so.
@@ -185,7 +185,7 @@ impl Table<'_> {
     }
 }
 
-fn rake(rake: RecordedRake) -> pb::Rake {
+fn encode_rake(rake: RecordedRake) -> pb::Rake {
     let caps = rake.cap.map(|max_rake| (2..=8).map(|player_count| pb::RakeCap { player_count, max_rake }).collect());
     let RecordedRake { amount, step, none_on_third_street, .. } = rake;
     pb::Rake { none: false, amount, step, caps: caps.unwrap_or_default(), none_on_third_street }

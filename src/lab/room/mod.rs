@@ -11,9 +11,9 @@ use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
 
 use crate::engine::{Event, Hand};
-pub use newcomer::{Manner, Newcomer};
+pub use newcomer::{Newcomer, NewcomerStrategy};
 pub use player::{Cheat, Style, Turn};
-use session::{Guest, Session};
+use session::{SeatedPlayer, Session};
 
 /// The number of hands in a session, during which a table keeps the same players.
 pub const SESSION_HANDS: usize = 50;
@@ -22,7 +22,7 @@ const SMALL_BETS: [i64; 3] = [20, 100, 1000];
 
 /// The relationship between two players.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Bond {
+pub enum Relationship {
     /// The two players often sit together, and play honestly.
     Friends,
     /// Like `Friends`, but the first player is very weak and the second is very strong.
@@ -31,18 +31,18 @@ pub enum Bond {
     DumpByFolding,
     /// The first dumps chips with [`Cheat::PayOff`].
     DumpByCalling,
-    /// Both play [`Cheat::Spare`].
+    /// Both play [`Cheat::SoftPlay`].
     SoftPlay,
 }
 
-impl Bond {
+impl Relationship {
     /// Returns each player's strategy in hands in which the pair cheats, or `None` for an honest pair.
-    pub const fn cheats(self) -> Option<[Cheat; 2]> {
+    pub const fn cheat_strategies(self) -> Option<[Cheat; 2]> {
         match self {
-            Bond::Friends | Bond::UnequalFriends => None,
-            Bond::DumpByFolding => Some([Cheat::BuildAndFold, Cheat::Collect]),
-            Bond::DumpByCalling => Some([Cheat::PayOff, Cheat::Collect]),
-            Bond::SoftPlay => Some([Cheat::Spare; 2]),
+            Relationship::Friends | Relationship::UnequalFriends => None,
+            Relationship::DumpByFolding => Some([Cheat::BuildAndFold, Cheat::Collect]),
+            Relationship::DumpByCalling => Some([Cheat::PayOff, Cheat::Collect]),
+            Relationship::SoftPlay => Some([Cheat::SoftPlay; 2]),
         }
     }
 }
@@ -57,7 +57,7 @@ pub struct Plan {
     /// The total number of hands.
     pub hands: usize,
     /// The relationship of each pair. Pair `n` consists of players `2n` and `2n + 1`.
-    pub pairs: Vec<Bond>,
+    pub pairs: Vec<Relationship>,
     /// The number of hands that each pair plays together, rounded down to whole sessions. Both players also play apart.
     pub shared_hands: usize,
     /// The fraction of shared hands in which cheaters cheat if they get the opportunity.
@@ -70,7 +70,7 @@ pub fn player_id(number: usize) -> String {
 }
 
 /// The traits of a player that stay the same across sessions.
-struct Regular {
+struct PlayerProfile {
     style: Style,
     /// The probability that the player takes a free seat at their usual stakes.
     activity: f64,
@@ -87,44 +87,49 @@ impl Plan {
         assert!(self.players >= 3.max(2 * self.pairs.len()), "too few players");
         assert!(sessions >= shared * self.pairs.len(), "too few hands");
         let mut random = ChaCha8Rng::seed_from_u64(self.seed);
-        let regulars: Vec<Regular> = (0..self.players).map(|number| self.regular(number, &mut random)).collect();
+        let profiles: Vec<PlayerProfile> =
+            (0..self.players).map(|number| self.random_profile(number, &mut random)).collect();
         let mut schedule: Vec<_> = (0..self.pairs.len()).flat_map(|pair| vec![Some(pair); shared]).collect();
         schedule.resize(sessions, None);
         schedule.shuffle(&mut random);
-        let session = move |pair| self.session(pair, &regulars, &mut random).take(SESSION_HANDS);
+        let session = move |pair| self.create_session(pair, &profiles, &mut random).take(SESSION_HANDS);
         schedule.into_iter().flat_map(session).take(self.hands)
     }
 
     /// Returns the relationship between two players, whose IDs may be given in either order.
-    pub fn bond(&self, player: &str, other: &str) -> Option<Bond> {
+    pub fn relationship(&self, player: &str, other: &str) -> Option<Relationship> {
         let has = |number| [player, other].contains(&player_id(number).as_str());
         (0..self.pairs.len()).find(|pair| has(2 * pair) && has(2 * pair + 1)).map(|pair| self.pairs[pair])
     }
 
-    fn regular(&self, number: usize, random: &mut ChaCha8Rng) -> Regular {
-        let is_unequal = self.pairs.get(number / 2) == Some(&Bond::UnequalFriends);
+    fn random_profile(&self, number: usize, random: &mut ChaCha8Rng) -> PlayerProfile {
+        let is_unequal = self.pairs.get(number / 2) == Some(&Relationship::UnequalFriends);
         let skill = if is_unequal { [0.0, 1.0][number % 2] } else { random.random() };
         let small_bet = SMALL_BETS[random.random_range(0..SMALL_BETS.len())];
-        Regular { style: Style::random(skill, random), activity: random.random_range(0.15..1.0), small_bet }
+        PlayerProfile { style: Style::random(skill, random), activity: random.random_range(0.15..1.0), small_bet }
     }
 
     /// Seats the players of one session, including `pair` if set. No other pair is seated together.
-    fn session(&self, pair: Option<usize>, regulars: &[Regular], random: &mut ChaCha8Rng) -> Session {
+    fn create_session(&self, pair: Option<usize>, profiles: &[PlayerProfile], random: &mut ChaCha8Rng) -> Session {
         let size = TABLE_SIZES[random.random_range(0..TABLE_SIZES.len())].min(self.players - self.pairs.len());
         let small_bet = SMALL_BETS[random.random_range(0..SMALL_BETS.len())];
         let mut seated = pair.map_or_else(Vec::new, |pair| vec![2 * pair, 2 * pair + 1]);
         while seated.len() < size {
             let number = random.random_range(0..self.players);
             let meets_partner = number / 2 < self.pairs.len() && seated.contains(&(number ^ 1));
-            let appeal = if regulars[number].small_bet == small_bet { 1.0 } else { 0.2 };
-            if !seated.contains(&number) && !meets_partner && random.random_bool(appeal * regulars[number].activity) {
+            let appeal = if profiles[number].small_bet == small_bet { 1.0 } else { 0.2 };
+            if !seated.contains(&number) && !meets_partner && random.random_bool(appeal * profiles[number].activity) {
                 seated.push(number);
             }
         }
         seated.shuffle(random);
         let guest = |number: usize| {
-            let cheats = pair.filter(|&pair| pair == number / 2).and_then(|pair| self.pairs[pair].cheats());
-            Guest::new(number, regulars[number].style.in_a_mood(random), cheats.map(|cheats| cheats[number % 2]))
+            let cheats = pair.filter(|&pair| pair == number / 2).and_then(|pair| self.pairs[pair].cheat_strategies());
+            SeatedPlayer::new(
+                number,
+                profiles[number].style.vary_for_session(random),
+                cheats.map(|cheats| cheats[number % 2]),
+            )
         };
         let guests = seated.into_iter().map(guest).collect();
         Session::new(guests, small_bet, self.cheating, ChaCha8Rng::from_rng(random))

@@ -3,7 +3,7 @@
 use chacha20::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 
-use super::session::{Guest, SHORT_STACK, Session};
+use super::session::{SHORT_STACK, SeatedPlayer, Session};
 use super::{Cheat, Style};
 use crate::engine::{Chips, Event, Hand};
 
@@ -12,7 +12,7 @@ const MAX_HANDS: usize = 120;
 
 /// How a newcomer plays.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Manner {
+pub enum NewcomerStrategy {
     /// Plays honestly, but has no skill and calls too often.
     Novice,
     /// Plays honestly, but never folds.
@@ -28,15 +28,15 @@ pub enum Manner {
     DumpByRaising,
 }
 
-impl Manner {
+impl NewcomerStrategy {
     /// Returns the strategies of the newcomer and an accomplice in hands in which they cheat, or `None` if they are
     /// honest.
-    const fn cheats(self) -> Option<[Cheat; 2]> {
+    const fn cheat_strategies(self) -> Option<[Cheat; 2]> {
         match self {
-            Manner::Novice | Manner::NeverFolds | Manner::Chaser(_) => None,
-            Manner::DumpByFolding => Some([Cheat::BuildAndFold, Cheat::Collect]),
-            Manner::DumpByCalling => Some([Cheat::PayOff, Cheat::Collect]),
-            Manner::DumpByRaising => Some([Cheat::RaiseAndFold, Cheat::Raise]),
+            NewcomerStrategy::Novice | NewcomerStrategy::NeverFolds | NewcomerStrategy::Chaser(_) => None,
+            NewcomerStrategy::DumpByFolding => Some([Cheat::BuildAndFold, Cheat::Collect]),
+            NewcomerStrategy::DumpByCalling => Some([Cheat::PayOff, Cheat::Collect]),
+            NewcomerStrategy::DumpByRaising => Some([Cheat::RaiseAndFold, Cheat::Raise]),
         }
     }
 }
@@ -45,7 +45,7 @@ impl Manner {
 #[derive(Clone, Copy, Debug)]
 pub struct Newcomer {
     /// How the newcomer plays.
-    pub manner: Manner,
+    pub manner: NewcomerStrategy,
     /// The number of players at each table.
     pub seats: usize,
     /// The number of players who take turns to collect the chips, at least 1. If `manner` is honest, so are they.
@@ -69,20 +69,20 @@ impl Newcomer {
     pub fn play(&self, seed: u64) -> Vec<(Hand, Vec<Event>)> {
         let (mut random, mut hands) = (ChaCha8Rng::seed_from_u64(seed), Vec::new());
         for (table, &small_bet) in self.tables.iter().enumerate() {
-            let guests = (0..self.seats).map(|seat| self.guest(table, seat, &mut random)).collect();
+            let guests = (0..self.seats).map(|seat| self.create_player(table, seat, &mut random)).collect();
             let mut session = Session::new(guests, small_bet, self.cheating, ChaCha8Rng::from_rng(&mut random));
             let bets = |count: i64| Chips::new(small_bet * count).expect("a small amount");
             let mut buy_ins = 0..self.buy_ins;
             for collector in (1..=self.accomplices).cycle().take(MAX_HANDS) {
-                if session.guests[0].stack < bets(SHORT_STACK) {
+                if session.players[0].stack < bets(SHORT_STACK) {
                     if buy_ins.next().is_none() {
                         break;
                     }
-                    session.guests[0].stack += bets(self.buy_in_bets);
+                    session.players[0].stack += bets(self.buy_in_bets);
                 }
-                for (seat, guest) in session.guests.iter_mut().enumerate() {
+                for (seat, guest) in session.players.iter_mut().enumerate() {
                     let part = [0, collector].iter().position(|cheater| *cheater == seat);
-                    guest.cheat = self.manner.cheats().zip(part).map(|(cheats, part)| cheats[part]);
+                    guest.cheat = self.manner.cheat_strategies().zip(part).map(|(cheats, part)| cheats[part]);
                 }
                 hands.extend(session.next());
             }
@@ -92,17 +92,17 @@ impl Newcomer {
 
     /// Creates the player for a seat. The accomplices follow the newcomer to each table, and the other players differ
     /// from table to table.
-    fn guest(&self, table: usize, seat: usize, random: &mut ChaCha8Rng) -> Guest {
+    fn create_player(&self, table: usize, seat: usize, random: &mut ChaCha8Rng) -> SeatedPlayer {
         let (skill, curiosity) = match (seat, self.manner) {
-            (0, Manner::Novice) => (0.0, random.random_range(0.1..0.7)),
-            (0, Manner::NeverFolds) => (0.0, 1.0),
+            (0, NewcomerStrategy::Novice) => (0.0, random.random_range(0.1..0.7)),
+            (0, NewcomerStrategy::NeverFolds) => (0.0, 1.0),
             _ => (random.random(), 0.0),
         };
         let number = if seat <= self.accomplices { seat } else { table * self.seats + seat };
-        let mut guest = Guest::new(number, Style::random(skill, random), None);
-        guest.curiosity = curiosity;
-        if let (0, Manner::Chaser(rank)) = (seat, self.manner) {
-            guest.chases = Some(rank);
+        let mut guest = SeatedPlayer::new(number, Style::random(skill, random), None);
+        guest.loose_call_rate = curiosity;
+        if let (0, NewcomerStrategy::Chaser(rank)) = (seat, self.manner) {
+            guest.chase_rank = Some(rank);
         }
         guest
     }

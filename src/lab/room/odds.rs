@@ -19,19 +19,27 @@ struct Scores {
 
 /// The score tables, indexed by the number of cards still to be dealt.
 static SCORES: LazyLock<Vec<Scores>> = LazyLock::new(|| {
-    let known = std::iter::successors(Some((0..RANK_SETS).map(score).collect::<Vec<_>>()), |s| Some(draw(s, RANKS)));
-    known.take(5).map(|known| Scores { guessed: draw(&draw(&known, PLAYABLE_RANKS), PLAYABLE_RANKS), known }).collect()
+    let known = std::iter::successors(Some((0..RANK_SETS).map(score_ranks).collect::<Vec<_>>()), |s| {
+        Some(scores_before_draw(s, RANKS))
+    });
+    known
+        .take(5)
+        .map(|known| Scores {
+            guessed: scores_before_draw(&scores_before_draw(&known, PLAYABLE_RANKS), PLAYABLE_RANKS),
+            known,
+        })
+        .collect()
 });
 
 /// Scores a set of ranks, roughly by the highest rank of its best five cards. A missing rank is worse than a king.
-fn score(ranks: usize) -> f64 {
+fn score_ranks(ranks: usize) -> f64 {
     let lowest = (0..RANKS).filter(|rank| ranks >> rank & 1 == 1).chain(RANKS..);
     lowest.zip([0.0, 0.01, 0.04, 0.15, 0.9]).map(|(rank, weight)| f64::from(rank) * weight).sum()
 }
 
 /// Computes the mean scores before one more card is drawn from the lowest `ranks` ranks, given the scores `after` the
 /// draw.
-fn draw(after: &[f64], ranks: u8) -> Vec<f64> {
+fn scores_before_draw(after: &[f64], ranks: u8) -> Vec<f64> {
     let mean = |held: usize| {
         let left = |rank: u8| if held >> rank & 1 == 1 { 3.0 } else { 4.0 };
         (0..ranks).map(|rank| left(rank) * after[held | 1 << rank]).sum::<f64>() / (0..ranks).map(left).sum::<f64>()
@@ -40,7 +48,7 @@ fn draw(after: &[f64], ranks: u8) -> Vec<f64> {
 }
 
 /// Estimates the odds against beating an opponent who shows `board`.
-pub(super) fn against(street: Street, own: CardSet, board: CardSet) -> f64 {
+pub(super) fn against_board(street: Street, own: CardSet, board: CardSet) -> f64 {
     let to_come = Street::Seventh as usize - street as usize;
     let own = SCORES[to_come].known[usize::from(own.ranks())];
     let other = SCORES[to_come.max(1)].guessed[usize::from(board.ranks())];

@@ -20,7 +20,7 @@ pub struct Turn {
 
 impl Turn {
     /// Builds a turn from the view of the player to act. Returns `None` if it is no player's turn.
-    pub fn of_view(view: &View) -> Option<Turn> {
+    pub fn from_view(view: &View) -> Option<Turn> {
         let own = view.seats.iter().find(|seat| Some(seat.seat) == view.legal.seat)?;
         let mut boards = PerSeat::default();
         for other in view.seats.iter().filter(|other| other.seat != own.seat && other.standing != Standing::Folded) {
@@ -33,7 +33,7 @@ impl Turn {
 
     /// Builds a turn directly from a hand, which avoids the cost of a view. `cards` must hold all cards of the player
     /// to act.
-    pub fn of_hand(hand: &Hand, cards: CardSet) -> Option<Turn> {
+    pub fn from_hand(hand: &Hand, cards: CardSet) -> Option<Turn> {
         let legal = hand.legal();
         let own = legal.seat?;
         let opponent = |seat| hand.player(seat).filter(|player| seat != own && !player.folded);
@@ -42,31 +42,32 @@ impl Turn {
         Some(Turn { legal, street: hand.street(), cards, boards, pot, wager, small_bet })
     }
 
-    fn opponents(&self) -> impl Iterator<Item = CardSet> {
+    fn opponent_boards(&self) -> impl Iterator<Item = CardSet> {
         self.boards.iter().filter_map(|(_, board)| *board)
     }
 
     /// Returns the first of `actions` that is legal.
-    fn first(&self, actions: &[Action]) -> Option<Action> {
+    fn first_legal(&self, actions: &[Action]) -> Option<Action> {
         actions.iter().copied().find(|&action| self.legal.offer(action).is_some())
     }
 
-    fn give_up(&self) -> Action {
-        self.first(&[Action::Check, Action::BringIn, Action::Show]).unwrap_or(Action::Fold)
+    fn check_or_fold(&self) -> Action {
+        self.first_legal(&[Action::Check, Action::BringIn, Action::Show]).unwrap_or(Action::Fold)
     }
 
-    pub(super) fn stay(&self) -> Action {
-        self.first(&[Action::Call]).unwrap_or_else(|| self.give_up())
+    pub(super) fn check_or_call(&self) -> Action {
+        self.first_legal(&[Action::Call]).unwrap_or_else(|| self.check_or_fold())
     }
 
     /// Checks or calls, but gives up on seventh street without five different ranks from the ace (1) to `rank`.
     pub(super) fn chase(&self, rank: u8) -> Action {
         let has_low = (self.cards.ranks() & ((1 << rank) - 1)).count_ones() >= 5;
-        if self.street < Street::Seventh || has_low { self.stay() } else { self.give_up() }
+        if self.street < Street::Seventh || has_low { self.check_or_call() } else { self.check_or_fold() }
     }
 
-    fn attack(&self) -> Action {
-        self.first(&[Action::BringIn, Action::Complete, Action::Bet, Action::Raise]).unwrap_or_else(|| self.stay())
+    fn bet_or_raise(&self) -> Action {
+        self.first_legal(&[Action::BringIn, Action::Complete, Action::Bet, Action::Raise])
+            .unwrap_or_else(|| self.check_or_call())
     }
 }
 
@@ -89,7 +90,7 @@ impl Style {
     }
 
     /// Returns this style with random variation for one session. Occasionally the player is on tilt.
-    pub(super) fn in_a_mood(self, random: &mut impl Rng) -> Style {
+    pub(super) fn vary_for_session(self, random: &mut impl Rng) -> Style {
         let tilt = if random.random_bool(0.05) { 0.3 } else { 0.0 };
         let mut vary = |habit: f64| (habit + tilt + random.random_range(-0.1..0.1)).clamp(0.0, 1.0);
         Style { looseness: vary(self.looseness), aggression: vary(self.aggression), ..self }
@@ -97,15 +98,15 @@ impl Style {
 
     /// Adapts this style to an opponent. A skilled player calls an aggressive opponent more often, and bets more often
     /// against a tight one.
-    pub(super) fn against(self, other: Style) -> Style {
+    pub(super) fn adapt_to(self, other: Style) -> Style {
         let adapt = |habit: f64, by: f64| (habit + 0.4 * self.skill * by).clamp(0.0, 1.0);
         let looseness = adapt(self.looseness, other.aggression - 0.5);
         Style { looseness, aggression: adapt(self.aggression, 0.5 - other.looseness), ..self }
     }
 
     /// Chooses an honest action, which is always legal.
-    pub fn act(self, turn: &Turn, random: &mut impl Rng) -> Action {
-        let odds = turn.opponents().map(|board| odds::against(turn.street, turn.cards, board));
+    pub fn choose_action(self, turn: &Turn, random: &mut impl Rng) -> Action {
+        let odds = turn.opponent_boards().map(|board| odds::against_board(turn.street, turn.cards, board));
         let (worst, all) = odds.fold((0.0, 0.0), |(worst, all), odds| (odds.max(worst), all + odds));
         let error = (random.random::<f64>() - random.random::<f64>()) * (0.3 - 0.25 * self.skill);
         // Give little weight to all but the strongest opponent, because most of them will fold.
@@ -116,13 +117,13 @@ impl Style {
         let for_value = equity > 0.58 - 0.16 * self.aggression + 0.14 * bets.floor();
         let bluff = self.aggression * if bets < 1.0 { 0.4 * equity } else { 0.03 };
         if random.random::<f64>() < if for_value { 0.45 + 0.55 * self.aggression } else { bluff } {
-            return turn.attack();
+            return turn.bet_or_raise();
         }
         let owed = price.less(turn.wager);
         // An early call needs extra equity, because it also commits the player to later bets.
         let later = [0.3, 0.22, 0.18, 0.12, 0.08][turn.street as usize];
         let needed = 0.8 * ratio(owed, turn.pot + owed) + later * (1.25 - 0.8 * self.looseness);
-        if for_value || equity > needed { turn.stay() } else { turn.give_up() }
+        if for_value || equity > needed { turn.check_or_call() } else { turn.check_or_fold() }
     }
 }
 
@@ -141,7 +142,7 @@ pub enum Cheat {
     /// Chooses starting hands as usual. After third street, bets and never folds when alone with the partner.
     Collect,
     /// Neither bets nor raises when alone with the partner.
-    Spare,
+    SoftPlay,
     /// Raises at every turn, and folds on seventh street.
     RaiseAndFold,
     /// Raises at every turn while the partner is in the pot.
@@ -150,25 +151,34 @@ pub enum Cheat {
 
 impl Cheat {
     /// Returns the action that replaces the `honest` action. The partner sits at `partner` and holds `cards`.
-    pub fn act(self, turn: &Turn, honest: Action, partner: Seat, cards: CardSet, random: &mut impl Rng) -> Action {
+    pub fn choose_action(
+        self,
+        turn: &Turn,
+        honest: Action,
+        partner: Seat,
+        cards: CardSet,
+        random: &mut impl Rng,
+    ) -> Action {
         if turn.boards[partner].is_none() {
             return honest;
         }
-        let (alone, late) = (turn.opponents().count() == 1, turn.street > Street::Third);
+        let (alone, late) = (turn.opponent_boards().count() == 1, turn.street > Street::Third);
         // On third street, the partner signals three different cards up to a ten.
         let follows = late || alone || (cards.ranks() & 0x3ff).count_ones() == 3;
         let is_ahead = turn.street >= Street::Sixth && Low::of(turn.cards) < Low::of(cards);
         match self {
-            Cheat::BuildAndFold if turn.street == Street::Seventh && alone => turn.give_up(),
-            Cheat::BuildAndFold if alone && random.random_bool(0.5) => turn.attack(),
-            Cheat::PayOff if alone && is_ahead => turn.give_up(),
+            Cheat::BuildAndFold if turn.street == Street::Seventh && alone => turn.check_or_fold(),
+            Cheat::BuildAndFold if alone && random.random_bool(0.5) => turn.bet_or_raise(),
+            Cheat::PayOff if alone && is_ahead => turn.check_or_fold(),
             // Stay in for the big bets only when alone with the partner, because a third player might win them.
-            Cheat::BuildAndFold | Cheat::PayOff if follows && (alone || turn.street < Street::Fifth) => turn.stay(),
+            Cheat::BuildAndFold | Cheat::PayOff if follows && (alone || turn.street < Street::Fifth) => {
+                turn.check_or_call()
+            }
             Cheat::Collect if alone && late && turn.legal.offer(Action::Bet).is_some() => Action::Bet,
-            Cheat::Collect if alone && late && honest == Action::Fold => turn.stay(),
-            Cheat::Spare if alone && honest != Action::Fold => turn.stay(),
-            Cheat::RaiseAndFold if turn.street == Street::Seventh => turn.give_up(),
-            Cheat::RaiseAndFold | Cheat::Raise => turn.attack(),
+            Cheat::Collect if alone && late && honest == Action::Fold => turn.check_or_call(),
+            Cheat::SoftPlay if alone && honest != Action::Fold => turn.check_or_call(),
+            Cheat::RaiseAndFold if turn.street == Street::Seventh => turn.check_or_fold(),
+            Cheat::RaiseAndFold | Cheat::Raise => turn.bet_or_raise(),
             _ => honest,
         }
     }

@@ -13,31 +13,31 @@ use crate::engine::{
 };
 
 /// The probability that a player times out on a turn.
-const TIME_OUT: f64 = 0.002;
+const TIME_OUT_PROBABILITY: f64 = 0.002;
 /// A player buys in again when their stack falls below this many small bets.
 pub(super) const SHORT_STACK: i64 = 4;
 
 /// A player at the table.
-pub(super) struct Guest {
+pub(super) struct SeatedPlayer {
     id: PlayerId,
     style: Style,
     pub cheat: Option<Cheat>,
     pub stack: Chips,
     /// The probability that the player calls when their style would fold.
-    pub curiosity: f64,
+    pub loose_call_rate: f64,
     /// If set, the player ignores their style and plays [`Turn::chase`] with this rank.
-    pub chases: Option<u8>,
+    pub chase_rank: Option<u8>,
 }
 
-impl Guest {
-    pub fn new(number: usize, style: Style, cheat: Option<Cheat>) -> Guest {
-        Guest {
+impl SeatedPlayer {
+    pub fn new(number: usize, style: Style, cheat: Option<Cheat>) -> SeatedPlayer {
+        SeatedPlayer {
             id: PlayerId::new(&player_id(number)).expect("a valid id"),
             style,
             cheat,
             stack: Chips::ZERO,
-            curiosity: 0.0,
-            chases: None,
+            loose_call_rate: 0.0,
+            chase_rank: None,
         }
     }
 }
@@ -45,7 +45,7 @@ impl Guest {
 /// An endless iterator over the hands of one table.
 pub(super) struct Session {
     /// The players, in seat order from seat 1. Either two of them cheat, or none does.
-    pub guests: Vec<Guest>,
+    pub players: Vec<SeatedPlayer>,
     settings: Settings,
     cheating: f64,
     hands: u64,
@@ -53,22 +53,22 @@ pub(super) struct Session {
 }
 
 impl Session {
-    pub fn new(guests: Vec<Guest>, small_bet: i64, cheating: f64, random: ChaCha8Rng) -> Session {
+    pub fn new(players: Vec<SeatedPlayer>, small_bet: i64, cheating: f64, random: ChaCha8Rng) -> Session {
         let percent = |share: i64| Chips::new(small_bet * share / 100).expect("a small amount");
         let stakes = Stakes::new(percent(15), percent(30), percent(100)).expect("valid stakes");
         let mut rules = Preset::Pokerstars.rules();
         rules.rake = Some(Rake::new(percent(5), percent(100), [Some(percent(50)); 7], true).expect("a valid rake"));
-        Session { guests, settings: Settings::new(stakes, rules), cheating, hands: 0, random }
+        Session { players, settings: Settings::new(stakes, rules), cheating, hands: 0, random }
     }
 
     /// Tops up short stacks, and returns the `Opening` of the next hand.
-    fn open(&mut self) -> Opening {
+    fn open_hand(&mut self) -> Opening {
         let small_bet = self.settings.stakes.small_bet();
-        for guest in self.guests.iter_mut().filter(|guest| guest.stack < small_bet.times(SHORT_STACK)) {
+        for guest in self.players.iter_mut().filter(|guest| guest.stack < small_bet.times(SHORT_STACK)) {
             guest.stack += small_bet.times(self.random.random_range(20..80));
         }
         self.hands += 1;
-        let dealt_in = |(seat, guest): (Seat, &Guest)| DealtIn {
+        let dealt_in = |(seat, guest): (Seat, &SeatedPlayer)| DealtIn {
             seat,
             player: guest.id.clone(),
             stack: guest.stack,
@@ -80,7 +80,7 @@ impl Session {
             number: self.hands,
             rules_revision: RULES_REVISION,
             settings: self.settings,
-            dealt_in: Seat::all().zip(&self.guests).map(dealt_in).collect(),
+            dealt_in: Seat::all().zip(&self.players).map(dealt_in).collect(),
             time_used: Vec::new(),
             bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
             currency: Currency::default(),
@@ -90,26 +90,31 @@ impl Session {
     }
 
     /// Returns the command of the player to act, or `None` if the hand has ended.
-    fn command(&mut self, hand: &Hand, deck: &Deck, cheats: bool) -> Option<Command> {
+    fn next_command(&mut self, hand: &Hand, deck: &Deck, cheats: bool) -> Option<Command> {
         let seat = hand.waits_for()?;
-        if self.random.random_bool(TIME_OUT) {
+        if self.random.random_bool(TIME_OUT_PROBABILITY) {
             return Some(Command::TimeOut);
         }
-        let guest = |seat: Seat| &self.guests[usize::from(seat.number() - 1)];
-        let (turn, live) = (Turn::of_hand(hand, cards(hand, deck, seat))?, hand.live());
+        let guest = |seat: Seat| &self.players[usize::from(seat.number() - 1)];
+        let (turn, live) = (Turn::from_hand(hand, player_cards(hand, deck, seat))?, hand.live());
         let opponents = || live.iter().filter(|&other| other != seat);
         let mut style = guest(seat).style;
         if live.len() == 2 {
-            style = style.against(guest(opponents().next()?).style);
+            style = style.adapt_to(guest(opponents().next()?).style);
         }
-        let mut action = guest(seat).chases.map_or_else(|| style.act(&turn, &mut self.random), |rank| turn.chase(rank));
-        if action == Action::Fold && guest(seat).curiosity > 0.0 && self.random.random_bool(guest(seat).curiosity) {
-            action = turn.stay();
+        let mut action = guest(seat)
+            .chase_rank
+            .map_or_else(|| style.choose_action(&turn, &mut self.random), |rank| turn.chase(rank));
+        if action == Action::Fold
+            && guest(seat).loose_call_rate > 0.0
+            && self.random.random_bool(guest(seat).loose_call_rate)
+        {
+            action = turn.check_or_call();
         }
         if let Some(cheat) = guest(seat).cheat.filter(|_| cheats)
             && let Some(partner) = opponents().find(|&other| guest(other).cheat.is_some())
         {
-            action = cheat.act(&turn, action, partner, cards(hand, deck, partner), &mut self.random);
+            action = cheat.choose_action(&turn, action, partner, player_cards(hand, deck, partner), &mut self.random);
         }
         Some(Command::Act { seat, action, to: None })
     }
@@ -124,15 +129,15 @@ impl Iterator for Session {
         let deck = order.try_into().ok().and_then(Deck::new).expect("a shuffled deck has each card once");
         let cheats = self.random.random::<f64>() < self.cheating;
         let (mut hand, mut events) = (Hand::default(), Vec::with_capacity(80));
-        let mut next = Some(Command::Deal(Arc::new(self.open())));
+        let mut next = Some(Command::Deal(Arc::new(self.open_hand())));
         while let Some(command) = next {
             for event in decide(&hand, &deck, &command).expect("players choose legal actions") {
                 hand.apply(&event).expect("the engine accepts its own events");
                 events.push(event);
             }
-            next = self.command(&hand, &deck, cheats);
+            next = self.next_command(&hand, &deck, cheats);
         }
-        for (guest, (_, stack)) in self.guests.iter_mut().zip(hand.stacks()) {
+        for (guest, (_, stack)) in self.players.iter_mut().zip(hand.stacks()) {
             guest.stack = stack;
         }
         Some((hand, events))
@@ -140,7 +145,7 @@ impl Iterator for Session {
 }
 
 /// Returns all cards of the player at `seat`.
-fn cards(hand: &Hand, deck: &Deck, seat: Seat) -> CardSet {
+fn player_cards(hand: &Hand, deck: &Deck, seat: Seat) -> CardSet {
     let Some(player) = hand.player(seat) else { return CardSet::default() };
     player.down().filter_map(|position| deck.card(position)).chain(player.board()).chain(hand.common()).collect()
 }

@@ -60,7 +60,11 @@ fn gamma_tail(shape: f64, from: f64) -> f64 {
         return 1.0;
     }
     let scale = (shape * from.ln() - from - ln_gamma(shape)).exp();
-    if from < shape + 1.0 { 1.0 - scale * lower_series(shape, from) } else { scale * upper_fraction(shape, from) }
+    if from < shape + 1.0 {
+        1.0 - scale * lower_series(shape, from)
+    } else {
+        scale * upper_continued_fraction(shape, from)
+    }
 }
 
 fn lower_series(shape: f64, to: f64) -> f64 {
@@ -77,7 +81,7 @@ fn lower_series(shape: f64, to: f64) -> f64 {
 }
 
 /// Evaluates the continued fraction by Lentz's method, in which `c` and `d` are the conventional names.
-fn upper_fraction(shape: f64, from: f64) -> f64 {
+fn upper_continued_fraction(shape: f64, from: f64) -> f64 {
     let mut denominator = from + 1.0 - shape;
     let mut c = f64::MAX;
     let mut d = 1.0 / denominator;

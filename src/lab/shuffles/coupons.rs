@@ -1,23 +1,23 @@
 //! The coupon collector's test: how many hands it takes until every card has been the first card.
 
 use super::chance::to_float;
-use super::family::{Cards, Family, Outcome};
-use super::table::{certain_count, chi_square};
+use super::family::{Cards, Outcome, TestFamily};
+use super::table::{chi_square, guaranteed_event_count};
 use crate::engine::Card;
 
 /// Collections of this many hands or more share one count. Only one in 10^11 is that long.
-const LONGEST: usize = 1500;
+const MAX_LENGTH: usize = 1500;
 /// The number of groups into which the lengths are divided. The groups are about equally likely.
 const GROUPS: u32 = 10;
 
-pub(super) const FAMILY: Family = Family { cells: LONGEST + 1, count, outcomes };
+pub(super) const FAMILY: TestFamily = TestFamily { cells: MAX_LENGTH + 1, count, outcomes };
 
 /// The mean number of hands in a collection, 52 (1 + 1/2 + ... + 1/52), and its standard deviation.
 const MEAN: f64 = 235.978;
 const DEVIATION: f64 = 64.5;
 
 fn count(counts: &mut [u64], block: &[Cards]) {
-    let wanted = certain_count(block.len(), MEAN, DEVIATION);
+    let wanted = guaranteed_event_count(block.len(), MEAN, DEVIATION);
     let (mut found, mut hands, mut seen) = (0, 0, 0u64);
     for cards in block {
         if found == wanted {
@@ -26,24 +26,24 @@ fn count(counts: &mut [u64], block: &[Cards]) {
         hands += 1;
         seen |= 1 << cards[0];
         if seen.count_ones() as usize == Card::COUNT {
-            counts[hands.min(LONGEST)] += 1;
+            counts[hands.min(MAX_LENGTH)] += 1;
             (found, hands, seen) = (found + 1, 0, 0);
         }
     }
     // Count collections that did not finish within the block as having the maximum length.
-    counts[LONGEST] += (wanted - found) as u64;
+    counts[MAX_LENGTH] += (wanted - found) as u64;
 }
 
 /// Returns, for each number of hands, the probability that a collection takes exactly that many. The last element is
-/// for `LONGEST` hands or more.
-fn probabilities() -> Vec<f64> {
+/// for `MAX_LENGTH` hands or more.
+fn length_probabilities() -> Vec<f64> {
     // `seen[n]` is the probability that exactly `n` distinct cards have appeared as the first card so far.
     let mut seen = [0.0; Card::COUNT];
     seen[0] = 1.0;
     let all = to_float(Card::COUNT as u64);
-    let mut probabilities = Vec::with_capacity(LONGEST + 1);
+    let mut probabilities = Vec::with_capacity(MAX_LENGTH + 1);
     probabilities.push(0.0);
-    while probabilities.len() < LONGEST {
+    while probabilities.len() < MAX_LENGTH {
         probabilities.push(seen[Card::COUNT - 1] / all);
         for cards in (1..Card::COUNT).rev() {
             let repeat = to_float(cards as u64) / all;
@@ -58,7 +58,7 @@ fn probabilities() -> Vec<f64> {
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     let (mut observed, mut expected) = (vec![0], vec![0.0]);
     let mut total = 0.0;
-    for (&count, probability) in counts.iter().zip(probabilities()) {
+    for (&count, probability) in counts.iter().zip(length_probabilities()) {
         if total * f64::from(GROUPS) >= to_float(expected.len() as u64) {
             observed.push(0);
             expected.push(0.0);

@@ -19,13 +19,13 @@ impl Counts {
         Counts(FAMILIES.iter().map(|family| vec![0; family.cells]).collect())
     }
 
-    fn count(&mut self, block: &[Cards]) {
+    fn count_block(&mut self, block: &[Cards]) {
         for (family, counts) in FAMILIES.iter().zip(&mut self.0) {
             (family.count)(counts, block);
         }
     }
 
-    fn add(&mut self, other: &Counts) {
+    fn merge(&mut self, other: &Counts) {
         for (count, more) in self.0.iter_mut().flatten().zip(other.0.iter().flatten()) {
             *count += more;
         }
@@ -55,7 +55,7 @@ pub fn examine<E: Send>(
                 // On an error, skip to the end so that no thread starts another block.
                 block.push(deal(hand).inspect_err(|_| next_block.store(shuffles, Ordering::Relaxed))?);
             }
-            counts.count(&block);
+            counts.count_block(&block);
             progress(block.len() as u64);
         }
     };
@@ -64,7 +64,7 @@ pub fn examine<E: Send>(
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
         let workers: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
         for worker in workers {
-            total.add(&worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
+            total.merge(&worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
         }
         Ok(())
     })?;

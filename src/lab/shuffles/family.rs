@@ -1,14 +1,14 @@
 //! The list of statistical tests, grouped into families, and the type of their results.
 
 use super::chance::{chi_square_tail, normal_tail};
-use super::{across, coupons, gaps, neighbours, patterns, poker, positions, repeats, runs};
+use super::{coupons, gaps, neighbours, permutations, poker, positions, repeats, runs, serial};
 use crate::engine::Card;
 
 /// The deck of a hand: the index of each card, in order.
 pub type Cards = [u8; Card::COUNT];
 
 /// A group of tests that share the same counts. The counts are summed over all blocks of hands.
-pub(super) struct Family {
+pub(super) struct TestFamily {
     /// The number of counts.
     pub cells: usize,
     /// Adds a block of consecutive hands to the counts.
@@ -18,14 +18,14 @@ pub(super) struct Family {
 }
 
 /// All test families. The heat map shows the counts of the first one.
-pub(super) const FAMILIES: [Family; 9] = [
+pub(super) const FAMILIES: [TestFamily; 9] = [
     positions::FAMILY,
     neighbours::FAMILY,
-    across::FAMILY,
+    serial::FAMILY,
     repeats::FAMILY,
     runs::FAMILY,
     gaps::FAMILY,
-    patterns::FAMILY,
+    permutations::FAMILY,
     coupons::FAMILY,
     poker::FAMILY,
 ];
@@ -66,7 +66,7 @@ impl Outcome {
 
     /// Creates the result for a count that should be 0. `probability` is the chance of a non-zero count in a fair
     /// shuffle.
-    pub(super) fn never(name: &str, statistic: f64, probability: f64) -> Outcome {
+    pub(super) fn expected_zero(name: &str, statistic: f64, probability: f64) -> Outcome {
         let p = if statistic > 0.0 { probability } else { 1.0 };
         Outcome { name: name.to_owned(), statistic, law: Law::Never, p }
     }

@@ -1,29 +1,29 @@
 //! The gap test: how many hands there are between two hands that begin with a club.
 
-use super::family::{Cards, Family, Outcome};
-use super::table::{certain_count, chi_square};
+use super::family::{Cards, Outcome, TestFamily};
+use super::table::{chi_square, guaranteed_event_count};
 use crate::engine::{Card, Suit};
 
 /// Gaps of this length or more are counted together.
-const LONGEST: usize = 20;
+const MAX_LENGTH: usize = 20;
 
-pub(super) const FAMILY: Family = Family { cells: LONGEST + 1, count, outcomes };
+pub(super) const FAMILY: TestFamily = TestFamily { cells: MAX_LENGTH + 1, count, outcomes };
 
 /// The probability of a club.
-const CLUB: f64 = 0.25;
+const CLUB_PROBABILITY: f64 = 0.25;
 /// The mean length of a gap including the club that ends it, and its standard deviation, the square root of 12.
 const MEAN: f64 = 4.0;
 const DEVIATION: f64 = 3.465;
 
 fn count(counts: &mut [u64], block: &[Cards]) {
-    let wanted = certain_count(block.len(), MEAN, DEVIATION);
+    let wanted = guaranteed_event_count(block.len(), MEAN, DEVIATION);
     let (mut found, mut gap) = (0, 0);
     for cards in block {
         if found == wanted {
             break;
         }
         if Card::from_index(cards[0]).is_some_and(|card| card.suit() == Suit::Clubs) {
-            counts[gap.min(LONGEST)] += 1;
+            counts[gap.min(MAX_LENGTH)] += 1;
             found += 1;
             gap = 0;
         } else {
@@ -31,15 +31,15 @@ fn count(counts: &mut [u64], block: &[Cards]) {
         }
     }
     // Count gaps that did not end within the block as having the maximum length.
-    counts[LONGEST] += (wanted - found) as u64;
+    counts[MAX_LENGTH] += (wanted - found) as u64;
 }
 
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     let mut expected = Vec::new();
     let mut rest = 1.0;
-    for _ in 0..LONGEST {
-        expected.push(rest * CLUB);
-        rest *= 1.0 - CLUB;
+    for _ in 0..MAX_LENGTH {
+        expected.push(rest * CLUB_PROBABILITY);
+        rest *= 1.0 - CLUB_PROBABILITY;
     }
     expected.push(rest);
     vec![Outcome::chi_square("first card, gaps between clubs", chi_square(counts, &expected), 20)]

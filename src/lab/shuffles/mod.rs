@@ -1,24 +1,24 @@
 //! Statistical tests of the service's shuffle over millions of decks.
 
-mod across;
 pub mod chance;
 mod coupons;
 mod examine;
 mod family;
 mod gaps;
+mod heat_map;
 mod neighbours;
-mod patterns;
-mod picture;
+mod permutations;
 mod poker;
 mod positions;
 mod repeats;
 mod report;
 mod runs;
+mod serial;
 mod table;
 
 pub use examine::{BLOCK, examine};
 pub use family::{Cards, Law, Outcome};
-pub use picture::{HOW_TO_READ, svg};
+pub use heat_map::{HOW_TO_READ, svg};
 pub use report::{KOLMOGOROV_SMIRNOV_LIMIT, LIMIT, Report};
 
 use crate::engine::Card;

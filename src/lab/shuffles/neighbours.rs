@@ -2,16 +2,16 @@
 //! card has one neighbour on each side in every hand, and the exact distribution of the counts is known.
 
 use super::chance::to_float;
-use super::family::{Cards, Family, Outcome};
-use super::table::{CELLS, cell};
+use super::family::{Cards, Outcome, TestFamily};
+use super::table::{CELLS, cell_index};
 
-pub(super) const FAMILY: Family = Family { cells: CELLS, count, outcomes };
+pub(super) const FAMILY: TestFamily = TestFamily { cells: CELLS, count, outcomes };
 
 fn count(counts: &mut [u64], block: &[Cards]) {
     for cards in block {
         let mut before = cards[cards.len() - 1];
         for &card in cards {
-            counts[cell(before, card)] += 1;
+            counts[cell_index(before, card)] += 1;
             before = card;
         }
     }
@@ -25,7 +25,7 @@ fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     let mut statistic = 0.0;
     for low in 0..52 {
         for high in low + 1..52 {
-            let (rising, falling) = (to_float(counts[cell(low, high)]), to_float(counts[cell(high, low)]));
+            let (rising, falling) = (to_float(counts[cell_index(low, high)]), to_float(counts[cell_index(high, low)]));
             let (mean, half) = (f64::midpoint(rising, falling) - expected, (rising - falling) / 2.0);
             statistic += 2.0 * (mean * mean + half * half * 50.0 / 52.0) / expected;
         }

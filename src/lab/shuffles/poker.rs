@@ -2,10 +2,10 @@
 //! deck are counted, because its other cards depend on them. Each deck uses the five positions after those of the
 //! previous deck.
 
-use super::family::{Cards, Family, Outcome};
+use super::family::{Cards, Outcome, TestFamily};
 use super::table::chi_square;
 
-const FIVE: usize = 5;
+const GROUP_SIZE: usize = 5;
 const GROUPS: usize = 10;
 
 /// Five cards form ten pairs of cards. Each entry is a number of pairs with equal rank, and how many of the 2,598,960
@@ -14,11 +14,11 @@ const GROUPS: usize = 10;
 const HANDS_BY_PAIRS: [(usize, u32); 6] =
     [(0, 1_317_888), (1, 1_098_240), (2, 123_552), (3, 54_912), (4, 3744), (6, 624)];
 
-pub(super) const FAMILY: Family = Family { cells: 7, count, outcomes };
+pub(super) const FAMILY: TestFamily = TestFamily { cells: 7, count, outcomes };
 
 fn count(counts: &mut [u64], block: &[Cards]) {
     for (cards, group) in block.iter().zip((0..GROUPS).cycle()) {
-        let cards = &cards[group * FIVE..][..FIVE];
+        let cards = &cards[group * GROUP_SIZE..][..GROUP_SIZE];
         let rank = |card: &u8| card / 4;
         let pairs =
             |(index, card): (usize, &u8)| cards[index + 1..].iter().filter(|later| rank(later) == rank(card)).count();

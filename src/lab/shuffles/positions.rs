@@ -1,15 +1,15 @@
 //! Tests that every card is equally likely at every position.
 
-use super::family::{Cards, Family, Outcome};
-use super::table::{CELLS, cell, independence, uniformity};
+use super::family::{Cards, Outcome, TestFamily};
+use super::table::{CELLS, cell_index, independence_chi_square, uniformity_chi_square};
 use crate::engine::Card;
 
-pub(super) const FAMILY: Family = Family { cells: CELLS, count, outcomes };
+pub(super) const FAMILY: TestFamily = TestFamily { cells: CELLS, count, outcomes };
 
 fn count(counts: &mut [u64], block: &[Cards]) {
     for cards in block {
         for (position, &card) in (0..).zip(cards) {
-            counts[cell(position, card)] += 1;
+            counts[cell_index(position, card)] += 1;
         }
     }
 }
@@ -17,9 +17,9 @@ fn count(counts: &mut [u64], block: &[Cards]) {
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     // Each position and each card occurs exactly once per hand, so the counts have 52/51 times the variance of
     // independent counts. Scale the statistic to correct for this.
-    let all = Outcome::chi_square("position by card", independence(counts) * 51.0 / 52.0, 51 * 51);
+    let all = Outcome::chi_square("position by card", independence_chi_square(counts) * 51.0 / 52.0, 51 * 51);
     let position = |(number, cards): (u32, &[u64])| {
-        Outcome::chi_square(&format!("cards at position {number}"), uniformity(cards), 51)
+        Outcome::chi_square(&format!("cards at position {number}"), uniformity_chi_square(cards), 51)
     };
     [all].into_iter().chain((1..).zip(counts.chunks(Card::COUNT)).map(position)).collect()
 }

@@ -2,32 +2,32 @@
 //! a block are identical.
 
 use super::chance::to_float;
-use super::family::{Cards, Family, Outcome};
+use super::family::{Cards, Outcome, TestFamily};
 use super::table::chi_square;
 
 /// Hands that match the previous hand in at least this many positions share one count.
-const MANY: usize = 6;
+const MAX_MATCHES: usize = 6;
 /// Two hands count as identical if their first 20 cards match.
 const COMPARED_CARDS: usize = 20;
 /// The probability that two hands are identical by chance: 32! / 52!.
-const IDENTICAL: f64 = 3.262_295_934e-33;
+const IDENTICAL_PROBABILITY: f64 = 3.262_295_934e-33;
 
-pub(super) const FAMILY: Family = Family { cells: MANY + 3, count, outcomes };
+pub(super) const FAMILY: TestFamily = TestFamily { cells: MAX_MATCHES + 3, count, outcomes };
 
 fn count(counts: &mut [u64], block: &[Cards]) {
     for (cards, next) in block.iter().zip(block.iter().skip(1)) {
         let same = cards.iter().zip(next).filter(|(card, other)| card == other).count();
-        counts[same.min(MANY)] += 1;
+        counts[same.min(MAX_MATCHES)] += 1;
     }
-    let mut orders: Vec<u128> = block.iter().map(first_cards).collect();
+    let mut orders: Vec<u128> = block.iter().map(pack_first_cards).collect();
     orders.sort_unstable();
-    counts[MANY + 1] += orders.windows(2).filter(|pair| pair[0] == pair[1]).count() as u64;
+    counts[MAX_MATCHES + 1] += orders.windows(2).filter(|pair| pair[0] == pair[1]).count() as u64;
     let hands = block.len() as u64;
-    counts[MANY + 2] += hands * hands.saturating_sub(1) / 2;
+    counts[MAX_MATCHES + 2] += hands * hands.saturating_sub(1) / 2;
 }
 
 /// Packs the first `COMPARED_CARDS` cards of a hand into one number.
-fn first_cards(cards: &Cards) -> u128 {
+fn pack_first_cards(cards: &Cards) -> u128 {
     cards.iter().take(COMPARED_CARDS).fold(0, |all, &card| all << 6 | u128::from(card))
 }
 
@@ -38,9 +38,9 @@ fn outcomes(counts: &[u64]) -> Vec<Outcome> {
         expected.push(expected[expected.len() - 1] / f64::from(cards));
     }
     expected.push(1.0 - expected.iter().sum::<f64>());
-    let pairs = to_float(counts[MANY + 2]);
+    let pairs = to_float(counts[MAX_MATCHES + 2]);
     vec![
-        Outcome::chi_square("cards in the same position as before", chi_square(&counts[..=MANY], &expected), 6),
-        Outcome::never("identical hands", to_float(counts[MANY + 1]), pairs * IDENTICAL),
+        Outcome::chi_square("cards in the same position as before", chi_square(&counts[..=MAX_MATCHES], &expected), 6),
+        Outcome::expected_zero("identical hands", to_float(counts[MAX_MATCHES + 1]), pairs * IDENTICAL_PROBABILITY),
     ]
 }

@@ -67,7 +67,7 @@ impl Report {
 
     /// Formats the report as text, without a trailing newline.
     pub fn text(&self, seeds: &str) -> String {
-        let mut lines = vec![self.verdict(seeds)];
+        let mut lines = vec![self.verdict_text(seeds)];
         lines.push(format!("{:<42}{:>12}{:>9}{:>12}", "test", "statistic", "degrees", "p"));
         for Outcome { name, statistic, law, p } in &self.outcomes {
             let (statistic, degrees) = match law {
@@ -75,25 +75,28 @@ impl Report {
                 Law::Normal => (format!("{statistic:.4}"), "normal".to_owned()),
                 Law::Never => (format!("{statistic}"), "count".to_owned()),
             };
-            lines.push(format!("{name:<42}{statistic:>12}{degrees:>9}{:>12}", p_text(*p)));
+            lines.push(format!("{name:<42}{statistic:>12}{degrees:>9}{:>12}", format_p_value(*p)));
         }
         let KolmogorovSmirnov { count, distance, p } = self.kolmogorov_smirnov;
-        lines.push(format!("\nKolmogorov-Smirnov over {count} p-values: distance {distance:.4}, p {}", p_text(p)));
+        lines.push(format!(
+            "\nKolmogorov-Smirnov over {count} p-values: distance {distance:.4}, p {}",
+            format_p_value(p)
+        ));
         lines.push(NOTES.join("\n"));
         lines.join("\n")
     }
 
     /// Formats the verdict, the failed tests, and the limits that were applied.
-    fn verdict(&self, seeds: &str) -> String {
+    fn verdict_text(&self, seeds: &str) -> String {
         let (shuffles, tests) = (self.shuffles, self.outcomes.len());
         let verdict = if self.passes() { "PASSED: the shuffle looks fair" } else { "FAILED: the shuffle is not fair" };
         let mut lines = vec![format!("{verdict}. {shuffles} shuffles, seeds {seeds}.")];
         for finding in self.findings() {
-            lines.push(format!("FINDING: {}: p {}", finding.name, p_text(finding.p)));
+            lines.push(format!("FINDING: {}: p {}", finding.name, format_p_value(finding.p)));
         }
         let p = self.kolmogorov_smirnov.p;
         if p <= KOLMOGOROV_SMIRNOV_LIMIT {
-            lines.push(format!("FINDING: the p-values are not uniformly distributed: p {}", p_text(p)));
+            lines.push(format!("FINDING: the p-values are not uniformly distributed: p {}", format_p_value(p)));
         }
         lines.push(format!(
             "A fair shuffle fails any of the {tests} tests with a probability of {LIMIT:e}, and the Kolmogorov-Smirnov \
@@ -134,7 +137,7 @@ impl Report {
 }
 
 /// Formats a p-value. A value close to 1 is written as its difference from 1.
-fn p_text(p: f64) -> String {
+fn format_p_value(p: f64) -> String {
     if (1e-4..=0.9999).contains(&p) || p <= 0.0 || p >= 1.0 {
         format!("{p:.4}")
     } else if p < 0.5 {

@@ -2,17 +2,17 @@
 //! ten cards, read as the digits of a number. Ties practically never occur.
 
 use super::chance::to_float;
-use super::family::{Cards, Family, Outcome};
-use super::table::{certain_count, chi_square};
+use super::family::{Cards, Outcome, TestFamily};
+use super::table::{chi_square, guaranteed_event_count};
 
 /// Runs of this length or more are counted together.
-const LONGEST: usize = 6;
+const MAX_LENGTH: usize = 6;
 /// Offsets into the counts, which hold in order: rising runs by length, falling runs by length, and the numbers of
 /// direction changes, blocks and hands.
-const FALLING: usize = LONGEST;
-const TURNS: usize = 2 * LONGEST;
+const FALLING: usize = MAX_LENGTH;
+const TURNS: usize = 2 * MAX_LENGTH;
 
-pub(super) const FAMILY: Family = Family { cells: TURNS + 3, count, outcomes };
+pub(super) const FAMILY: TestFamily = TestFamily { cells: TURNS + 3, count, outcomes };
 
 /// The mean length of a run including the hand that ends it, and its standard deviation, the square root of e (3 - e).
 const MEAN: f64 = std::f64::consts::E;
@@ -22,10 +22,10 @@ const DEVIATION: f64 = 0.876;
 const MIN_HANDS: usize = 3;
 
 fn count(counts: &mut [u64], block: &[Cards]) {
-    let numbers: Vec<u64> = block.iter().map(number).collect();
+    let numbers: Vec<u64> = block.iter().map(sort_key).collect();
     let rises: Vec<bool> = numbers.windows(2).map(|pair| pair[0] < pair[1]).collect();
-    lengths(&mut counts[..FALLING], &rises, true);
-    lengths(&mut counts[FALLING..TURNS], &rises, false);
+    count_run_lengths(&mut counts[..FALLING], &rises, true);
+    count_run_lengths(&mut counts[FALLING..TURNS], &rises, false);
     if block.len() >= MIN_HANDS {
         counts[TURNS] += rises.windows(2).filter(|pair| pair[0] != pair[1]).count() as u64;
         counts[TURNS + 1] += 1;
@@ -34,21 +34,21 @@ fn count(counts: &mut [u64], block: &[Cards]) {
 }
 
 /// Packs the first ten cards of a hand into a number for comparison.
-fn number(cards: &Cards) -> u64 {
+fn sort_key(cards: &Cards) -> u64 {
     cards.iter().take(10).fold(0, |all, &card| all << 6 | u64::from(card))
 }
 
 /// Counts the rising or falling runs by length. The hand that ends a run does not begin the next run, which makes the
 /// lengths independent.
-fn lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
-    let wanted = certain_count(rises.len() + 1, MEAN, DEVIATION);
+fn count_run_lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
+    let wanted = guaranteed_event_count(rises.len() + 1, MEAN, DEVIATION);
     let (mut found, mut length) = (0, 1);
     let mut steps = rises.iter();
     while let (Some(&rises), true) = (steps.next(), found < wanted) {
         if rises == rising {
             length += 1;
         } else {
-            counts[length.min(LONGEST) - 1] += 1;
+            counts[length.min(MAX_LENGTH) - 1] += 1;
             found += 1;
             length = 1;
             // Skip the hand that ended the run.
@@ -56,7 +56,7 @@ fn lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
         }
     }
     // Count runs that did not end within the block as having the maximum length.
-    counts[LONGEST - 1] += (wanted - found) as u64;
+    counts[MAX_LENGTH - 1] += (wanted - found) as u64;
 }
 
 /// Computes the results. A run has length r with probability 1 / r! - 1 / (r + 1)!. In n hands, the number of direction

@@ -7,7 +7,7 @@ use crate::engine::Card;
 pub(super) const CELLS: usize = Card::COUNT * Card::COUNT;
 
 /// Returns the index of a cell.
-pub(super) fn cell(row: u8, column: u8) -> usize {
+pub(super) fn cell_index(row: u8, column: u8) -> usize {
     usize::from(row) * Card::COUNT + usize::from(column)
 }
 
@@ -22,13 +22,13 @@ pub(super) fn chi_square(counts: &[u64], probabilities: &[f64]) -> f64 {
 }
 
 /// Returns the chi-square statistic of `counts` against the uniform distribution.
-pub(super) fn uniformity(counts: &[u64]) -> f64 {
+pub(super) fn uniformity_chi_square(counts: &[u64]) -> f64 {
     chi_square(counts, &vec![1.0 / to_float(counts.len() as u64); counts.len()])
 }
 
 /// Returns the chi-square statistic for the independence of rows and columns, assuming that all cells are equally
 /// likely. It has 51 times 51 degrees of freedom.
-pub(super) fn independence(table: &[u64]) -> f64 {
+pub(super) fn independence_chi_square(table: &[u64]) -> f64 {
     let sides = to_float(Card::COUNT as u64);
     let expected = to_float(table.iter().sum()) / (sides * sides);
     let rows: Vec<f64> = table.chunks(Card::COUNT).map(|row| to_float(row.iter().sum()) / sides).collect();
@@ -46,7 +46,7 @@ const IMPOSSIBLE_DEVIATIONS: f64 = 12.0;
 /// Returns how many events are practically certain to end within `hands` hands, given the mean and standard deviation
 /// of an event's length. Tests count only that many. Counting all events would favour short ones, because a long event
 /// may not fit at the end of a block.
-pub(super) fn certain_count(hands: usize, mean: f64, deviation: f64) -> usize {
+pub(super) fn guaranteed_event_count(hands: usize, mean: f64, deviation: f64) -> usize {
     let slack = IMPOSSIBLE_DEVIATIONS * deviation;
     let root = ((slack * slack + 4.0 * mean * to_float(hands as u64)).sqrt() - slack) / (2.0 * mean);
     let mut count = 0;

@@ -51,7 +51,7 @@ impl fmt::Display for Fault {
 
 impl std::error::Error for Fault {}
 
-type Read<T> = Result<T, Fault>;
+type Decoded<T> = Result<T, Fault>;
 
 impl HandRecord {
     /// Decodes the output of [`HandRecord::encode`].
@@ -63,14 +63,16 @@ impl HandRecord {
             bytes,
             |message: &pb::HandRecord| message.format,
             |message| {
-                let events = each("events", &message.events, |event| hand::event(given("kind", event.kind.as_ref())?))?;
+                let events = decode_each("events", &message.events, |event| {
+                    hand::decode_event(required("kind", event.kind.as_ref())?)
+                })?;
                 let opens = matches!(events.first(), Some(Event::HandOpened(_)));
                 if message.start.is_some() != opens {
                     return Err(fault("start", "set if the record opens a hand, and only then"));
                 }
-                let proof = proof::proof(&message, events.iter().map(|event| event.revealed().len()).sum())?;
-                let start = message.start.as_ref().map(start).transpose()?;
-                Ok(HandRecord { origin: origin(message.origin)?, start, events, proof })
+                let proof = proof::decode_proof(&message, events.iter().map(|event| event.revealed().len()).sum())?;
+                let start = message.start.as_ref().map(decode_start).transpose()?;
+                Ok(HandRecord { origin: decode_origin(message.origin)?, start, events, proof })
             },
         )
     }
@@ -86,10 +88,10 @@ impl TableRecord {
             bytes,
             |message: &pb::TableRecord| message.format,
             |message| {
-                let state = table::state(given("state", message.state.as_ref())?)?;
+                let state = table::decode_state(required("state", message.state.as_ref())?)?;
                 let kind = message.event.as_ref().and_then(|event| event.kind.as_ref());
-                let event = table::event(given("event.kind", kind)?, &state)?;
-                Ok(TableRecord { origin: origin(message.origin)?, event, state })
+                let event = table::decode_event(required("event.kind", kind)?, &state)?;
+                Ok(TableRecord { origin: decode_origin(message.origin)?, event, state })
             },
         )
     }
@@ -105,11 +107,11 @@ impl WalletRecord {
             bytes,
             |message: &pb::WalletRecord| message.format,
             |message| {
-                let transfer = wallet::transfer(given("transfer", message.transfer.as_ref())?)?;
+                let transfer = wallet::decode_transfer(required("transfer", message.transfer.as_ref())?)?;
                 Ok(WalletRecord {
-                    origin: origin(message.origin)?,
+                    origin: decode_origin(message.origin)?,
                     transfer,
-                    balance: chips("balance", message.balance)?,
+                    balance: decode_chips("balance", message.balance)?,
                 })
             },
         )
@@ -119,7 +121,7 @@ impl WalletRecord {
 fn decode<M: Message + Default, T: Record>(
     bytes: &[u8],
     format: impl Fn(&M) -> u32,
-    read: impl FnOnce(M) -> Read<T>,
+    read: impl FnOnce(M) -> Decoded<T>,
 ) -> Result<T, RecordError> {
     let message = M::decode(bytes).map_err(RecordError::Malformed)?;
     let format = format(&message);
@@ -137,34 +139,34 @@ fn decode<M: Message + Default, T: Record>(
     if canonical { Ok(record) } else { Err(RecordError::NotCanonical) }
 }
 
-fn origin(origin: Option<pb::Origin>) -> Read<Origin> {
-    let origin = given("origin", origin)?;
+fn decode_origin(origin: Option<pb::Origin>) -> Decoded<Origin> {
+    let origin = required("origin", origin)?;
     Ok(Origin {
         at: Micros(origin.at_us),
         actor: origin.actor,
         request_id: origin.request_id,
-        request_hash: bytes_32("origin.request_hash", &origin.request_hash)?,
+        request_hash: decode_32_bytes("origin.request_hash", &origin.request_hash)?,
         trace: origin.trace,
         caller: origin.caller,
     })
 }
 
-fn start(start: &pb::HandStart) -> Read<HandStart> {
+fn decode_start(start: &pb::HandStart) -> Decoded<HandStart> {
     let previous = &start.previous_hand_hash;
     let seq = Seq(start.table_seq);
     Ok(HandStart {
-        table: table_id("start.table_id", &start.table_id)?,
-        table_tip: Tip { seq, hash: Hash(bytes_32("start.table_hash", &start.table_hash)?) },
+        table: decode_table_id("start.table_id", &start.table_id)?,
+        table_tip: Tip { seq, hash: Hash(decode_32_bytes("start.table_hash", &start.table_hash)?) },
         previous_hand: match previous.as_slice() {
             [] => Hash::default(),
             zeros if *zeros == [0; 32] => return Err(fault("start.previous_hand_hash", "empty in the first hand")),
-            hash => Hash(bytes_32("start.previous_hand_hash", hash)?),
+            hash => Hash(decode_32_bytes("start.previous_hand_hash", hash)?),
         },
     })
 }
 
 /// Decodes each item of a list, and adds the item's index to the field path of any error.
-fn each<T, U>(list: &str, items: &[T], read: impl Fn(&T) -> Read<U>) -> Read<Vec<U>> {
+fn decode_each<T, U>(list: &str, items: &[T], read: impl Fn(&T) -> Decoded<U>) -> Decoded<Vec<U>> {
     let at = |place: usize, inner: Fault| Fault { field: format!("{list}[{place}].{}", inner.field), ..inner };
     items.iter().enumerate().map(|(place, item)| read(item).map_err(|inner| at(place, inner))).collect()
 }
@@ -173,42 +175,42 @@ fn fault(field: &str, expected: &'static str) -> Fault {
     Fault { field: field.to_owned(), expected }
 }
 
-fn given<T>(field: &'static str, value: Option<T>) -> Read<T> {
+fn required<T>(field: &'static str, value: Option<T>) -> Decoded<T> {
     value.ok_or_else(|| fault(field, "set, to a kind that this format has"))
 }
 
 /// Decodes a 32-byte field, such as a hash, a seed or a key.
-fn bytes_32(field: &'static str, bytes: &[u8]) -> Read<[u8; 32]> {
+fn decode_32_bytes(field: &'static str, bytes: &[u8]) -> Decoded<[u8; 32]> {
     bytes.try_into().map_err(|_| fault(field, "32 bytes"))
 }
 
 /// Decodes an optional card key. Empty bytes mean `None`.
-fn key(field: &'static str, bytes: &[u8]) -> Read<Option<CardKey>> {
-    if bytes.is_empty() { Ok(None) } else { bytes_32(field, bytes).map(|bytes| Some(CardKey::new(bytes))) }
+fn decode_key(field: &'static str, bytes: &[u8]) -> Decoded<Option<CardKey>> {
+    if bytes.is_empty() { Ok(None) } else { decode_32_bytes(field, bytes).map(|bytes| Some(CardKey::new(bytes))) }
 }
 
 /// Decodes an optional pledge. Empty bytes mean `None`.
-fn pledge(field: &'static str, bytes: &[u8]) -> Read<Option<Pledge>> {
-    if bytes.is_empty() { Ok(None) } else { bytes_32(field, bytes).map(|bytes| Some(Pledge::new(bytes))) }
+fn decode_pledge(field: &'static str, bytes: &[u8]) -> Decoded<Option<Pledge>> {
+    if bytes.is_empty() { Ok(None) } else { decode_32_bytes(field, bytes).map(|bytes| Some(Pledge::new(bytes))) }
 }
 
-fn coded<T: Coded>(field: &'static str, code: i32) -> Read<T> {
+fn decode_enum<T: Coded>(field: &'static str, code: i32) -> Decoded<T> {
     T::of_code(code).ok_or_else(|| fault(field, "a value that this format has"))
 }
 
-fn chips(field: &'static str, units: i64) -> Read<Chips> {
+fn decode_chips(field: &'static str, units: i64) -> Decoded<Chips> {
     Chips::new(units).ok_or_else(|| fault(field, "from 0 to 10^15"))
 }
 
-fn seat(field: &'static str, number: i32) -> Read<Seat> {
+fn decode_seat(field: &'static str, number: i32) -> Decoded<Seat> {
     u8::try_from(number).ok().and_then(Seat::new).ok_or_else(|| fault(field, "from 1 to 8"))
 }
 
-fn player(field: &'static str, text: &str) -> Read<PlayerId> {
+fn decode_player(field: &'static str, text: &str) -> Decoded<PlayerId> {
     PlayerId::new(text).ok_or_else(|| fault(field, "1 to 64 printable ASCII characters without spaces"))
 }
 
-fn name(field: &'static str, text: &str) -> Read<Option<PlayerName>> {
+fn decode_name(field: &'static str, text: &str) -> Decoded<Option<PlayerName>> {
     if text.is_empty() {
         Ok(None)
     } else {
@@ -216,10 +218,10 @@ fn name(field: &'static str, text: &str) -> Read<Option<PlayerName>> {
     }
 }
 
-fn currency(field: &'static str, text: &str) -> Read<Currency> {
+fn decode_currency(field: &'static str, text: &str) -> Decoded<Currency> {
     Currency::new(text).ok_or_else(|| fault(field, Currency::EXPECTED))
 }
 
-fn table_id(field: &'static str, bytes: &[u8]) -> Read<TableId> {
+fn decode_table_id(field: &'static str, bytes: &[u8]) -> Decoded<TableId> {
     bytes.try_into().map(TableId).map_err(|_| fault(field, "16 bytes"))
 }

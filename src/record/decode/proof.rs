@@ -1,22 +1,22 @@
 //! Decodes the card proof in a hand record.
 
-use super::{Read, bytes_32, fault, given};
+use super::{Decoded, decode_32_bytes, fault, required};
 use crate::engine::Card;
 use crate::pb::record as pb;
 use crate::pb::record::deck_secret::From;
 use crate::record::{OpenDeck, Proof};
 
 /// Decodes a record's card proof. `revealed` is the number of cards that its events reveal.
-pub(super) fn proof(message: &pb::HandRecord, revealed: usize) -> Read<Proof> {
-    let salts = chunks("salts", &message.salts)?;
+pub(super) fn decode_proof(message: &pb::HandRecord, revealed: usize) -> Decoded<Proof> {
+    let salts = split_into_chunks("salts", &message.salts)?;
     if salts.len() != revealed {
         return Err(fault("salts", "16 bytes for each card that the events reveal"));
     }
-    let nodes = chunks("proof_nodes", &message.proof_nodes)?;
-    Ok(Proof { salts, nodes, deck: message.deck.as_ref().map(open_deck).transpose()? })
+    let nodes = split_into_chunks("proof_nodes", &message.proof_nodes)?;
+    Ok(Proof { salts, nodes, deck: message.deck.as_ref().map(decode_open_deck).transpose()? })
 }
 
-fn chunks<const N: usize>(field: &'static str, bytes: &[u8]) -> Read<Vec<[u8; N]>> {
+fn split_into_chunks<const N: usize>(field: &'static str, bytes: &[u8]) -> Decoded<Vec<[u8; N]>> {
     let (chunks, rest) = bytes.as_chunks();
     if rest.is_empty() {
         Ok(chunks.to_vec())
@@ -25,17 +25,17 @@ fn chunks<const N: usize>(field: &'static str, bytes: &[u8]) -> Read<Vec<[u8; N]
     }
 }
 
-fn open_deck(deck: &pb::DeckSecret) -> Read<OpenDeck> {
-    Ok(match given("deck.from", deck.from.as_ref())? {
-        From::Seed(seed) => OpenDeck::Seed(bytes_32("deck.seed", seed)?),
+fn decode_open_deck(deck: &pb::DeckSecret) -> Decoded<OpenDeck> {
+    Ok(match required("deck.from", deck.from.as_ref())? {
+        From::Seed(seed) => OpenDeck::Seed(decode_32_bytes("deck.seed", seed)?),
         From::Script(script) => OpenDeck::Script {
-            order: order(&script.order)?,
-            salts_key: bytes_32("deck.script.salts_key", &script.salts_key)?,
+            order: decode_card_order(&script.order)?,
+            salts_key: decode_32_bytes("deck.script.salts_key", &script.salts_key)?,
         },
     })
 }
 
-fn order(bytes: &[u8]) -> Read<Vec<Card>> {
+fn decode_card_order(bytes: &[u8]) -> Decoded<Vec<Card>> {
     let cards: Option<Vec<Card>> = bytes.iter().map(|&index| Card::from_index(index)).collect();
     let whole = cards.filter(|cards| cards.len() == Card::COUNT);
     whole.ok_or_else(|| fault("deck.script.order", "52 cards, each from 0 to 51"))

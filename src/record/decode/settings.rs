@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Fault, Read, chips, coded, currency, fault, given, player};
+use super::{Decoded, Fault, decode_chips, decode_currency, decode_enum, decode_player, fault, required};
 use crate::engine::{
     Chips, Clock, Cut, HouseRules, Level, Micros, PlayerId, Rake, Seat, Settings, Stakes, Stops, TableSettings,
     Tournament,
@@ -10,12 +10,12 @@ use crate::engine::{
 use crate::pb::record as pb;
 
 /// Decodes a hand's settings, and prefixes the field path of any error with `field`.
-pub(super) fn settings(field: &'static str, settings: &pb::Settings) -> Read<Settings> {
-    read(settings).map_err(|inner| Fault { field: format!("{field}.{}", inner.field), ..inner })
+pub(super) fn decode_settings(field: &'static str, settings: &pb::Settings) -> Decoded<Settings> {
+    decode_settings_fields(settings).map_err(|inner| Fault { field: format!("{field}.{}", inner.field), ..inner })
 }
 
 /// Decodes and validates a table's settings.
-pub(super) fn table_settings(table: &pb::TableSettings) -> Read<TableSettings> {
+pub(super) fn decode_table_settings(table: &pb::TableSettings) -> Decoded<TableSettings> {
     let seat_count = u8::try_from(table.seat_count).ok().filter(|count| (2..=Seat::LAST.number()).contains(count));
     if table.cut_time_ms > 0 && table.seat_count > Cut::MAX_SEATS.into() {
         return Err(fault("state.settings.seat_count", "from 2 to 7 at a table with cut_time_ms"));
@@ -23,38 +23,38 @@ pub(super) fn table_settings(table: &pb::TableSettings) -> Read<TableSettings> {
     Ok(TableSettings {
         display_name: table.display_name.as_str().into(),
         seat_count: seat_count.ok_or_else(|| fault("state.settings.seat_count", "from 2 to 8"))?,
-        min_buy_in: chips("state.settings.min_buy_in", table.min_buy_in)?,
-        max_buy_in: table.max_buy_in.map(|most| chips("state.settings.max_buy_in", most)).transpose()?,
+        min_buy_in: decode_chips("state.settings.min_buy_in", table.min_buy_in)?,
+        max_buy_in: table.max_buy_in.map(|most| decode_chips("state.settings.max_buy_in", most)).transpose()?,
         return_window_ms: table.return_window_ms,
         deal_after_ms: table.deal_after_ms,
-        hand: settings("state.settings.hand", given("state.settings.hand", table.hand.as_ref())?)?,
-        currency: currency("state.settings.currency", &table.currency)?,
-        tournament: table.tournament.as_ref().map(tournament).transpose()?,
+        hand: decode_settings("state.settings.hand", required("state.settings.hand", table.hand.as_ref())?)?,
+        currency: decode_currency("state.settings.currency", &table.currency)?,
+        tournament: table.tournament.as_ref().map(decode_tournament).transpose()?,
         sit_out_limit_ms: table.sit_out_limit_ms,
-        cut_time_ms: cut_time("state.settings.cut_time_ms", table.cut_time_ms, table.hand.as_ref())?,
+        cut_time_ms: decode_cut_time("state.settings.cut_time_ms", table.cut_time_ms, table.hand.as_ref())?,
         self_service: table.self_service,
-        guests: table.guests.as_ref().map(guests).transpose()?,
+        guests: table.guests.as_ref().map(decode_guests).transpose()?,
     })
 }
 
-fn guests(guests: &pb::Guests) -> Read<Arc<[PlayerId]>> {
+fn decode_guests(guests: &pb::Guests) -> Decoded<Arc<[PlayerId]>> {
     let field = "state.settings.guests.players";
     if guests.players.len() > TableSettings::MAX_GUESTS {
         return Err(fault(field, "up to 100 players"));
     }
-    guests.players.iter().map(|id| player(field, id)).collect()
+    guests.players.iter().map(|id| decode_player(field, id)).collect()
 }
 
-pub(super) fn cut_time(field: &'static str, millis: u32, settings: Option<&pb::Settings>) -> Read<u32> {
-    let fits = millis == 0 || Cut::WAIT_MS.contains(&millis) && settings.is_some_and(|it| it.time_to_act_ms > 0);
+pub(super) fn decode_cut_time(field: &'static str, millis: u32, settings: Option<&pb::Settings>) -> Decoded<u32> {
+    let fits = millis == 0 || Cut::WAIT_MS.contains(&millis) && settings.is_some_and(|hand| hand.time_to_act_ms > 0);
     if fits { Ok(millis) } else { Err(fault(field, "0, or from 100 to 10000 together with time_to_act_ms")) }
 }
 
-fn tournament(tournament: &pb::Tournament) -> Read<Arc<Tournament>> {
+fn decode_tournament(tournament: &pb::Tournament) -> Decoded<Arc<Tournament>> {
     let level = |level: &pb::Level| {
-        Ok(Level { stakes: level.stakes.as_ref().map(stakes).transpose()?, length_ms: level.length_ms })
+        Ok(Level { stakes: level.stakes.as_ref().map(decode_stakes).transpose()?, length_ms: level.length_ms })
     };
-    let levels: Read<Vec<Level>> = tournament.levels.iter().map(level).collect();
+    let levels: Decoded<Vec<Level>> = tournament.levels.iter().map(level).collect();
     let valid = levels.ok().and_then(|levels| Tournament::new(Micros(tournament.start_us), levels).ok());
     let valid = valid.ok_or_else(|| fault("state.settings.tournament.levels", "levels that R43 allows"))?;
     let pause_time = tournament.pause_us.map(Micros);
@@ -65,10 +65,10 @@ fn tournament(tournament: &pb::Tournament) -> Read<Arc<Tournament>> {
     Ok(Arc::new(valid.with_clock(tournament.stops_in_outage, stops)))
 }
 
-fn read(settings: &pb::Settings) -> Read<Settings> {
+fn decode_settings_fields(settings: &pb::Settings) -> Decoded<Settings> {
     Ok(Settings {
-        stakes: stakes(given("stakes", settings.stakes.as_ref())?)?,
-        rules: house_rules(given("rules", settings.rules.as_ref())?)?,
+        stakes: decode_stakes(required("stakes", settings.stakes.as_ref())?)?,
+        rules: decode_house_rules(required("rules", settings.rules.as_ref())?)?,
         settle_after_ms: settings.settle_after_ms,
         open_decks: settings.open_decks,
         clock: Clock {
@@ -80,48 +80,48 @@ fn read(settings: &pb::Settings) -> Read<Settings> {
     })
 }
 
-fn stakes(stakes: &pb::Stakes) -> Read<Stakes> {
-    let ante = chips("stakes.ante", stakes.ante)?;
-    let bring_in = chips("stakes.bring_in", stakes.bring_in)?;
-    let small_bet = chips("stakes.small_bet", stakes.small_bet)?;
+fn decode_stakes(stakes: &pb::Stakes) -> Decoded<Stakes> {
+    let ante = decode_chips("stakes.ante", stakes.ante)?;
+    let bring_in = decode_chips("stakes.bring_in", stakes.bring_in)?;
+    let small_bet = decode_chips("stakes.small_bet", stakes.small_bet)?;
     Stakes::new(ante, bring_in, small_bet).map_err(|_| fault("stakes", "valid: bring-in and ante below the small bet"))
 }
 
-fn house_rules(rules: &pb::HouseRules) -> Read<HouseRules> {
+fn decode_house_rules(rules: &pb::HouseRules) -> Decoded<HouseRules> {
     let max_raises = u8::try_from(rules.max_raises).ok().filter(|raises| (1..=20).contains(raises));
     Ok(HouseRules {
-        preset: coded("rules.preset", rules.preset)?,
-        suit_order: coded("rules.suit_order", rules.suit_order)?,
+        preset: decode_enum("rules.preset", rules.preset)?,
+        suit_order: decode_enum("rules.suit_order", rules.suit_order)?,
         bring_in_may_fold: rules.bring_in_may_fold,
         fold_without_bet: rules.fold_without_bet,
         max_raises: max_raises.ok_or_else(|| fault("rules.max_raises", "from 1 to 20"))?,
-        heads_up_cap: coded("rules.heads_up_cap", rules.heads_up_cap)?,
-        first_to_show: coded("rules.first_to_show", rules.first_to_show)?,
-        losing_hands: coded("rules.losing_hands", rules.losing_hands)?,
+        heads_up_cap: decode_enum("rules.heads_up_cap", rules.heads_up_cap)?,
+        first_to_show: decode_enum("rules.first_to_show", rules.first_to_show)?,
+        losing_hands: decode_enum("rules.losing_hands", rules.losing_hands)?,
         open_all_in_hands: rules.open_all_in_hands,
-        mucked_hands: coded("rules.mucked_hands", rules.mucked_hands)?,
-        odd_chip: coded("rules.odd_chip", rules.odd_chip)?,
-        rake: rules.rake.as_ref().map(rake).transpose()?,
+        mucked_hands: decode_enum("rules.mucked_hands", rules.mucked_hands)?,
+        odd_chip: decode_enum("rules.odd_chip", rules.odd_chip)?,
+        rake: rules.rake.as_ref().map(decode_rake).transpose()?,
     })
 }
 
-fn rake(rake: &pb::Rake) -> Read<Rake> {
-    let amount = chips("rules.rake.amount", rake.amount)?;
-    let step = chips("rules.rake.step", rake.step)?;
-    let caps = caps(&rake.caps)?;
+fn decode_rake(rake: &pb::Rake) -> Decoded<Rake> {
+    let amount = decode_chips("rules.rake.amount", rake.amount)?;
+    let step = decode_chips("rules.rake.step", rake.step)?;
+    let caps = decode_rake_caps(&rake.caps)?;
     Rake::new(amount, step, caps, rake.none_on_third_street)
         .map_err(|_| fault("rules.rake.amount", "from 1 to rake.step"))
 }
 
 /// Decodes the rake caps. They must be sorted by the number of players, so that each list has only one encoding.
-fn caps(listed: &[pb::RakeCap]) -> Read<[Option<Chips>; 7]> {
+fn decode_rake_caps(listed: &[pb::RakeCap]) -> Decoded<[Option<Chips>; 7]> {
     let mut caps = [None; 7];
     let mut next = 2;
     for &pb::RakeCap { players, cap } in listed {
         let place = usize::try_from(players).ok().filter(|&players| players >= next);
         let slot = place.and_then(|players| caps.get_mut(players - 2));
         *slot.ok_or_else(|| fault("rules.rake.caps", "sorted by the number of players, from 2 to 8"))? =
-            Some(chips("rules.rake.caps", cap)?);
+            Some(decode_chips("rules.rake.caps", cap)?);
         next = place.map_or(next, |players| players + 1);
     }
     Ok(caps)

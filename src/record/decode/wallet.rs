@@ -1,28 +1,28 @@
 //! Decodes the transfers in wallet records.
 
-use super::{Read, chips, currency, fault, given, player, seat, table_id};
+use super::{Decoded, decode_chips, decode_currency, decode_player, decode_seat, decode_table_id, fault, required};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb::record as pb;
 use crate::pb::record::transfer::Kind;
 
-pub(super) fn transfer(transfer: &pb::Transfer) -> Read<Transfer> {
-    let moved = chips("transfer.chips", transfer.chips)?;
+pub(super) fn decode_transfer(transfer: &pb::Transfer) -> Decoded<Transfer> {
+    let moved = decode_chips("transfer.chips", transfer.chips)?;
     if moved.is_zero() {
         return Err(fault("transfer.chips", "at least 1"));
     }
-    let kind = kind(given("transfer.kind", transfer.kind.as_ref())?)?;
+    let kind = decode_transfer_kind(required("transfer.kind", transfer.kind.as_ref())?)?;
     Ok(Transfer {
-        player: player("transfer.player_id", &transfer.player_id)?,
+        player: decode_player("transfer.player_id", &transfer.player_id)?,
         chips: moved,
         kind,
-        currency: currency("transfer.currency", &transfer.currency)?,
+        currency: decode_currency("transfer.currency", &transfer.currency)?,
         reference: (!transfer.reference.is_empty()).then(|| transfer.reference.as_str().into()),
     })
 }
 
-fn kind(kind: &Kind) -> Read<TransferKind> {
-    let table = |at: &pb::AtTable| Ok((table_id("transfer.table_id", &at.table_id)?, Seq(at.table_seq)));
-    let seat = |at: &pb::AtTable| seat("transfer.seat", at.seat);
+fn decode_transfer_kind(kind: &Kind) -> Decoded<TransferKind> {
+    let table = |at: &pb::AtTable| Ok((decode_table_id("transfer.table_id", &at.table_id)?, Seq(at.table_seq)));
+    let seat = |at: &pb::AtTable| decode_seat("transfer.seat", at.seat);
     Ok(match kind {
         Kind::Deposit(pb::Deposit {}) => TransferKind::Deposit,
         Kind::Withdrawal(pb::Withdrawal {}) => TransferKind::Withdrawal,

@@ -15,7 +15,7 @@ use crate::engine::{Currency, Micros};
 use crate::ledger::{HandId, TableId};
 use crate::store::StoreError;
 use crate::store::reports::{SeatChange, Selection, Slice};
-use player::Player;
+use player::LossTracker;
 use rule::HandLoss;
 pub use rule::Loss;
 
@@ -45,27 +45,27 @@ pub struct QuickLosses {
 
 /// Finds quick losses in hands and seat changes, which must be added in time order.
 #[derive(Default)]
-pub struct Finder {
+pub struct QuickLossFinder {
     /// The start of the period. Earlier hands are counted in a loss, but the rule is not tested after them.
     start: Micros,
     hands: i64,
     /// Maps each player ID to its index in `players`.
     numbers: HashMap<String, usize>,
-    players: Vec<(String, Player)>,
+    players: Vec<(String, LossTracker)>,
 }
 
-impl Finder {
+impl QuickLossFinder {
     /// Adds a seat change.
-    pub fn seat(&mut self, at: Micros, table: TableId, player: &str, change: SeatChange, chips: i64) {
-        let number = self.number(player);
+    pub fn add_seat_change(&mut self, at: Micros, table: TableId, player: &str, change: SeatChange, chips: i64) {
+        let number = self.player_index(player);
         self.players[number].1.change_seat(at, table, change, chips);
     }
 
     /// Adds a settled hand.
-    pub fn hand(&mut self, at: Micros, table: TableId, id: HandId, facts: &Facts) {
+    pub fn add_hand(&mut self, at: Micros, table: TableId, id: HandId, facts: &Facts) {
         let at = (at >= self.start).then_some(at);
         self.hands += i64::from(at.is_some());
-        let dealt_in: Vec<_> = facts.results().map(|(player, gain, _)| (self.number(player), gain)).collect();
+        let dealt_in: Vec<_> = facts.results().map(|(player, gain, _)| (self.player_index(player), gain)).collect();
         let mut paid = Vec::with_capacity(dealt_in.len());
         for (index, &(number, gain)) in dealt_in.iter().enumerate() {
             paid.clear();
@@ -90,15 +90,15 @@ impl Finder {
         QuickLosses { hands: self.hands, losses }
     }
 
-    fn number(&mut self, player: &str) -> usize {
+    fn player_index(&mut self, player: &str) -> usize {
         self.numbers.get(player).copied().unwrap_or_else(|| {
             self.numbers.insert(player.to_owned(), self.players.len());
-            self.players.push((player.to_owned(), Player::default()));
+            self.players.push((player.to_owned(), LossTracker::default()));
             self.players.len() - 1
         })
     }
 
-    fn add(&mut self, slice: &Slice) -> Result<(), StoreError> {
+    fn add_slice(&mut self, slice: &Slice) -> Result<(), StoreError> {
         enum Row<'a> {
             Hand(HandId, &'a [u8]),
             Seat((&'a str, SeatChange, i64)),
@@ -110,8 +110,8 @@ impl Finder {
         let mut facts = Facts::default();
         for (([at, _], table), row) in rows {
             match row {
-                Row::Hand(hand, bytes) => self.hand(Micros(at), table, hand, facts.read(bytes)?),
-                Row::Seat((player, change, chips)) => self.seat(Micros(at), table, player, change, chips),
+                Row::Hand(hand, bytes) => self.add_hand(Micros(at), table, hand, facts.decode_in_place(bytes)?),
+                Row::Seat((player, change, chips)) => self.add_seat_change(Micros(at), table, player, change, chips),
             }
         }
         Ok(())
@@ -127,6 +127,13 @@ impl Snapshot<'_> {
         let start = period.0.start;
         let longer = Period::new(Some(Micros(start.0 - LOOK_BACK)), Some(period.0.end));
         let selection = Selection { has_places: true, ..self.select(currency, None, &longer) };
-        Ok(self.fold(&selection, Finder { start, ..Finder::default() }, Finder::add).await?.finish())
+        Ok(self
+            .fold_slices(
+                &selection,
+                QuickLossFinder { start, ..QuickLossFinder::default() },
+                QuickLossFinder::add_slice,
+            )
+            .await?
+            .finish())
     }
 }

@@ -15,7 +15,7 @@ use crate::store::reports::SeatChange;
 const MAX_STAKES_RATIO: i64 = 10;
 
 #[derive(Default)]
-pub(super) struct Player {
+pub(super) struct LossTracker {
     seats: BTreeMap<TableId, Seat>,
     /// The stakes ranges, lowest first.
     ranges: Vec<StakesRange>,
@@ -28,7 +28,7 @@ struct Seat {
     /// When the seat was taken, or `None` if that was before the first row that the report reads.
     taken_at: Option<Micros>,
     bought_in: i128,
-    is_left: bool,
+    has_left: bool,
 }
 
 #[derive(Default)]
@@ -40,20 +40,20 @@ struct StakesRange {
     windows: Windows,
 }
 
-impl Player {
+impl LossTracker {
     pub fn change_seat(&mut self, at: Micros, table: TableId, change: SeatChange, chips: i64) {
         match change {
             SeatChange::Taken => {
                 // Remove vacated seats only here, because a seat's last hand may be sorted after the player's
                 // departure.
-                self.seats.retain(|id, seat| *id != table && !seat.is_left);
+                self.seats.retain(|id, seat| *id != table && !seat.has_left);
                 for range in &mut self.ranges {
                     range.counted.retain(|id, _| self.seats.contains_key(id));
                 }
-                self.seats.insert(table, Seat { taken_at: Some(at), bought_in: chips.into(), is_left: false });
+                self.seats.insert(table, Seat { taken_at: Some(at), bought_in: chips.into(), has_left: false });
             }
             SeatChange::ChipsAdded => self.seats.entry(table).or_default().bought_in += i128::from(chips),
-            SeatChange::Left => self.seats.entry(table).or_default().is_left = true,
+            SeatChange::Left => self.seats.entry(table).or_default().has_left = true,
         }
     }
 
@@ -70,7 +70,7 @@ impl Player {
                 if let (None, Some(at)) = (counted, seat.taken_at) {
                     range.windows.open(at);
                 }
-                range.windows.buy_in(seat.bought_in - counted.unwrap_or(0));
+                range.windows.add_buy_in(seat.bought_in - counted.unwrap_or(0));
             }
             range.windows.add_hand(hand, &mut self.largest);
         }
@@ -82,7 +82,7 @@ impl StakesRange {
     /// loss is still tracked when the player moves to lower stakes.
     fn new(lowest: i64, higher: Option<&StakesRange>) -> StakesRange {
         let continued = higher.and_then(|higher| {
-            let windows = higher.windows.up_to(lowest.saturating_mul(MAX_STAKES_RATIO))?;
+            let windows = higher.windows.clone_up_to_stakes(lowest.saturating_mul(MAX_STAKES_RATIO))?;
             Some(StakesRange { lowest, counted: higher.counted.clone(), windows })
         });
         continued.unwrap_or_else(|| StakesRange { lowest, ..StakesRange::default() })

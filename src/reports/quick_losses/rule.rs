@@ -6,14 +6,14 @@ use crate::engine::Micros;
 use crate::ledger::HandId;
 
 /// The number of hands that are tracked after each seating.
-const HANDS: u32 = 100;
+const WINDOW_HANDS: u32 = 100;
 const MIN_BETS: f64 = 50.0;
 const MIN_STEADINESS: f64 = 3.5;
 const MAX_RECEIVERS: usize = 3;
 const MIN_SHARE: f64 = 0.8;
-const EXAMPLES: usize = 5;
+const MAX_EXAMPLES: usize = 5;
 /// A tolerance, so that a value exactly at its threshold counts despite floating-point rounding.
-const ROUNDING: f64 = 1e-9;
+const TOLERANCE: f64 = 1e-9;
 
 /// A loss that meets the rule.
 #[derive(Clone, PartialEq, Debug)]
@@ -36,7 +36,7 @@ pub struct Loss {
     pub share: f64,
     /// The hands with the largest losses in chips, largest first.
     pub examples: Vec<HandId>,
-    /// The receivers' player indexes, which `Finder::finish` converts to IDs.
+    /// The receivers' player indexes, which `QuickLossFinder::finish` converts to IDs.
     pub(super) receivers: Vec<usize>,
 }
 
@@ -79,12 +79,12 @@ impl Windows {
     }
 
     /// Returns a copy of the windows that have no hand above `small_bet`, or `None` if there are none.
-    pub fn up_to(&self, small_bet: i64) -> Option<Windows> {
+    pub fn clone_up_to_stakes(&self, small_bet: i64) -> Option<Windows> {
         let first = self.0.iter().position(|window| window.highest_small_bet <= small_bet)?;
         Some(Windows(self.0[first..].to_vec()))
     }
 
-    pub fn buy_in(&mut self, chips: i128) {
+    pub fn add_buy_in(&mut self, chips: i128) {
         for window in &mut self.0 {
             window.bought_in += chips;
         }
@@ -94,8 +94,8 @@ impl Windows {
     pub fn add_hand(&mut self, hand: &HandLoss, largest: &mut Option<Box<Loss>>) {
         let Some(Window { paid, examples, .. }) = self.0.last_mut() else { return };
         add_payments(paid, hand.paid);
-        if hand.chips > examples.get(EXAMPLES - 1).map_or(0, |least| least.0) {
-            examples.truncate(EXAMPLES - 1);
+        if hand.chips > examples.get(MAX_EXAMPLES - 1).map_or(0, |least| least.0) {
+            examples.truncate(MAX_EXAMPLES - 1);
             examples.insert(examples.partition_point(|larger| larger.0 >= hand.chips), (hand.chips, hand.id));
         }
         let bets = ratio(hand.chips.into(), hand.small_bet.into());
@@ -107,46 +107,46 @@ impl Windows {
             window.bets += bets;
             window.squares += bets * bets;
             if window.chips > largest.as_ref().map_or(0, |largest| largest.chips)
-                && let Some(loss) = hand.at.and_then(|at| test(&self.0[index..], at))
+                && let Some(loss) = hand.at.and_then(|at| qualifying_loss(&self.0[index..], at))
             {
                 *largest = Some(Box::new(loss));
             }
         }
-        self.0.retain(|window| window.hands < HANDS);
+        self.0.retain(|window| window.hands < WINDOW_HANDS);
     }
 }
 
 /// Returns the loss in the first of `windows`, if it meets the rule.
-fn test(windows: &[Window], ended_at: Micros) -> Option<Loss> {
+fn qualifying_loss(windows: &[Window], ended_at: Micros) -> Option<Loss> {
     let &Window { at: began_at, hands, bought_in, chips, bets, squares, .. } = windows.first()?;
-    if bets + ROUNDING < MIN_BETS || 2 * chips < bought_in {
+    if bets + TOLERANCE < MIN_BETS || 2 * chips < bought_in {
         return None;
     }
     let steadiness = bets / squares.sqrt();
-    if steadiness + ROUNDING < MIN_STEADINESS {
+    if steadiness + TOLERANCE < MIN_STEADINESS {
         return None;
     }
-    let (receivers, share) = receivers(windows, chips)?;
+    let (receivers, share) = find_receivers(windows, chips)?;
     let mut examples: Vec<_> = windows.iter().flat_map(|window| &window.examples).collect();
     examples.sort_by_key(|example| Reverse(example.0));
-    let examples = examples.iter().take(EXAMPLES).map(|example| example.1).collect();
+    let examples = examples.iter().take(MAX_EXAMPLES).map(|example| example.1).collect();
     Some(Loss { began_at, ended_at, hands, bought_in, chips, bets, steadiness, share, examples, receivers })
 }
 
 /// Returns the fewest opponents who together received `MIN_SHARE` of a loss, and their share. Returns `None` if that
 /// takes more than `MAX_RECEIVERS` opponents.
-fn receivers(windows: &[Window], lost: i128) -> Option<(Vec<usize>, f64)> {
+fn find_receivers(windows: &[Window], lost: i128) -> Option<(Vec<usize>, f64)> {
     let mut paid = Vec::new();
     for window in windows {
         add_payments(&mut paid, &window.paid);
     }
     paid.sort_by_key(|(_, chips)| Reverse(*chips));
-    let (mut receivers, mut got) = (Vec::new(), 0);
+    let (mut receivers, mut received) = (Vec::new(), 0);
     for (opponent, chips) in paid.into_iter().take(MAX_RECEIVERS) {
         receivers.push(opponent);
-        got += i128::from(chips);
-        if ratio(got, lost) + ROUNDING >= MIN_SHARE {
-            return Some((receivers, ratio(got, lost)));
+        received += i128::from(chips);
+        if ratio(received, lost) + TOLERANCE >= MIN_SHARE {
+            return Some((receivers, ratio(received, lost)));
         }
     }
     None

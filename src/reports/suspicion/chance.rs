@@ -1,22 +1,22 @@
 //! Computes the probability of a count whose expected rate is itself uncertain.
 
 #[expect(clippy::cast_precision_loss, reason = "counts of hands and pairs are far below 2^52")]
-pub(super) fn real(count: usize) -> f64 {
+pub(super) fn to_float(count: usize) -> f64 {
     count as f64
 }
 
-pub(super) fn probability(odds: f64) -> f64 {
+pub(super) fn odds_to_probability(odds: f64) -> f64 {
     odds / (1.0 + odds)
 }
 
 /// Returns the probability of at least `hits` successes in trials with the given `odds`. The log odds of all trials
 /// share one normally distributed error with the given `variance`.
-pub(super) fn at_least(hits: usize, odds: &[f64], variance: f64) -> f64 {
+pub(super) fn tail_probability(hits: usize, odds: &[f64], variance: f64) -> f64 {
     const STEP: f64 = 0.2;
     let given = |deviations: f64| {
         let factor = (deviations * variance.sqrt()).exp();
         // Use the mean probability for all trials. That overestimates the variance, so it errs in the players' favour.
-        let mean = odds.iter().map(|odds| probability(odds * factor)).sum::<f64>() / real(odds.len());
+        let mean = odds.iter().map(|odds| odds_to_probability(odds * factor)).sum::<f64>() / to_float(odds.len());
         binomial_tail(hits, odds.len(), mean) * (-deviations * deviations / 2.0).exp()
     };
     (-25..=75).map(|step| given(f64::from(step) * STEP)).sum::<f64>() * STEP / std::f64::consts::TAU.sqrt()
@@ -25,20 +25,20 @@ pub(super) fn at_least(hits: usize, odds: &[f64], variance: f64) -> f64 {
 fn binomial_tail(hits: usize, trials: usize, chance: f64) -> f64 {
     let chance = chance.clamp(1e-12, 1.0 - 1e-12);
     // Compute the terms as logarithms, because the first ones can underflow a float.
-    let (mut term, mut sum) = (real(trials) * chance.ln(), 0.0);
+    let (mut term, mut sum) = (to_float(trials) * chance.ln(), 0.0);
     for count in (hits..=trials).rev() {
         sum += term.exp();
-        term += (real(count) / real(trials - count + 1) * (1.0 - chance) / chance).ln();
+        term += (to_float(count) / to_float(trials - count + 1) * (1.0 - chance) / chance).ln();
     }
     sum
 }
 
 #[cfg(test)]
 mod tests {
-    use super::at_least;
+    use super::tail_probability;
 
     #[test]
-    fn known_chances() {
+    fn tail_probability_matches_known_values() {
         for (hits, trials, odds, variance, expected) in [
             (0, 5, 1.0, 1.0, 1.0),
             (8, 10, 1.0, 0.0, 56.0 / 1024.0),
@@ -48,7 +48,7 @@ mod tests {
             // For a rare event, the probability is the odds times the mean of the lognormal distribution.
             (1, 1, 1e-8, 2.0, 1e-8 * std::f64::consts::E),
         ] {
-            let chance = at_least(hits, &vec![odds; trials], variance);
+            let chance = tail_probability(hits, &vec![odds; trials], variance);
             assert!((chance / expected - 1.0).abs() < 1e-4, "{hits} of {trials}: {chance}");
         }
     }

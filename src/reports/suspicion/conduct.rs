@@ -18,7 +18,7 @@ pub(super) const RAISE: u8 = 18;
 pub(super) const TIME_OUT: u8 = 19;
 
 /// Encodes the up cards and actions of a hand, up to the showdown.
-pub fn observe(hand: &Hand, events: &[Event]) -> Vec<u8> {
+pub fn encode_actions(hand: &Hand, events: &[Event]) -> Vec<u8> {
     let mut indexes = PerSeat::<u8>::default();
     for (index, (seat, _)) in (0..).zip(hand.players()) {
         indexes[seat] = index;
@@ -47,6 +47,6 @@ pub fn observe(hand: &Hand, events: &[Event]) -> Vec<u8> {
 }
 
 /// Decodes each byte into a player index, which is always below 8, and a code.
-pub(super) fn read(conduct: &[u8]) -> impl Iterator<Item = (usize, u8)> {
+pub(super) fn decode_actions(conduct: &[u8]) -> impl Iterator<Item = (usize, u8)> {
     conduct.iter().map(|byte| (usize::from(byte % (1 << PLAYER_BITS)), byte >> PLAYER_BITS))
 }

@@ -1,20 +1,20 @@
 //! Finds pairs of players who play differently against each other than against everyone else, using only public
 //! actions.
 //!
-//! `conduct` encodes the stored actions of a hand, and `duel` extracts the heads-up spot between the last two players.
-//! `sign` defines the signals that are counted in those spots, `model` predicts the counts, and `chance` computes how
-//! unlikely the actual counts are. `docs/audit/fraud.md` describes the method and its limits. After a change, update
-//! its table with `cargo bench -p razz-dealer-bench --bench cheaters`.
+//! `conduct` encodes the stored actions of a hand, and `heads_up` extracts the heads-up spot between the last two
+//! players. `signal` defines the signals that are counted in those spots, `model` predicts the counts, and `chance`
+//! computes how unlikely the actual counts are. `docs/audit/fraud.md` describes the method and its limits. After a
+//! change, update its table with `cargo bench -p razz-dealer-bench --bench cheaters`.
 
 mod chance;
 mod conduct;
 mod detector;
-mod duel;
+mod heads_up;
 mod model;
-mod sign;
+mod signal;
 
 use crate::ledger::HandId;
-pub use conduct::observe;
+pub use conduct::encode_actions;
 pub use detector::Detector;
 
 /// The detector's results for a period.

@@ -1,9 +1,9 @@
 //! A logistic regression that predicts how often honest players show a signal. The odds are the product of three
 //! factors, for the situation, the player and the opponent.
 
-use super::chance::{self, probability, real};
-use super::duel::{Duel, SITUATIONS};
-use super::sign::Sign;
+use super::chance::{self, odds_to_probability, to_float};
+use super::heads_up::{HeadsUpSpot, SITUATIONS};
+use super::signal::FraudSignal;
 
 /// The prior variance of the logarithm of a player's factor.
 const PLAYER_VARIANCE: f64 = 1.0;
@@ -14,8 +14,8 @@ const SITUATION_VARIANCE: f64 = 25.0;
 const PAIR_VARIANCE: f64 = 0.06;
 /// The maximum weight of one opponent, in heads-up spots, so that one partner cannot define what is normal for a
 /// player.
-const MOST_DUELS: f64 = 100.0;
-const ROUNDS: usize = 5;
+const MAX_OPPONENT_WEIGHT: f64 = 100.0;
+const NEWTON_ROUNDS: usize = 5;
 
 /// The indexes of a trial's three factors.
 const SITUATION: usize = 0;
@@ -32,24 +32,24 @@ struct Trial {
 }
 
 /// Returns the trials for one side of a pair, from all of the pair's heads-up spots.
-fn trials(sign: Sign, duels: &[Duel], side: usize) -> impl Iterator<Item = Trial> {
-    let weight = 1.0 / (1.0 + real(duels.len()) / MOST_DUELS);
-    duels.iter().filter_map(move |duel| {
-        let keys = [duel.situation(side).into(), duel.sides[side].player, duel.sides[1 - side].player];
-        Some(Trial { keys, hit: sign.shown(duel, side)?, weight })
+fn side_trials(signal: FraudSignal, spots: &[HeadsUpSpot], side: usize) -> impl Iterator<Item = Trial> {
+    let weight = 1.0 / (1.0 + to_float(spots.len()) / MAX_OPPONENT_WEIGHT);
+    spots.iter().filter_map(move |spot| {
+        let keys = [spot.situation(side).into(), spot.sides[side].player, spot.sides[1 - side].player];
+        Some(Trial { keys, hit: signal.is_present(spot, side)?, weight })
     })
 }
 
 /// The sums for one step of Newton's method on one factor.
 #[derive(Clone, Copy, Default)]
-struct Fit {
+struct NewtonSums {
     excess: f64,
     information: f64,
 }
 
-impl Fit {
+impl NewtonSums {
     fn add(&mut self, trial: Trial, odds: f64) {
-        let expected = probability(odds);
+        let expected = odds_to_probability(odds);
         self.excess += trial.weight * (f64::from(trial.hit) - expected);
         self.information += trial.weight * expected * (1.0 - expected);
     }
@@ -59,7 +59,7 @@ impl Fit {
     }
 
     /// Returns `factor` after one Newton step. The step is clamped, because a full step can overshoot.
-    fn improve(self, factor: f64, prior: f64) -> f64 {
+    fn newton_step(self, factor: f64, prior: f64) -> f64 {
         factor * ((self.excess - factor.ln() / prior) * self.variance(prior)).clamp(-1.0, 1.0).exp()
     }
 }
@@ -76,25 +76,25 @@ pub(super) struct Comparison {
 
 /// The model of one signal in one room.
 pub(super) struct Model<'a> {
-    sign: Sign,
+    signal: FraudSignal,
     factors: [Vec<f64>; 3],
     /// For each player, their heads-up spots grouped by opponent.
-    duels: Vec<Vec<&'a [Duel]>>,
+    spots: Vec<Vec<&'a [HeadsUpSpot]>>,
     /// For each player, their total number of heads-up spots.
     counts: Vec<usize>,
 }
 
 impl<'a> Model<'a> {
     /// Fits the model to the heads-up spots of all pairs.
-    pub fn fit(sign: Sign, pairs: &[&'a [Duel]], players: usize) -> Model<'a> {
+    pub fn fit(signal: FraudSignal, pairs: &[&'a [HeadsUpSpot]], players: usize) -> Model<'a> {
         let factors = [SITUATIONS, players, players].map(|count| vec![1.0; count]);
-        let mut model = Model { sign, factors, duels: vec![Vec::new(); players], counts: vec![0; players] };
+        let mut model = Model { signal, factors, spots: vec![Vec::new(); players], counts: vec![0; players] };
         let mut all = Vec::new();
-        for &duels in pairs {
-            for (side, player) in duels[0].pair().into_iter().enumerate() {
-                model.duels[player as usize].push(duels);
-                model.counts[player as usize] += duels.len();
-                all.extend(trials(sign, duels, side));
+        for &spots in pairs {
+            for (side, player) in spots[0].pair().into_iter().enumerate() {
+                model.spots[player as usize].push(spots);
+                model.counts[player as usize] += spots.len();
+                all.extend(side_trials(signal, spots, side));
             }
         }
         // Initialise each situation with its odds in the whole room, so that a factor of 1 means an average player.
@@ -103,14 +103,14 @@ impl<'a> Model<'a> {
             seen[trial.keys[SITUATION] as usize][usize::from(trial.hit)] += trial.weight;
         }
         model.factors[SITUATION] = seen.map(|[misses, hits]| hits / misses).to_vec();
-        for role in [PLAYER, OPPONENT, SITUATION].repeat(ROUNDS) {
-            let mut fits = vec![Fit::default(); model.factors[role].len()];
+        for role in [PLAYER, OPPONENT, SITUATION].repeat(NEWTON_ROUNDS) {
+            let mut fits = vec![NewtonSums::default(); model.factors[role].len()];
             for &trial in &all {
                 fits[trial.keys[role] as usize].add(trial, model.odds(trial));
             }
             let prior = if role == SITUATION { SITUATION_VARIANCE } else { PLAYER_VARIANCE };
             for (factor, fit) in model.factors[role].iter_mut().zip(fits) {
-                *factor = fit.improve(*factor, prior);
+                *factor = fit.newton_step(*factor, prior);
             }
         }
         model
@@ -122,13 +122,13 @@ impl<'a> Model<'a> {
 
     /// Compares one side of a pair with both players' play against others. Returns `None` if the pair is clearly
     /// ordinary.
-    pub fn compare(&self, duels: &[Duel], side: usize) -> Option<Comparison> {
-        let (pair, own) = (duels[0].pair(), || trials(self.sign, duels, side));
-        let mut fit = Fit::default();
+    pub fn compare(&self, spots: &[HeadsUpSpot], side: usize) -> Option<Comparison> {
+        let (pair, own) = (spots[0].pair(), || side_trials(self.signal, spots, side));
+        let mut fit = NewtonSums::default();
         own().for_each(|trial| fit.add(Trial { weight: 1.0, ..trial }, self.odds(trial)));
         // Skip clearly ordinary pairs, only to save time. A pair with a large share of a player's spots has pulled the
         // model towards itself, so it is skipped only if it has no excess hits.
-        let is_large = pair.iter().any(|&player| 10 * duels.len() > self.counts[player as usize]);
+        let is_large = pair.iter().any(|&player| 10 * spots.len() > self.counts[player as usize]);
         if fit.excess <= if is_large { 0.0 } else { 1.0 + 2.5 * fit.information.sqrt() } {
             return None;
         }
@@ -139,25 +139,25 @@ impl<'a> Model<'a> {
         Some(Comparison {
             hits,
             trials: odds.len(),
-            usual: odds.iter().copied().map(probability).sum::<f64>() / real(odds.len()),
-            chance: chance::at_least(hits, &odds, player_variance + opponent_variance + PAIR_VARIANCE),
+            usual: odds.iter().copied().map(odds_to_probability).sum::<f64>() / to_float(odds.len()),
+            chance: chance::tail_probability(hits, &odds, player_variance + opponent_variance + PAIR_VARIANCE),
         })
     }
 
     /// Refits a player's factor without this pair. Returns the ratio of the new factor to the old, and the variance of
     /// its logarithm.
     fn refit_without(&self, pair: [u32; 2], role: usize, player: u32) -> (f64, f64) {
-        let others = self.duels[player as usize].iter().filter(|duels| duels[0].pair() != pair);
-        let side = |duels: &[Duel]| usize::from((duels[0].sides[1].player == player) == (role == PLAYER));
-        let others: Vec<Trial> = others.flat_map(|duels| trials(self.sign, duels, side(duels))).collect();
+        let others = self.spots[player as usize].iter().filter(|spots| spots[0].pair() != pair);
+        let side = |spots: &[HeadsUpSpot]| usize::from((spots[0].sides[1].player == player) == (role == PLAYER));
+        let others: Vec<Trial> = others.flat_map(|spots| side_trials(self.signal, spots, side(spots))).collect();
         let old = self.factors[role][player as usize];
-        let (mut ratio, mut fit) = (1.0, Fit::default());
-        for _ in 0..ROUNDS {
-            fit = Fit::default();
+        let (mut ratio, mut fit) = (1.0, NewtonSums::default());
+        for _ in 0..NEWTON_ROUNDS {
+            fit = NewtonSums::default();
             for &trial in &others {
                 fit.add(trial, self.odds(trial) * ratio);
             }
-            ratio = fit.improve(old * ratio, PLAYER_VARIANCE) / old;
+            ratio = fit.newton_step(old * ratio, PLAYER_VARIANCE) / old;
         }
         (ratio, fit.variance(PLAYER_VARIANCE))
     }

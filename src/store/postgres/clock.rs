@@ -8,30 +8,31 @@ use crate::record::Micros;
 use crate::world::Stopwatch;
 
 /// Two clocks are assumed to drift apart by less than the elapsed time divided by this number.
-const DRIFT: u32 = 1_000;
+const DRIFT_DIVISOR: u32 = 1_000;
 
 /// An estimate of the database's time, based on the last accepted reading.
 #[derive(Debug, Default)]
-pub(super) struct Clock(Mutex<Option<Reading>>);
+pub(super) struct Clock(Mutex<Option<ClockReading>>);
 
 #[derive(Clone, Copy, Debug)]
-struct Reading {
+struct ClockReading {
     at: Micros,
     /// Measures the time since this reading.
     since: Stopwatch,
     /// The maximum error of this reading.
-    error: Duration,
+    max_error: Duration,
 }
 
 impl Clock {
-    /// Sets the clock from a time that the database returned. `question` was started when the query was sent, and the
+    /// Sets the clock from a time that the database returned. `round_trip` was started when the query was sent, and the
     /// time is assumed to be from halfway through the round trip. A reading that is less precise than the current
     /// estimate is ignored.
-    pub fn set(&self, answer: Micros, question: Stopwatch) {
-        let error = question.elapsed() / 2;
-        let new = Reading { at: Micros(answer.0 + micros(error)), since: Stopwatch::start(), error };
+    pub fn set(&self, database_time: Micros, round_trip: Stopwatch) {
+        let max_error = round_trip.elapsed() / 2;
+        let new =
+            ClockReading { at: Micros(database_time.0 + to_micros(max_error)), since: Stopwatch::start(), max_error };
         let mut last = self.0.lock();
-        if last.is_none_or(|last| error <= last.error + last.since.elapsed() / DRIFT) {
+        if last.is_none_or(|last| max_error <= last.max_error + last.since.elapsed() / DRIFT_DIVISOR) {
             *last = Some(new);
         }
     }
@@ -39,10 +40,10 @@ impl Clock {
     /// Returns the database's current time, or `None` if the clock has not been set yet.
     pub fn now(&self) -> Option<Micros> {
         let last = *self.0.lock();
-        last.map(|last| Micros(last.at.0 + micros(last.since.elapsed())))
+        last.map(|last| Micros(last.at.0 + to_micros(last.since.elapsed())))
     }
 }
 
-fn micros(duration: Duration) -> i64 {
+fn to_micros(duration: Duration) -> i64 {
     i64::try_from(duration.as_micros()).unwrap_or(i64::MAX)
 }

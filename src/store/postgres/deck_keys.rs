@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use sqlx::types::Uuid;
 
 use super::PostgresStore;
-use super::link::pool::Rows;
+use super::link::pool::TypedQuery;
 use super::link::waits;
 use super::read::hand_lists::check_months;
 use super::values::{from_i32, uuid};
@@ -17,21 +17,21 @@ use crate::store::{DeckKeys, SealedDeck, StoreError, StoredDeck};
 /// The hand's ID, table and number, the key ID, the sealed deck, and whether the hand is open.
 type DeckRow = (Uuid, Uuid, i32, Vec<u8>, Vec<u8>, bool);
 
-fn decks(after: Option<HandId>, limit: u32) -> Rows<DeckRow> {
+fn decks(after: Option<HandId>, limit: u32) -> TypedQuery<DeckRow> {
     let sql = "SELECT hands.hand, table_id, number, key_id, sealed, \
                    coalesce(hand_open AND tables.hand = hands.hand, false) \
                FROM hands LEFT JOIN tables ON id = table_id WHERE hands.hand > $1 ORDER BY hands.hand LIMIT $2";
     sqlx::query_as(sql).bind(after.map_or(Uuid::nil(), |hand| uuid(hand.0))).bind(i64::from(limit))
 }
 
-fn stored((hand, table, number, key_id, sealed, in_use): DeckRow) -> Result<StoredDeck, StoreError> {
+fn decode_deck((hand, table, number, key_id, sealed, in_use): DeckRow) -> Result<StoredDeck, StoreError> {
     let (hand, table) = (HandId(hand.into_bytes()), TableId(table.into_bytes()));
     Ok(StoredDeck { hand, table, number: from_i32(number)?, in_use, deck: SealedDeck { key_id, sealed } })
 }
 
 /// Builds the statement that replaces a sealed deck unless the new key is retired, and records that the old key was
 /// used.
-fn reseal(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Rows<(i64,)> {
+fn reseal_query(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> TypedQuery<(i64,)> {
     let sql = "WITH known AS (INSERT INTO deck_keys (key_id, retired) VALUES ($3, false) ON CONFLICT DO NOTHING) \
                UPDATE hands SET key_id = $4, sealed = $5 WHERE hand = $1 AND sealed = $2 \
                    AND NOT EXISTS (SELECT FROM deck_keys WHERE deck_keys.key_id = $4 AND retired) \
@@ -52,11 +52,11 @@ impl DeckKeys for PostgresStore {
         if page.is_empty() {
             check_months(&self.pool, ALL_HANDS).await?;
         }
-        page.into_iter().map(stored).collect()
+        page.into_iter().map(decode_deck).collect()
     }
 
     async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError> {
-        if !self.pool.write(reseal(hand, old, new)).await?.is_empty() {
+        if !self.pool.write(reseal_query(hand, old, new)).await?.is_empty() {
             return Ok(());
         }
         let is_retired = self.old_keys().await?.get(&new.key_id) == Some(&true);
@@ -66,7 +66,7 @@ impl DeckKeys for PostgresStore {
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError> {
         let sql = "SELECT key_id, count(*) FROM tables JOIN hands ON hands.hand = tables.hand \
                    WHERE hand_open AND NOT closed GROUP BY key_id ORDER BY key_id";
-        let rows: Vec<(Vec<u8>, i64)> = self.office.lists.read(|| sqlx::query_as(sql)).await?;
+        let rows: Vec<(Vec<u8>, i64)> = self.shares.lists.read(|| sqlx::query_as(sql)).await?;
         Ok(rows.into_iter().map(|(key, count)| (key, count.unsigned_abs())).collect())
     }
 
@@ -79,33 +79,33 @@ impl DeckKeys for PostgresStore {
     async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError> {
         // Decks in a missing partition might still need the key.
         check_months(&self.pool, ALL_HANDS).await?;
-        if self.is_needed(key_id).await? {
+        if self.is_key_needed(key_id).await? {
             // An earlier attempt may have been interrupted after marking the key as retired, so clear the mark.
-            return self.allow(key_id).await;
+            return self.cancel_retirement(key_id).await;
         }
-        let forbid = "UPDATE deck_keys SET retired = true WHERE key_id = $1 RETURNING 1::bigint";
-        if self.pool.write(sqlx::query_as::<_, (i64,)>(forbid).bind(key_id.to_vec())).await?.is_empty() {
+        let retire_sql = "UPDATE deck_keys SET retired = true WHERE key_id = $1 RETURNING 1::bigint";
+        if self.pool.write(sqlx::query_as::<_, (i64,)>(retire_sql).bind(key_id.to_vec())).await?.is_empty() {
             return Err(StoreError::KeyUnknown);
         }
-        waits::for_writers_of(&self.pool, "hands").await?;
-        if self.is_needed(key_id).await? { self.allow(key_id).await } else { Ok(()) }
+        waits::wait_for_writers(&self.pool, "hands").await?;
+        if self.is_key_needed(key_id).await? { self.cancel_retirement(key_id).await } else { Ok(()) }
     }
 }
 
 impl PostgresStore {
     /// Clears the `retired` mark of a key that decks still need, and returns `KeyNeeded`.
-    async fn allow(&self, key_id: &[u8]) -> Result<(), StoreError> {
-        let allow = "UPDATE deck_keys SET retired = false WHERE key_id = $1 RETURNING 1::bigint";
-        self.pool.write(sqlx::query_as::<_, (i64,)>(allow).bind(key_id.to_vec())).await?;
+    async fn cancel_retirement(&self, key_id: &[u8]) -> Result<(), StoreError> {
+        let sql = "UPDATE deck_keys SET retired = false WHERE key_id = $1 RETURNING 1::bigint";
+        self.pool.write(sqlx::query_as::<_, (i64,)>(sql).bind(key_id.to_vec())).await?;
         Err(StoreError::KeyNeeded)
     }
 
     /// Returns whether any deck is sealed with the key. This may scan all hands, so it runs as a slow read, without the
     /// usual statement timeout.
-    async fn is_needed(&self, key_id: &[u8]) -> Result<bool, StoreError> {
+    async fn is_key_needed(&self, key_id: &[u8]) -> Result<bool, StoreError> {
         let sql = "SELECT EXISTS (SELECT FROM hands WHERE key_id = $1)";
-        let search = self.office.lists.read_slowly::<(bool,)>(sqlx::query_as(sql).bind(key_id.to_vec()));
+        let search = self.shares.lists.read_slowly::<(bool,)>(sqlx::query_as(sql).bind(key_id.to_vec()));
         let notice = "still searching all hands for this key: check pg_stat_activity for a lock wait";
-        Ok(waits::with_notice(notice, search).await? == [(true,)])
+        Ok(waits::warn_if_slow(notice, search).await? == [(true,)])
     }
 }

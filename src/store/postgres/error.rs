@@ -5,26 +5,27 @@ use sqlx::postgres::{PgDatabaseError, PgSeverity};
 use crate::store::StoreError;
 
 /// Advice for errors that suggest a connection pooler which the dealer is not configured for.
-const POOLER: &str = "if a pooler such as pgbouncer shares connections between transactions, use --database-pooler";
+const POOLER_ADVICE: &str =
+    "if a pooler such as pgbouncer shares connections between transactions, use --database-pooler";
 
 /// Advice for when the database role lacks a privilege.
-const ROLES: &str = "for `migrate`, `keys rewrap`, `keys retire` and `tlog start --repair`, the role must own the \
-                     schema. For all else, it must be a member of razz_dealer. After a restore without rights, run \
+const ROLE_ADVICE: &str = "for `migrate`, `keys rewrap`, `keys retire` and `tlog start --repair`, the role must own \
+                     the schema. For all else, it must be a member of razz_dealer. After a restore without rights, run \
                      `migrate` as the role that made the restore. A read-only login for `reconcile` needs \
                      `GRANT SELECT ON ALL TABLES IN SCHEMA public` again after each `migrate`";
 
 /// Advice for a certificate that libpq accepts but rustls rejects.
-const CERTIFICATE: &str = "The server needs an X.509 version 3 certificate that has its host name in subjectAltName \
-    and is not marked as a CA. Create one with `openssl req -new -key server.key -subj /CN=HOST -addext \
+const CERTIFICATE_ADVICE: &str = "The server needs an X.509 version 3 certificate that has its host name in \
+    subjectAltName and is not marked as a CA. Create one with `openssl req -new -key server.key -subj /CN=HOST -addext \
     subjectAltName=DNS:HOST | openssl x509 -req -copy_extensions copy -days 365 -CA ca.crt -CAkey ca.key -out \
     server.crt`";
 
 /// Substrings of rustls errors, each with the advice to append to the error.
 const TLS_ADVICE: [(&str, &str); 7] = [
     ("UnsupportedSignatureAlgorithm", crate::trust::SIGNATURE_ADVICE),
-    ("UnsupportedCertVersion", CERTIFICATE),
-    ("CaUsedAsEndEntity", CERTIFICATE),
-    ("not valid for name", CERTIFICATE),
+    ("UnsupportedCertVersion", CERTIFICATE_ADVICE),
+    ("CaUsedAsEndEntity", CERTIFICATE_ADVICE),
+    ("not valid for name", CERTIFICATE_ADVICE),
     ("UnknownIssuer", "Set sslrootcert to the certificate of the CA that signed the server's certificate"),
     ("BadSignature", "Set sslrootcert to the certificate of the CA that signed the server's certificate"),
     ("HandshakeFailure", "The server must offer TLS 1.2 or newer, with an RSA, P-256, P-384 or Ed25519 key"),
@@ -34,13 +35,13 @@ const TLS_ADVICE: [(&str, &str); 7] = [
 #[derive(Clone, Debug)]
 pub(in crate::store) enum Failure {
     /// The server rejected the data, for example because of a constraint. Nothing was written.
-    Refused(StoreError),
+    Rejected(StoreError),
     /// Another session won a race, or a deadlock occurred. Nothing was written, and the statement can be retried.
     Raced,
     /// Another session holds a lock that the statement needs. Nothing was written.
     Locked,
     /// The statement is known not to have taken effect.
-    NotDone(StoreError),
+    NotExecuted(StoreError),
     /// The connection was lost or stopped responding, so the outcome is unknown.
     Lost(String),
 }
@@ -48,7 +49,7 @@ pub(in crate::store) enum Failure {
 impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Failure::Refused(error) | Failure::NotDone(error) => error.fmt(f),
+            Failure::Rejected(error) | Failure::NotExecuted(error) => error.fmt(f),
             Failure::Raced => f.write_str("the statement conflicted with another session"),
             Failure::Locked => f.write_str("another session holds a lock"),
             Failure::Lost(why) => f.write_str(why),
@@ -59,9 +60,9 @@ impl std::fmt::Display for Failure {
 impl From<sqlx::Error> for Failure {
     fn from(error: sqlx::Error) -> Failure {
         match &error {
-            sqlx::Error::Database(database) => from_server(database.downcast_ref()),
+            sqlx::Error::Database(database) => classify_server_error(database.downcast_ref()),
             sqlx::Error::ColumnDecode { .. } | sqlx::Error::Decode(_) => {
-                Failure::NotDone(StoreError::Corrupt(error.to_string()))
+                Failure::NotExecuted(StoreError::Corrupt(error.to_string()))
             }
             _ => Failure::Lost(error.to_string()),
         }
@@ -70,17 +71,17 @@ impl From<sqlx::Error> for Failure {
 
 impl Failure {
     /// Converts the failure of a read. A read changes nothing, so a lost connection is just `Unreachable`.
-    pub fn of_read(self) -> StoreError {
+    pub fn into_read_error(self) -> StoreError {
         match self {
-            Failure::Refused(error) | Failure::NotDone(error) => error,
+            Failure::Rejected(error) | Failure::NotExecuted(error) => error,
             Failure::Raced | Failure::Locked | Failure::Lost(_) => StoreError::Unreachable(self.to_string()),
         }
     }
 
     /// Converts the failure of a commit. A lost connection is logged and becomes `OutcomeUnknown`.
-    pub fn of_commit(self) -> StoreError {
+    pub fn into_commit_error(self) -> StoreError {
         match self {
-            Failure::Refused(error) | Failure::NotDone(error) => error,
+            Failure::Rejected(error) | Failure::NotExecuted(error) => error,
             Failure::Raced => StoreError::Conflict,
             // A held lock is not an outage, because other commands can still proceed.
             Failure::Locked => StoreError::Busy,
@@ -95,11 +96,11 @@ impl Failure {
     }
 }
 
-fn from_server(database: &PgDatabaseError) -> Failure {
+fn classify_server_error(database: &PgDatabaseError) -> Failure {
     // 25P03: the server ended a transaction that was idle for too long. 53300: the server has too many connections,
     // which a pooler reports on the first statement.
     if ["25P03", "53300"].contains(&database.code()) {
-        return Failure::NotDone(StoreError::Unreachable(database.message().to_owned()));
+        return Failure::NotExecuted(StoreError::Unreachable(database.message().to_owned()));
     }
     // The outcome is unknown: the server may have committed before it shut down, or before a pooler gave up on it.
     if matches!(database.severity(), PgSeverity::Fatal | PgSeverity::Panic) || database.code().starts_with("08") {
@@ -107,35 +108,35 @@ fn from_server(database: &PgDatabaseError) -> Failure {
     }
     let message = || database.message().to_owned();
     match (database.code(), database.constraint().unwrap_or_default()) {
-        ("23514", "balance_too_low") => Failure::Refused(StoreError::BalanceTooLow),
-        ("23514", "chip_limit") => Failure::Refused(StoreError::ChipLimit),
-        ("42501", _) if database.message().contains("razz_cashier") => Failure::Refused(StoreError::NotCashier),
+        ("23514", "balance_too_low") => Failure::Rejected(StoreError::BalanceTooLow),
+        ("23514", "chip_limit") => Failure::Rejected(StoreError::ChipLimit),
+        ("42501", _) if database.message().contains("razz_cashier") => Failure::Rejected(StoreError::NotCashier),
         ("23505", "table_requests" | "wallet_requests" | "staff_requests") => {
-            Failure::Refused(StoreError::DuplicateRequest)
+            Failure::Rejected(StoreError::DuplicateRequest)
         }
         // Two sessions inserted the same row, or deadlocked.
         ("23505" | "40001" | "40P01", _) => Failure::Raced,
         ("55P03", _) => Failure::Locked,
         // This month's partition does not exist yet. `maintain` creates it.
         ("23514", "") if database.message().starts_with("no partition") => {
-            Failure::Refused(StoreError::Unreachable(format!("{}; it will be created soon", message())))
+            Failure::Rejected(StoreError::Unreachable(format!("{}; it will be created soon", message())))
         }
         // A constraint violation, a value out of range or too large, or a damaged page. Only this row is affected.
         (code, _) if ["23", "RZ", "22", "54", "XX00"].iter().any(|class| code.starts_with(class)) => {
-            Failure::Refused(StoreError::Corrupt(message()))
+            Failure::Rejected(StoreError::Corrupt(message()))
         }
-        (code, _) => Failure::NotDone(from_code(code, database.message())),
+        (code, _) => Failure::NotExecuted(error_for_sqlstate(code, database.message())),
     }
 }
 
 /// Converts a server error that is not caused by a particular row. It is either transient or needs an operator.
-fn from_code(code: &str, message: &str) -> StoreError {
+fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
     match code {
         "57014" => StoreError::Unreachable(format!("{message} (--database-timeout-ms)")),
         // Signs of a pooler: a clash with another client's prepared statements, or an unsupported startup parameter.
-        "42P05" | "26000" => StoreError::Unusable(format!("{message}: {POOLER}")),
-        "08P01" if message.contains("startup parameter") => StoreError::Unusable(format!("{message}: {POOLER}")),
-        "42501" => StoreError::Unusable(format!("{message}: {ROLES}")),
+        "42P05" | "26000" => StoreError::Unusable(format!("{message}: {POOLER_ADVICE}")),
+        "08P01" if message.contains("startup parameter") => StoreError::Unusable(format!("{message}: {POOLER_ADVICE}")),
+        "42501" => StoreError::Unusable(format!("{message}: {ROLE_ADVICE}")),
         // The role, password, database, schema or table is wrong or missing, or the server is read-only.
         "3D000" | "3F000" | "25006" => StoreError::Unusable(message.to_owned()),
         _ if code.starts_with("28") || code.starts_with("42") => StoreError::Unusable(message.to_owned()),
@@ -144,17 +145,17 @@ fn from_code(code: &str, message: &str) -> StoreError {
 }
 
 /// Converts the error of a failed connection attempt, when no statement was in progress.
-pub(super) fn no_connection(error: &sqlx::Error) -> StoreError {
+pub(super) fn connect_error(error: &sqlx::Error) -> StoreError {
     match error {
         sqlx::Error::Database(database) => {
             let database: &PgDatabaseError = database.downcast_ref();
-            from_code(database.code(), database.message())
+            error_for_sqlstate(database.code(), database.message())
         }
         sqlx::Error::Tls(_) | sqlx::Error::Configuration(_) => StoreError::Unusable(error.to_string()),
         // TLS errors, such as a rejected certificate, are reported as `InvalidData`.
         sqlx::Error::Io(io) if io.kind() == std::io::ErrorKind::InvalidData => {
             let why = io.to_string();
-            let advice = TLS_ADVICE.iter().find(|(words, _)| why.contains(words));
+            let advice = TLS_ADVICE.iter().find(|(pattern, _)| why.contains(pattern));
             StoreError::Unusable(advice.map_or_else(|| why.clone(), |(_, advice)| format!("{why}. {advice}")))
         }
         _ => StoreError::Unreachable(error.to_string()),

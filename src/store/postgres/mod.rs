@@ -34,7 +34,7 @@ use tokio::task::AbortHandle;
 
 pub(crate) use migrate::old_dealers::wait_for_old_dealers;
 pub use migrate::{Migrated, migrate};
-pub(crate) use migrate::{Upgraded, upgrade};
+pub(crate) use migrate::{UpgradeOutcome, upgrade};
 pub use settings::PostgresSettings;
 
 use crate::ledger::HandId;
@@ -44,15 +44,20 @@ use crate::world::Stopwatch;
 use clock::Clock;
 use error::Failure;
 use link::endpoint::Endpoint;
-use link::office::Office;
-use link::pool::{Decoded, Pool, Rows};
+use link::pool::{DecodeRow, Pool, TypedQuery};
 use link::servers::Servers;
+use link::shares::PoolShares;
 use notify::Notifier;
 use write::Writers;
 
 /// Returns a warning for each setting in the URLs or the environment that is ignored.
 pub(crate) fn url_warnings(settings: &PostgresSettings) -> BTreeSet<String> {
-    settings.urls.iter().filter_map(|url| Endpoint::new(settings, url).ok()).flat_map(|one| one.warnings).collect()
+    settings
+        .urls
+        .iter()
+        .filter_map(|url| Endpoint::new(settings, url).ok())
+        .flat_map(|endpoint| endpoint.warnings)
+        .collect()
 }
 
 /// Validates the URLs and the files that they refer to, without connecting.
@@ -64,7 +69,7 @@ pub(crate) fn check_urls(settings: &PostgresSettings) -> Result<(), StoreError> 
 pub struct PostgresStore {
     /// The whole connection pool, which gameplay uses directly.
     pool: Arc<Pool>,
-    office: Office,
+    shares: PoolShares,
     writers: Writers,
     clock: Clock,
     notifier: Arc<Notifier>,
@@ -89,13 +94,14 @@ impl PostgresStore {
         servers.find_primary().await?;
         let (pool, writers) = (Arc::new(Pool::new(Arc::clone(&servers))), Writers::start(&servers));
         let (clock, notifier) = (Clock::default(), Arc::default());
-        let mut store = PostgresStore { office: Office::new(&pool), pool, writers, clock, notifier, tasks: Vec::new() };
+        let mut store =
+            PostgresStore { shares: PoolShares::new(&pool), pool, writers, clock, notifier, tasks: Vec::new() };
         let monitor = |index| tokio::spawn(Arc::clone(&servers).monitor(index)).abort_handle();
         let monitored = if servers.settings.needs_primary { servers.settings.urls.len() } else { 1 };
         store.tasks.extend((0..monitored).map(monitor));
-        store.pool.start().await.map_err(Failure::of_read)?;
+        store.pool.start().await.map_err(Failure::into_read_error)?;
         migrate::check_schema(&store.pool).await?;
-        store.read_clock().await?;
+        store.sync_clock().await?;
         // A pooler does not forward notifications, so only listen on a direct connection.
         if !servers.settings.pooler {
             store.tasks.push(tokio::spawn(Arc::clone(&store.notifier).run(servers)).abort_handle());
@@ -111,18 +117,18 @@ impl PostgresStore {
     }
 
     /// Lets lists and audits use all connections. Meant for subcommands that do not serve games.
-    pub(crate) fn without_game(mut self) -> PostgresStore {
-        self.office.lists = self.pool.share(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
+    pub(crate) fn without_list_limit(mut self) -> PostgresStore {
+        self.shares.lists = self.pool.share(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
         self
     }
 
     /// Runs a read in the monthly partition of `hand`. Loading a table needs its latest hand, however old that is. If
     /// an old partition is locked for maintenance, the read fails at once instead of holding a connection that gameplay
     /// needs.
-    async fn read_month<T: Decoded>(
+    async fn read_in_partition<T: DecodeRow>(
         &self,
         hand: Option<HandId>,
-        query: impl Fn() -> Rows<T> + Send + Sync,
+        query: impl Fn() -> TypedQuery<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
         if hand.zip(self.clock.now()).is_some_and(|(hand, now)| hand.is_old(now)) {
             self.pool.read_unless_locked(query).await
@@ -132,11 +138,11 @@ impl PostgresStore {
     }
 
     /// Synchronises the store's clock with the database's time.
-    async fn read_clock(&self) -> Result<(), StoreError> {
-        let question = Stopwatch::start();
+    async fn sync_clock(&self) -> Result<(), StoreError> {
+        let round_trip = Stopwatch::start();
         let sql = "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
         if let Some((now,)) = self.pool.read(|| sqlx::query_as::<_, (i64,)>(sql)).await?.pop() {
-            self.clock.set(Micros(now), question);
+            self.clock.set(Micros(now), round_trip);
         }
         Ok(())
     }

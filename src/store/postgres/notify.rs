@@ -29,19 +29,19 @@ const WATCHING: &str = "watching";
 const HELLO: &str = "hello";
 
 /// How long to collect changed tables before sending them in one notification.
-const COLLECT: Duration = Duration::from_millis(3);
+const BATCH_DELAY: Duration = Duration::from_millis(3);
 
 /// How often a dealer announces that it has watchers. Other dealers stop sending table changes after three such
 /// intervals without an announcement.
-const REMIND: Duration = Duration::from_secs(5);
+const WATCHING_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How long the connection may be idle before it is checked. Without the check, a silently dropped connection would
 /// never be replaced.
-const IDLE: Duration = Duration::from_secs(3);
+const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The listener's session settings. The server ends the session if the idle checks stop, because a listener that no
 /// longer reads keeps all notifications in the queue. Notifications need not wait for a standby.
-const SETTINGS: &str = "SET idle_session_timeout = '30s'; SET synchronous_commit = off";
+const LISTENER_SETTINGS: &str = "SET idle_session_timeout = '30s'; SET synchronous_commit = off";
 
 /// How long to wait before reconnecting.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
@@ -62,13 +62,13 @@ pub(super) struct Notifier {
 struct Outgoing {
     tables: BTreeSet<TableId>,
     /// The time since another dealer last announced that it has watchers.
-    heard: Option<Stopwatch>,
+    watching_received: Option<Stopwatch>,
     /// The time since this dealer last announced that it has watchers.
-    reminded: Option<Stopwatch>,
-    remind: bool,
-    greet: bool,
+    watching_sent: Option<Stopwatch>,
+    send_watching: bool,
+    send_hello: bool,
     /// The time since this dealer last received its own `WATCHING` message, which proves that its listener works.
-    echoed: Option<Stopwatch>,
+    watching_echoed: Option<Stopwatch>,
 }
 
 fn is_recent(since: Option<Stopwatch>, limit: Duration) -> bool {
@@ -79,19 +79,19 @@ impl Notifier {
     /// Queues a notification that the table has changed, if any other dealer has watchers.
     pub fn announce(&self, table: TableId) {
         let mut outgoing = self.outgoing.lock();
-        if is_recent(outgoing.heard, 3 * REMIND) {
+        if is_recent(outgoing.watching_received, 3 * WATCHING_INTERVAL) {
             outgoing.tables.insert(table);
             drop(outgoing);
             self.to_send.notify_one();
         }
     }
 
-    /// Announces to the other dealers that this dealer has watchers, at most once per `REMIND`.
-    pub fn remind(&self) {
+    /// Announces to the other dealers that this dealer has watchers, at most once per `WATCHING_INTERVAL`.
+    pub fn announce_watchers(&self) {
         let mut outgoing = self.outgoing.lock();
-        if !is_recent(outgoing.reminded, REMIND) {
-            outgoing.reminded = Some(Stopwatch::start());
-            outgoing.remind = true;
+        if !is_recent(outgoing.watching_sent, WATCHING_INTERVAL) {
+            outgoing.watching_sent = Some(Stopwatch::start());
+            outgoing.send_watching = true;
             drop(outgoing);
             self.to_send.notify_one();
         }
@@ -99,11 +99,11 @@ impl Notifier {
 
     /// Returns whether other dealers know that this dealer has watchers, and their notifications are being received.
     pub fn is_working(&self) -> bool {
-        is_recent(self.outgoing.lock().echoed, REMIND + RETRY_INTERVAL)
+        is_recent(self.outgoing.lock().watching_echoed, WATCHING_INTERVAL + RETRY_INTERVAL)
     }
 
     /// Waits until other dealers announce changed tables, and returns their IDs.
-    pub async fn announced(&self) -> Vec<TableId> {
+    pub async fn wait_for_announced(&self) -> Vec<TableId> {
         loop {
             let arrived = std::mem::take(&mut *self.incoming.lock());
             if !arrived.is_empty() {
@@ -117,20 +117,20 @@ impl Notifier {
     fn take_messages(&self) -> Vec<String> {
         let mut outgoing = self.outgoing.lock();
         let tables: Vec<TableId> = std::mem::take(&mut outgoing.tables).into_iter().collect();
-        let remind = std::mem::take(&mut outgoing.remind).then(|| WATCHING.to_owned());
-        let greet = std::mem::take(&mut outgoing.greet).then(|| HELLO.to_owned());
+        let watching = std::mem::take(&mut outgoing.send_watching).then(|| WATCHING.to_owned());
+        let hello = std::mem::take(&mut outgoing.send_hello).then(|| HELLO.to_owned());
         let ids = |tables: &[TableId]| tables.iter().map(|table| hex::encode(table.0)).collect();
-        greet.into_iter().chain(remind).chain(tables.chunks(TABLES_PER_MESSAGE).map(ids)).collect()
+        hello.into_iter().chain(watching).chain(tables.chunks(TABLES_PER_MESSAGE).map(ids)).collect()
     }
 
     fn receive(&self, message: &str, is_own: bool) {
         match message {
-            WATCHING if is_own => self.outgoing.lock().echoed = Some(Stopwatch::start()),
+            WATCHING if is_own => self.outgoing.lock().watching_echoed = Some(Stopwatch::start()),
             _ if is_own => {}
-            WATCHING => self.outgoing.lock().heard = Some(Stopwatch::start()),
+            WATCHING => self.outgoing.lock().watching_received = Some(Stopwatch::start()),
             HELLO => {
                 let mut outgoing = self.outgoing.lock();
-                outgoing.remind |= is_recent(outgoing.reminded, 2 * REMIND);
+                outgoing.send_watching |= is_recent(outgoing.watching_sent, 2 * WATCHING_INTERVAL);
                 drop(outgoing);
                 self.to_send.notify_one();
             }
@@ -149,28 +149,28 @@ impl Notifier {
         loop {
             let server = servers.primary().await;
             tokio::select! {
-                Err(error) = self.run_on(&servers, server) => tracing::debug!(%error, "notification listener failed"),
+                Err(error) = self.run_once(&servers, server) => tracing::debug!(%error, "notification listener failed"),
                 () = servers.until_out_of_use(server) => {}
             }
-            self.outgoing.lock().echoed = None;
+            self.outgoing.lock().watching_echoed = None;
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
     }
 
-    async fn run_on(&self, servers: &Servers, server: Primary) -> Result<(), Failure> {
+    async fn run_once(&self, servers: &Servers, server: Primary) -> Result<(), Failure> {
         let limit = servers.settings.statement_timeout;
         let opened = tokio::time::timeout(limit, servers.endpoint(server).open(Workload::Reads, connect)).await;
-        let opened = opened.map_err(|_| servers.no_connection_in_time("the database does not accept connections"))?;
-        let mut listener = opened.map_err(Failure::NotDone)?;
+        let opened = opened.map_err(|_| servers.connect_timeout_error("the database does not accept connections"))?;
+        let mut listener = opened.map_err(Failure::NotExecuted)?;
         let own_pid = servers.with_timeout(server, limit, listen(&mut listener)).await?;
-        self.outgoing.lock().greet = true;
+        self.outgoing.lock().send_hello = true;
         loop {
             for message in self.take_messages() {
                 servers.with_timeout(server, limit, send(&mut listener, Some(&message))).await?;
             }
             let due = async {
-                let is_idle = tokio::time::timeout(IDLE, self.to_send.notified()).await.is_err();
-                tokio::time::sleep(COLLECT).await;
+                let is_idle = tokio::time::timeout(IDLE_CHECK_INTERVAL, self.to_send.notified()).await.is_err();
+                tokio::time::sleep(BATCH_DELAY).await;
                 is_idle
             };
             tokio::select! {
@@ -201,7 +201,7 @@ async fn connect(options: PgConnectOptions) -> Result<PgListener, sqlx::Error> {
 
 /// Starts listening. Returns the backend's process ID, which distinguishes this dealer's notifications from others.
 async fn listen(listener: &mut PgListener) -> Result<u32, sqlx::Error> {
-    let sql = format!("LISTEN {CHANNEL}; {SETTINGS}; SELECT pg_backend_pid()");
+    let sql = format!("LISTEN {CHANNEL}; {LISTENER_SETTINGS}; SELECT pg_backend_pid()");
     let rows = sqlx::raw_sql(AssertSqlSafe(sql)).fetch_all(listener).await?;
     Ok(rows.first().ok_or(sqlx::Error::RowNotFound)?.try_get::<i32, _>(0)?.unsigned_abs())
 }

@@ -37,7 +37,7 @@ impl PostgresSettings {
     }
 
     /// Returns the total number of sessions of the pool and the writers.
-    pub(super) fn sessions(&self) -> usize {
+    pub(super) fn max_sessions(&self) -> usize {
         self.connections.max(1) as usize + self.writers.max(1) as usize + 2
     }
 

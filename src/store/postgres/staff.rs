@@ -8,9 +8,9 @@ use super::write::suspension::LOCK_PLAYER;
 use super::{PostgresStore, values};
 use crate::engine::PlayerId;
 use crate::store::StoreError;
-use crate::store::staff::{self, Pending, StaffQuery, StaffRecord, StaffRequest, StaffStore};
+use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
 
-const TIME: &str = "(extract(epoch FROM stored_at) * 1000000)::bigint";
+const STORED_AT_MICROS: &str = "(extract(epoch FROM stored_at) * 1000000)::bigint";
 
 impl PostgresStore {
     /// Runs the `first` statements and adds a staff record, in one transaction. A duplicate request rolls everything
@@ -23,33 +23,35 @@ impl PostgresStore {
         // This lock keeps other sessions from taking a record number or changing a case until the commit.
         first.push(query("SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))"));
         let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request.clone();
-        let insert = query_as(staff::insert(TIME)).bind(kind.name()).bind(subject).bind(reason);
+        let insert = query_as(staff::insert_sql(STORED_AT_MICROS)).bind(kind.name()).bind(subject).bind(reason);
         let mut rows = self.pool.write_after(first, insert.bind(caller).bind(id).bind(hash).bind(case_id)).await?;
-        staff::record_of(rows.pop().ok_or(StoreError::Conflict)?)
+        staff::decode_record(rows.pop().ok_or(StoreError::Conflict)?)
     }
 }
 
 #[async_trait]
 impl StaffStore for PostgresStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
-        let first = if request.kind.suspends() { &[LOCK_PLAYER, staff::ADD_PENDING][..] } else { &[] };
+        let first = if request.kind.is_suspension() { &[LOCK_PLAYER, staff::ADD_PENDING][..] } else { &[] };
         let first = first.iter().map(|sql| query(*sql).bind(request.subject.clone())).collect();
         self.add_staff_record_after(first, request).await
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
         let select = || {
-            let (sql, number, subject, id) = query.select(TIME, staff::CASE_COLUMNS);
+            let (sql, number, subject, id) = query.select_sql(STORED_AT_MICROS, staff::CASE_COLUMNS);
             query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
         };
         // Force index order. Without statistics, as after a restore, the planner would sort all rows for each page.
-        self.pool.read_in_order(select).await?.into_iter().map(staff::record_of).collect()
+        self.pool.read_in_order(select).await?.into_iter().map(staff::decode_record).collect()
     }
 
-    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<Pending>, StoreError> {
-        let select = || query_as::<_, (String, String)>(staff::PENDING).bind(player.map(ToString::to_string));
+    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<PendingSuspension>, StoreError> {
+        let select = || query_as::<_, (String, String)>(staff::SELECT_PENDING).bind(player.map(ToString::to_string));
         let rows = self.pool.read(select).await?;
-        rows.into_iter().map(|(id, player)| Ok(Pending { id, player: values::player(&player)? })).collect()
+        rows.into_iter()
+            .map(|(id, player)| Ok(PendingSuspension { id, player: values::decode_player(&player)? }))
+            .collect()
     }
 
     async fn remove_pending(&self, id: &str) -> Result<(), StoreError> {

@@ -8,15 +8,15 @@ use tokio::task::AbortHandle;
 
 use super::PostgresStore;
 use super::error::Failure;
-use super::link::servers::confirm;
-use super::migrate::{check_version, oldest_dealer};
+use super::link::servers::confirm_commits;
+use super::migrate::{check_version, oldest_dealer_query};
 use super::read::{audit, hand_lists, lists, state};
-use super::values::{sealed, tip, uuid};
+use super::values::{decode_record, decode_tip, uuid};
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{Micros, Sealed, Tip};
-use crate::store::batch::check;
-use crate::store::hand_lists::by_hand;
+use crate::store::batch::validate_commit;
+use crate::store::hand_lists::group_by_hand;
 use crate::store::hand_search;
 use crate::store::months::Months;
 use crate::store::{
@@ -40,37 +40,51 @@ impl Store for PostgresStore {
     }
 
     async fn table(&self, table: TableId) -> Result<Option<StoredTable>, StoreError> {
-        self.pool.read(|| state::table(table)).await?.pop().map(state::TableRow::stored).transpose()
+        self.pool.read(|| state::table_query(table)).await?.pop().map(state::TableRow::decode).transpose()
     }
 
     async fn position(&self, table: TableId, latest: Option<HandId>) -> Result<Option<Position>, StoreError> {
-        self.read_month(latest, || state::position(table, latest)).await?.pop().map(state::position_of).transpose()
+        self.read_in_partition(latest, || state::position_query(table, latest))
+            .await?
+            .pop()
+            .map(state::decode_position)
+            .transpose()
     }
 
     async fn hand(&self, hand: HandId) -> Result<StoredHand, StoreError> {
-        let rows = self.read_month(Some(hand), || state::hand(hand)).await?;
-        let idle = rows.last().map_or(Duration::ZERO, |(.., age)| state::duration(*age));
-        let records = rows.into_iter().map(|(seq, hash, bytes, _)| sealed((seq, hash, bytes)));
+        let rows = self.read_in_partition(Some(hand), || state::hand_query(hand)).await?;
+        let idle = rows.last().map_or(Duration::ZERO, |(.., age)| state::decode_age(*age));
+        let records = rows.into_iter().map(|(seq, hash, bytes, _)| decode_record((seq, hash, bytes)));
         Ok(StoredHand { records: records.collect::<Result<_, _>>()?, idle })
     }
 
     async fn hand_id(&self, table: TableId, number: u64) -> Result<Option<HandId>, StoreError> {
-        Ok(self.pool.read(|| state::hand_id(table, number)).await?.pop().map(|(hand,)| HandId(hand.into_bytes())))
+        Ok(self.pool.read(|| state::hand_id_query(table, number)).await?.pop().map(|(hand,)| HandId(hand.into_bytes())))
     }
 
     async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError> {
-        let row = self.pool.read(|| state::wallet(player)).await?.pop();
+        let row = self.pool.read(|| state::wallet_query(player)).await?.pop();
         let (epoch, seq, hash, balance) = row.unwrap_or_default();
-        let tip = seq.zip(hash).map_or(Ok(Tip::default()), |(seq, hash)| tip(seq, hash))?;
+        let tip = seq.zip(hash).map_or(Ok(Tip::default()), |(seq, hash)| decode_tip(seq, hash))?;
         Ok((Epoch(epoch), StoredWallet { player: player.clone(), tip, balance: balance.unwrap_or(0) }))
     }
 
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
-        self.pool.read(|| state::table_request(table, &key.actor, &key.id)).await?.pop().map(sealed).transpose()
+        self.pool
+            .read(|| state::table_request_query(table, &key.actor, &key.id))
+            .await?
+            .pop()
+            .map(decode_record)
+            .transpose()
     }
 
     async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
-        self.pool.read(|| state::wallet_request(player, &key.actor, &key.id)).await?.pop().map(sealed).transpose()
+        self.pool
+            .read(|| state::wallet_request_query(player, &key.actor, &key.id))
+            .await?
+            .pop()
+            .map(decode_record)
+            .transpose()
     }
 
     async fn transfers(
@@ -79,8 +93,8 @@ impl Store for PostgresStore {
         after: Option<Seq>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        let rows = self.office.lists.read(|| lists::transfers(query, after, limit)).await?;
-        rows.into_iter().map(lists::TransferRow::stored).collect()
+        let rows = self.shares.lists.read(|| lists::transfers_query(query, after, limit)).await?;
+        rows.into_iter().map(lists::TransferRow::decode).collect()
     }
 
     async fn lobby(
@@ -89,56 +103,72 @@ impl Store for PostgresStore {
         before: Option<(Micros, TableId)>,
         limit: u32,
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError> {
-        let query = || lists::lobby(filter, before, limit);
+        let query = || lists::lobby_query(filter, before, limit);
         // A player sits at few tables, so those are looked up by ID and then sorted. Other filters use index order.
         let rows =
             if filter.player.is_some() { self.pool.read(query).await? } else { self.pool.read_in_order(query).await? };
-        Ok(rows.into_iter().map(lists::LobbyRow::row).collect())
+        Ok(rows.into_iter().map(lists::LobbyRow::into_keyed_row).collect())
     }
 
     async fn tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<Row<TableId, StoredTable>>, StoreError> {
-        Ok(self.pool.read(|| state::tables(after, limit)).await?.into_iter().map(state::TableRow::row).collect())
+        Ok(self
+            .pool
+            .read(|| state::tables_query(after, limit))
+            .await?
+            .into_iter()
+            .map(state::TableRow::into_keyed_row)
+            .collect())
     }
 
     async fn open_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError> {
-        self.pool.read(|| state::open_hands(after, limit)).await?.into_iter().map(state::open_hand).collect()
+        self.pool
+            .read(|| state::open_hands_query(after, limit))
+            .await?
+            .into_iter()
+            .map(state::decode_open_hand)
+            .collect()
     }
 
     async fn overdue_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError> {
-        self.pool.read(|| state::overdue_hands(after, limit)).await?.into_iter().map(state::open_hand).collect()
+        self.pool
+            .read(|| state::overdue_hands_query(after, limit))
+            .await?
+            .into_iter()
+            .map(state::decode_open_hand)
+            .collect()
     }
 
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError> {
-        let rows = self.pool.read(|| state::idle_tables(after, limit)).await?;
+        let rows = self.pool.read(|| state::idle_tables_query(after, limit)).await?;
         Ok(rows.into_iter().map(|(id,)| TableId(id.into_bytes())).collect())
     }
 
     async fn in_play(&self) -> Result<InPlay, StoreError> {
-        let (hands, chips) = self.pool.read(state::in_play).await?.pop().unwrap_or_default();
+        let (hands, chips) = self.pool.read(state::in_play_query).await?.pop().unwrap_or_default();
         Ok(InPlay { hands: hands.unsigned_abs(), chips: chips.unsigned_abs() })
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {
-        let row = self.read_month(Some(hand), || state::deck(hand)).await?.pop();
+        let row = self.read_in_partition(Some(hand), || state::deck_query(hand)).await?.pop();
         Ok(row.map(|(key_id, sealed)| SealedDeck { key_id, sealed }))
     }
 
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError> {
-        check(&commit)?;
+        validate_commit(&commit)?;
         self.writers.commit(&self.pool, epoch, commit).await
     }
 
     async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {
-        let mut borrowed = self.pool.borrow_checked().await.map_err(Failure::of_read)?;
+        let mut borrowed = self.pool.borrow_checked().await.map_err(Failure::into_read_error)?;
         let (session, limit) = (&mut borrowed.session, self.pool.servers.settings.statement_timeout);
-        let confirmed = self.pool.servers.with_timeout(session.server, limit, confirm(&mut session.conn)).await;
+        let confirmed = self.pool.servers.with_timeout(session.server, limit, confirm_commits(&mut session.conn)).await;
         self.pool.give_back(borrowed, &confirmed);
         match confirmed {
             Ok(start) if Epoch(start) == epoch => Ok(()),
             Ok(_) => Err(StoreError::Conflict),
             // The server rejected the commit, for example because its disk is full or it is read-only.
-            Err(Failure::NotDone(error)) => Err(error),
-            Err(failure) => Err(Failure::Lost(failure.to_string()).of_commit()),
+            Err(Failure::NotExecuted(error)) => Err(error),
+            Err(failure) => Err(Failure::Lost(failure.to_string()).into_commit_error()),
         }
     }
 
@@ -147,7 +177,7 @@ impl Store for PostgresStore {
     }
 
     async fn announced(&self) -> Vec<TableId> {
-        self.notifier.announced().await
+        self.notifier.wait_for_announced().await
     }
 
     fn gets_announcements(&self) -> bool {
@@ -155,17 +185,17 @@ impl Store for PostgresStore {
     }
 
     async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
-        self.notifier.remind();
-        let moved = self.pool.read(|| state::moved(seen)).await?;
+        self.notifier.announce_watchers();
+        let moved = self.pool.read(|| state::changed_tables_query(seen)).await?;
         Ok(moved.into_iter().map(|(table,)| TableId(table.into_bytes())).collect())
     }
 
     async fn oldest_dealer(&self) -> Result<i64, StoreError> {
-        Ok(self.pool.read(oldest_dealer).await?.pop().map_or(1, |(oldest,)| oldest))
+        Ok(self.pool.read(oldest_dealer_query).await?.pop().map_or(1, |(oldest,)| oldest))
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts { catch_up: Some(self), months: Some(self), ..Parts::all(self) }
+        Parts { catch_up: Some(self), months: Some(self), ..Parts::common(self) }
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
@@ -177,7 +207,7 @@ impl Store for PostgresStore {
     }
 
     async fn maintain(&self) -> Result<(), StoreError> {
-        self.read_clock().await?;
+        self.sync_clock().await?;
         check_version(&self.pool).await?;
         // The function returns `void`, so select a constant to have a row to decode.
         let sql = "SELECT 1::bigint FROM razz_make_months($1)";
@@ -194,7 +224,7 @@ impl Store for PostgresStore {
 #[async_trait]
 impl CatchUp for PostgresStore {
     async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
-        state::progress_of(self.read_month(Some(hand), || state::progress(table, hand, seen)).await?)
+        state::decode_progress(self.read_in_partition(Some(hand), || state::progress_query(table, hand, seen)).await?)
     }
 }
 
@@ -207,7 +237,7 @@ impl Writable for PostgresStore {
 
 #[async_trait]
 impl Months for PostgresStore {
-    async fn check(&self, ids: (HandId, HandId)) -> Result<(), StoreError> {
+    async fn check_range(&self, ids: (HandId, HandId)) -> Result<(), StoreError> {
         hand_lists::check_months(&self.pool, ids).await
     }
 }
@@ -215,30 +245,30 @@ impl Months for PostgresStore {
 #[async_trait]
 impl AuditReads for PostgresStore {
     async fn table_records(&self, table: TableId, after: Seq, limit: u32) -> Result<Vec<StoredRecord>, StoreError> {
-        let rows = self.pool.read(|| audit::table_records(table, after, limit)).await?;
-        rows.into_iter().map(audit::table_record).collect()
+        let rows = self.pool.read(|| audit::table_records_query(table, after, limit)).await?;
+        rows.into_iter().map(audit::decode_table_record).collect()
     }
 
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError> {
-        let hands = self.office.lists.read(|| audit::hands_of(table, after, limit)).await?;
+        let hands = self.shares.lists.read(|| audit::table_hands_query(table, after, limit)).await?;
         let ids: Vec<Uuid> = hands.iter().map(|(hand, _)| *hand).collect();
         if ids.is_empty() {
             return Ok(Vec::new());
         }
-        audit::audited(&hands, self.office.lists.read(|| audit::contents(&ids)).await?)
+        audit::decode_audited(&hands, self.shares.lists.read(|| audit::hand_contents_query(&ids)).await?)
     }
 
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError> {
-        let rows = self.office.lists.read(|| audit::wallets(after, limit)).await?;
-        Ok(rows.into_iter().map(audit::wallet_row).collect())
+        let rows = self.shares.lists.read(|| audit::wallets_query(after, limit)).await?;
+        Ok(rows.into_iter().map(audit::decode_wallet_row).collect())
     }
 
     async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError> {
         let mut strays = Vec::new();
-        for (what, missing, sql) in audit::STRAYS {
+        for (what, missing, sql) in audit::HAND_ORPHAN_CHECKS {
             let (mut after, mut found) = (Uuid::nil(), 0);
             loop {
-                let page = self.office.lists.read(|| audit::strays(sql, after)).await?;
+                let page = self.shares.lists.read(|| audit::orphans_query(sql, after)).await?;
                 let Some((last, _)) = page.last() else { break };
                 after = *last;
                 for (hand, _) in page.iter().filter(|(_, belongs)| !belongs) {
@@ -250,9 +280,9 @@ impl AuditReads for PostgresStore {
                 }
             }
         }
-        for (what, missing, sql) in audit::STRAY_RECORDS {
+        for (what, missing, sql) in audit::RECORD_ORPHAN_CHECKS {
             let names: Vec<(String,)> =
-                self.office.lists.read_slowly(sqlx::query_as(sql).bind(i64::from(limit))).await?;
+                self.shares.lists.read_slowly(sqlx::query_as(sql).bind(i64::from(limit))).await?;
             strays.extend(names.into_iter().map(|(name,)| Stray { what: format!("{what} {name}"), missing }));
         }
         Ok(strays)
@@ -260,32 +290,37 @@ impl AuditReads for PostgresStore {
 
     async fn total(&self) -> Result<Total, StoreError> {
         // This is a slow read because it scans all deposits and withdrawals.
-        self.office.lists.read_slowly(audit::total()).await?.pop().map_or(Ok(Total::default()), audit::total_of)
+        self.shares
+            .lists
+            .read_slowly(audit::default_total_query())
+            .await?
+            .pop()
+            .map_or(Ok(Total::default()), audit::decode_total)
     }
 }
 
 #[async_trait]
 impl HandLists for PostgresStore {
     async fn hands(&self, query: &HandQuery, after: Option<HandId>, limit: u32) -> Result<Vec<HandId>, StoreError> {
-        hand_lists::search(&self.office.lists, self.now(), query, after, limit).await
+        hand_lists::search(&self.shares.lists, self.now(), query, after, limit).await
     }
 
     async fn last_end(&self) -> Result<u64, StoreError> {
-        hand_lists::last_end(&self.office.lists).await
+        hand_lists::last_end(&self.shares.lists).await
     }
 
     async fn ends(&self, query: &HandQuery, after: u64, until: u64, limit: u32) -> Result<Vec<HandEnd>, StoreError> {
-        hand_lists::check_months(&self.office.lists, query.ids(None)).await?;
-        hand_search::ended(&self.office.lists, query, [after, until], limit).await
+        hand_lists::check_months(&self.shares.lists, query.ids(None)).await?;
+        hand_search::find_ended_hands(&self.shares.lists, query, [after, until], limit).await
     }
 
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
-        let rows = self.office.lists.read(|| audit::records_of_hands(&ids)).await?;
+        let rows = self.shares.lists.read(|| audit::hand_records_query(&ids)).await?;
         let record = |(hand, seq, hash, bytes): audit::HandRecordRow| {
-            Ok((HandId(hand.into_bytes()), sealed((seq, hash, bytes))?))
+            Ok((HandId(hand.into_bytes()), decode_record((seq, hash, bytes))?))
         };
         let records = rows.into_iter().map(record).collect::<Result<Vec<_>, StoreError>>()?;
-        Ok(by_hand(records.into_iter()))
+        Ok(group_by_hand(records.into_iter()))
     }
 }

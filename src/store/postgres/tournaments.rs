@@ -9,40 +9,45 @@ use super::PostgresStore;
 use crate::engine::{Micros, TournamentClock, TournamentKey};
 use crate::store::StoreError;
 use crate::store::staff::{StaffRecord, StaffRequest};
-use crate::store::tournaments::{BEAT, ClockChange, ClockStore, MARK_COPIED, SWAP, StoredClock, clocks_of, select};
+use crate::store::tournaments::{
+    ClockChange, ClockStore, MARK_COPIED, RECORD_HEARTBEAT, SWAP_CLOCK, StoredClock, decode_clocks, select_clocks_sql,
+};
 
-const NOW: &str = "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
+const NOW_MICROS: &str = "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
 
 #[async_trait]
 impl ClockStore for PostgresStore {
     async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError> {
         let select = || match key {
-            Some(key) => query_as(select(true, NOW)).bind(key.currency.to_string()).bind(key.start.0),
-            None => query_as(select(false, NOW)),
+            Some(key) => query_as(select_clocks_sql(true, NOW_MICROS)).bind(key.currency.to_string()).bind(key.start.0),
+            None => query_as(select_clocks_sql(false, NOW_MICROS)),
         };
-        clocks_of(self.pool.read(select).await?, key.is_some())
+        decode_clocks(self.pool.read(select).await?, key.is_some())
     }
 
     async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError> {
-        let swap = query_as::<_, (i64,)>(SWAP).bind(change.key.currency.to_string());
-        let swap = change.numbers().into_iter().fold(swap, QueryAs::bind);
+        let swap = query_as::<_, (i64,)>(SWAP_CLOCK).bind(change.key.currency.to_string());
+        let swap = change.swap_parameters().into_iter().fold(swap, QueryAs::bind);
         Ok(!self.pool.write(swap).await?.is_empty())
     }
 
-    async fn change_clock_for(
+    async fn change_clock_with_record(
         &self,
         change: ClockChange<'_>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
-        let swap = change.numbers().into_iter().fold(query(SWAP).bind(change.key.currency.to_string()), Query::bind);
+        let swap = change
+            .swap_parameters()
+            .into_iter()
+            .fold(query(SWAP_CLOCK).bind(change.key.currency.to_string()), Query::bind);
         self.add_staff_record_after(vec![swap], request).await
     }
 
-    async fn beat_clocks(&self, now: Micros) -> Result<(), StoreError> {
-        let beat = query_as::<_, ()>(BEAT).bind(now.0).bind(TournamentClock::MAX_GAP);
+    async fn record_heartbeats(&self, now: Micros) -> Result<(), StoreError> {
+        let heartbeat = query_as::<_, ()>(RECORD_HEARTBEAT).bind(now.0).bind(TournamentClock::MAX_GAP);
         // Serialise heartbeats, because two dealers could otherwise lock the rows in different orders and deadlock.
-        let in_turn = query("SELECT pg_advisory_xact_lock(hashtext('razz_tournament_clocks'))");
-        self.pool.write_after(vec![in_turn], beat).await.map(drop)
+        let lock = query("SELECT pg_advisory_xact_lock(hashtext('razz_tournament_clocks'))");
+        self.pool.write_after(vec![lock], heartbeat).await.map(drop)
     }
 
     async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {

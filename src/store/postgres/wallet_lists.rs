@@ -4,21 +4,25 @@ use async_trait::async_trait;
 use sqlx::AssertSqlSafe;
 
 use super::PostgresStore;
-use super::link::pool::Rows;
-use super::read::lists::{TransferRow, time};
-use super::values::{tip, to_i32, wallet_key};
+use super::link::pool::TypedQuery;
+use super::read::lists::{TransferRow, clamp_time};
+use super::values::{decode_tip, decode_wallet_key, to_i32};
 use crate::engine::PlayerId;
 use crate::store::{
     OwnerTransfers, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
 };
 
 /// An SQL condition that matches all wallets of player `$1`.
-const OF_OWNER: &str = "(player = $1 OR strpos(player, ' ') > 0 AND split_part(player, ' ', 1) = $1)";
+const OWNER_CONDITION: &str = "(player = $1 OR strpos(player, ' ') > 0 AND split_part(player, ' ', 1) = $1)";
 
-fn wallets(filter: &WalletFilter, after: Option<&PlayerId>, limit: u32) -> Rows<(String, i32, Vec<u8>, i64)> {
+fn wallets_query(
+    filter: &WalletFilter,
+    after: Option<&PlayerId>,
+    limit: u32,
+) -> TypedQuery<(String, i32, Vec<u8>, i64)> {
     let (condition, value) = match filter {
         WalletFilter::Key(key) => ("player = $1", key.as_str()),
-        WalletFilter::Owner(owner) => (OF_OWNER, owner.as_str()),
+        WalletFilter::Owner(owner) => (OWNER_CONDITION, owner.as_str()),
         WalletFilter::Currency(currency) if currency.is_default() => ("strpos(player, ' ') = 0", ""),
         WalletFilter::Currency(currency) => {
             ("strpos(player, ' ') > 0 AND split_part(player, ' ', 2) = ANY (ARRAY[$1])", currency.as_str())
@@ -39,16 +43,20 @@ fn wallets(filter: &WalletFilter, after: Option<&PlayerId>, limit: u32) -> Rows<
 }
 
 /// Builds a query that reads a page of transfers from each of the owner's wallets and merges the pages.
-fn transfers(query: &OwnerTransfers, after: Option<&TransferCursor>, limit: u32) -> Rows<TransferRow> {
+fn owner_transfers_query(
+    query: &OwnerTransfers,
+    after: Option<&TransferCursor>,
+    limit: u32,
+) -> TypedQuery<TransferRow> {
     let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
-    let moment = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
+    let timestamp = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
     // Prefer the time stored in the cursor's row, because a page token cannot represent every damaged timestamp.
-    let stored = format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OF_OWNER}");
-    let (from, until, cursor) = (moment(2), moment(3), format!("coalesce(({stored}), {})", moment(4)));
+    let stored = format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OWNER_CONDITION}");
+    let (from, until, cursor) = (timestamp(2), timestamp(3), format!("coalesce(({stored}), {})", timestamp(4)));
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
     let sql = format!(
         "SELECT page.*, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint AS at \
-         FROM (SELECT player AS key FROM wallets WHERE {OF_OWNER}) AS owned CROSS JOIN LATERAL ( \
+         FROM (SELECT player AS key FROM wallets WHERE {OWNER_CONDITION}) AS owned CROSS JOIN LATERAL ( \
              SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat \
              FROM wallet_records \
              WHERE player = key AND ($2 IS NULL OR stored_at >= {from}) AND ($3 IS NULL OR stored_at < {until}) \
@@ -59,9 +67,9 @@ fn transfers(query: &OwnerTransfers, after: Option<&TransferCursor>, limit: u32)
     );
     sqlx::query_as(AssertSqlSafe(sql))
         .bind(query.owner.to_string())
-        .bind(query.from.map(time))
-        .bind(query.until.map(time))
-        .bind(after.map(|after| time(after.stored_at)))
+        .bind(query.from.map(clamp_time))
+        .bind(query.until.map(clamp_time))
+        .bind(after.map(|after| clamp_time(after.stored_at)))
         .bind(after.map(|after| after.wallet.as_str().to_owned()))
         .bind(after.map(|after| to_i32(after.seq.0)))
         .bind(i64::from(limit))
@@ -75,9 +83,9 @@ impl WalletLists for PostgresStore {
         after: Option<&PlayerId>,
         limit: u32,
     ) -> Result<Vec<StoredWallet>, StoreError> {
-        let rows = self.office.lists.read_in_order(|| wallets(filter, after, limit)).await?;
+        let rows = self.shares.lists.read_in_order(|| wallets_query(filter, after, limit)).await?;
         let wallet = |(key, seq, hash, balance): (String, _, _, _)| {
-            Ok(StoredWallet { player: wallet_key(&key)?, tip: tip(seq, hash)?, balance })
+            Ok(StoredWallet { player: decode_wallet_key(&key)?, tip: decode_tip(seq, hash)?, balance })
         };
         rows.into_iter().map(wallet).collect()
     }
@@ -88,6 +96,12 @@ impl WalletLists for PostgresStore {
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        self.office.lists.read(|| transfers(query, after, limit)).await?.into_iter().map(TransferRow::stored).collect()
+        self.shares
+            .lists
+            .read(|| owner_transfers_query(query, after, limit))
+            .await?
+            .into_iter()
+            .map(TransferRow::decode)
+            .collect()
     }
 }

@@ -1,7 +1,7 @@
 //! Captures the warnings that the server sends during a commit. sqlx only logs them, and does not return them.
 //!
 //! One warning matters: if a commit is cancelled while it waits for the standby, the server warns but reports success.
-//! That commit is lost if the standby then takes over. The test `a_commit_that_no_standby_has_is_not_acknowledged`
+//! That commit is lost if the standby then takes over. The test `unreplicated_commit_is_not_acknowledged`
 //! fails if a new version of sqlx logs the warning differently.
 
 use std::cell::RefCell;
@@ -17,16 +17,17 @@ use tracing::subscriber::Interest;
 use tracing::{Dispatch, Event, Level, Metadata, Subscriber, dispatcher};
 
 /// The log target under which sqlx reports the server's notices and warnings.
-const TARGET: &str = "sqlx::postgres::notice";
+const NOTICE_TARGET: &str = "sqlx::postgres::notice";
 
 /// Two dispatchers, of which the second is never used but must exist. If a process has only one, `tracing` asks only
 /// the thread's default whether a callsite is enabled, and caches the result. A single warning outside [`with_warning`]
 /// would then hide all later ones.
-static CATCHERS: LazyLock<[Dispatch; 2]> = LazyLock::new(|| [Dispatch::new(Catcher), Dispatch::new(Catcher)]);
+static DISPATCHERS: LazyLock<[Dispatch; 2]> =
+    LazyLock::new(|| [Dispatch::new(WarningCapture), Dispatch::new(WarningCapture)]);
 
 thread_local! {
     /// The warning that was captured during the current poll.
-    static CAUGHT: RefCell<Option<String>> = const { RefCell::new(None) };
+    static LAST_WARNING: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
 /// Runs `work` and returns its result with the server's last warning, if any. Other log lines from sqlx are discarded
@@ -35,25 +36,25 @@ pub(super) async fn with_warning<T>(
     work: impl Future<Output = Result<T, sqlx::Error>>,
 ) -> Result<(T, Option<String>), sqlx::Error> {
     let (mut work, mut warning) = (pin!(work), None);
-    let done = poll_fn(|context| {
-        let polled = dispatcher::with_default(&CATCHERS[0], || work.as_mut().poll(context));
-        warning = CAUGHT.take().or(warning.take());
+    let output = poll_fn(|context| {
+        let polled = dispatcher::with_default(&DISPATCHERS[0], || work.as_mut().poll(context));
+        warning = LAST_WARNING.take().or(warning.take());
         polled
     });
-    let done = done.await?;
-    Ok((done, warning))
+    let output = output.await?;
+    Ok((output, warning))
 }
 
 /// A `tracing` subscriber that captures the server warnings that sqlx logs.
-struct Catcher;
+struct WarningCapture;
 
-impl Subscriber for Catcher {
-    fn register_callsite(&self, line: &'static Metadata<'static>) -> Interest {
-        if self.enabled(line) { Interest::always() } else { Interest::never() }
+impl Subscriber for WarningCapture {
+    fn register_callsite(&self, metadata: &'static Metadata<'static>) -> Interest {
+        if self.enabled(metadata) { Interest::always() } else { Interest::never() }
     }
 
-    fn enabled(&self, line: &Metadata<'_>) -> bool {
-        line.target() == TARGET && *line.level() <= Level::WARN
+    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
+        metadata.target() == NOTICE_TARGET && *metadata.level() <= Level::WARN
     }
 
     fn max_level_hint(&self) -> Option<LevelFilter> {
@@ -61,7 +62,7 @@ impl Subscriber for Catcher {
     }
 
     fn event(&self, event: &Event<'_>) {
-        event.record(&mut Message);
+        event.record(&mut MessageVisitor);
     }
 
     fn new_span(&self, _: &Attributes<'_>) -> Id {
@@ -77,13 +78,13 @@ impl Subscriber for Catcher {
     fn exit(&self, _: &Id) {}
 }
 
-/// A field visitor that saves a log line's message in `CAUGHT`.
-struct Message;
+/// A field visitor that saves a log line's message in `LAST_WARNING`.
+struct MessageVisitor;
 
-impl Visit for Message {
+impl Visit for MessageVisitor {
     fn record_debug(&mut self, field: &Field, value: &dyn Debug) {
         if field.name() == "message" {
-            CAUGHT.set(Some(format!("{value:?}")));
+            LAST_WARNING.set(Some(format!("{value:?}")));
         }
     }
 }
@@ -93,8 +94,8 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_warning_outside_a_commit_does_not_hide_later_ones() {
-        let warn = || tracing::warn!(target: TARGET, "not replicated");
+    async fn warning_outside_commit_does_not_hide_later_warnings() {
+        let warn = || tracing::warn!(target: NOTICE_TARGET, "not replicated");
         assert_eq!(with_warning(async { Ok(()) }).await.expect("done").1, None);
         warn();
         let warned = with_warning(async {

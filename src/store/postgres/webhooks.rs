@@ -7,77 +7,81 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, query_as};
 
 use super::PostgresStore;
-use super::link::pool::Rows;
+use super::link::pool::TypedQuery;
 use crate::evidence::Head;
 use crate::store::StoreError;
-use crate::store::log::bigint;
-use crate::store::webhooks::{Correction, Holder, StoredWebhook, WebhookStore, webhook_of};
+use crate::store::log::to_bigint;
+use crate::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore, decode_webhook};
 
 /// Builds a query with the webhook's name bound to `$1` and the lease holder's ID bound to `$2`.
-fn query_of<T: for<'r> FromRow<'r, PgRow>>(holder: &Holder, sql: &'static str) -> Rows<T> {
+fn holder_query<T: for<'r> FromRow<'r, PgRow>>(holder: &LeaseHolder, sql: &'static str) -> TypedQuery<T> {
     query_as(sql).bind(holder.webhook.clone()).bind(holder.id.to_vec())
 }
 
 #[async_trait]
 impl WebhookStore for PostgresStore {
-    async fn webhook(&self, holder: &Holder) -> Result<Option<StoredWebhook>, StoreError> {
+    async fn webhook(&self, holder: &LeaseHolder) -> Result<Option<StoredWebhook>, StoreError> {
         let sql = "SELECT size, root, post_end, failures, \
                        CASE WHEN holder = $2 THEN 0 \
                            ELSE date_part('epoch', not_before) - date_part('epoch', now()) END, \
                        date_part('epoch', now()) - date_part('epoch', behind_since), holder IS NOT NULL \
                    FROM webhooks WHERE name = $1";
-        self.office.webhooks.read(|| query_of(holder, sql)).await?.pop().map(webhook_of).transpose()
+        self.shares.webhooks.read(|| holder_query(holder, sql)).await?.pop().map(decode_webhook).transpose()
     }
 
     async fn register(&self, name: &str, cursor: Head) -> Result<(), StoreError> {
         let sql = "INSERT INTO webhooks (name, size, root) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
-        let query: Rows<()> = query_as(sql).bind(name.to_owned());
-        self.office.webhooks.write(query.bind(bigint(cursor.size)).bind(cursor.root.0.to_vec())).await.map(drop)
+        let query: TypedQuery<()> = query_as(sql).bind(name.to_owned());
+        self.shares.webhooks.write(query.bind(to_bigint(cursor.size)).bind(cursor.root.0.to_vec())).await.map(drop)
     }
 
-    async fn claim(&self, holder: &Holder, from: Head, end: u64, lease: Duration) -> Result<bool, StoreError> {
+    async fn claim(&self, holder: &LeaseHolder, from: Head, end: u64, lease: Duration) -> Result<bool, StoreError> {
         let sql = "UPDATE webhooks SET holder = $2, post_end = $4, not_before = now() + make_interval(secs => $5), \
                        behind_since = coalesce(behind_since, now()) \
                    WHERE name = $1 AND root = $3 AND coalesce(post_end, $4) = $4 \
                        AND (holder = $2 OR not_before <= now()) \
                    RETURNING size";
-        let query = query_of::<(i64,)>(holder, sql).bind(from.root.0.to_vec()).bind(bigint(end));
-        Ok(!self.office.webhooks.write(query.bind(lease.as_secs_f64())).await?.is_empty())
+        let query = holder_query::<(i64,)>(holder, sql).bind(from.root.0.to_vec()).bind(to_bigint(end));
+        Ok(!self.shares.webhooks.write(query.bind(lease.as_secs_f64())).await?.is_empty())
     }
 
-    async fn acknowledge(&self, holder: &Holder, to: Head, is_caught_up: bool) -> Result<(), StoreError> {
+    async fn acknowledge(&self, holder: &LeaseHolder, to: Head, is_caught_up: bool) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET size = $3, root = $4, post_end = NULL, failures = 0, \
                        behind_since = CASE WHEN NOT $5 THEN behind_since END \
                    WHERE name = $1 AND holder = $2 AND post_end = $3";
-        let query = query_of::<()>(holder, sql).bind(bigint(to.size)).bind(to.root.0.to_vec());
-        self.office.webhooks.write(query.bind(is_caught_up)).await.map(drop)
+        let query = holder_query::<()>(holder, sql).bind(to_bigint(to.size)).bind(to.root.0.to_vec());
+        self.shares.webhooks.write(query.bind(is_caught_up)).await.map(drop)
     }
 
-    async fn back_off(&self, holder: &Holder, pause: Duration) -> Result<(), StoreError> {
+    async fn back_off(&self, holder: &LeaseHolder, pause: Duration) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks \
                    SET holder = NULL, failures = failures + 1, not_before = now() + make_interval(secs => $3) \
                    WHERE name = $1 AND holder = $2";
-        self.office.webhooks.write(query_of::<()>(holder, sql).bind(pause.as_secs_f64())).await.map(drop)
+        self.shares.webhooks.write(holder_query::<()>(holder, sql).bind(pause.as_secs_f64())).await.map(drop)
     }
 
-    async fn release(&self, holder: &Holder) -> Result<(), StoreError> {
+    async fn release(&self, holder: &LeaseHolder) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET holder = NULL, not_before = now() WHERE name = $1 AND holder = $2";
-        self.office.webhooks.write(query_of::<()>(holder, sql)).await.map(drop)
+        self.shares.webhooks.write(holder_query::<()>(holder, sql)).await.map(drop)
     }
 
-    async fn move_end(&self, holder: &Holder, old: u64, new: Option<u64>) -> Result<(), StoreError> {
+    async fn set_post_end(&self, holder: &LeaseHolder, old: u64, new: Option<u64>) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET post_end = $4 \
                    WHERE name = $1 AND abs(post_end) = $3 AND (holder = $2 OR not_before <= now())";
-        self.office.webhooks.write(query_of::<()>(holder, sql).bind(bigint(old)).bind(new.map(bigint))).await.map(drop)
+        self.shares
+            .webhooks
+            .write(holder_query::<()>(holder, sql).bind(to_bigint(old)).bind(new.map(to_bigint)))
+            .await
+            .map(drop)
     }
 
-    async fn correct(&self, name: &str, seen: &StoredWebhook, to: Correction) -> Result<(), StoreError> {
+    async fn correct_times(&self, name: &str, seen: &StoredWebhook, to: TimeCorrection) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET not_before = least(not_before, now() + make_interval(secs => $5)), \
                        behind_since = coalesce(now() - make_interval(secs => $6), behind_since) \
                    WHERE name = $1 AND size = $2 AND abs(failures) = $3 AND (holder IS NOT NULL) = $4";
         let [wait, behind_for] = [to.wait, to.behind_for].map(|time| time.as_ref().map(Duration::as_secs_f64));
-        let query: Rows<()> = query_as(sql).bind(name.to_owned()).bind(bigint(seen.cursor.size));
-        let query = query.bind(bigint(seen.failures)).bind(seen.has_holder);
-        self.office.webhooks.write(query.bind(wait).bind(behind_for)).await.map(drop)
+        let query: TypedQuery<()> = query_as(sql).bind(name.to_owned()).bind(to_bigint(seen.cursor.size));
+        let query = query.bind(to_bigint(seen.failures)).bind(seen.has_holder);
+        self.shares.webhooks.write(query.bind(wait).bind(behind_for)).await.map(drop)
     }
 }

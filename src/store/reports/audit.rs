@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use super::{HandRow, SeatRow, Stamp, Sum, SumKey, rows};
 use crate::engine::{Currency, PlayerId};
 use crate::store::StoreError;
-use crate::store::log::bigint;
+use crate::store::log::to_bigint;
 
 /// Reads pages of report rows, ordered by primary key.
 #[async_trait]
@@ -86,7 +86,7 @@ type SumColumns = (Option<String>, i64, i64, i64, String, i64, i64);
 type HandColumns = (String, i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
 type SeatColumns = (String, String, i64, i64, Vec<u8>, i64, i64, i64);
 
-pub(in crate::store) fn sums(rows: Vec<SumColumns>) -> (u64, Vec<StoredSum>) {
+pub(in crate::store) fn decode_sums(rows: Vec<SumColumns>) -> (u64, Vec<StoredSum>) {
     let (mut size, mut sums) = (0, Vec::new());
     for (currency, kind, is_day, start, name, rake, hands) in rows {
         let sum = Sum { rake: rake.into(), hands };
@@ -120,9 +120,18 @@ impl From<SumKey> for SumId {
 
 impl StoredHand {
     /// Returns the row that a dealer would store for this hand.
-    pub fn of(currency: &Currency, row: &HandRow) -> StoredHand {
+    pub fn from_report_row(currency: &Currency, row: &HandRow) -> StoredHand {
         let ((index, at, table, seq), currency) = (stamp_columns(row.stamp), currency.as_str().to_owned());
-        StoredHand::new((currency, index, at, table, seq, row.hand.0.to_vec(), bigint(row.number), row.facts.clone()))
+        StoredHand::new((
+            currency,
+            index,
+            at,
+            table,
+            seq,
+            row.hand.0.to_vec(),
+            to_bigint(row.number),
+            row.facts.clone(),
+        ))
     }
 
     pub fn new((currency, index, at, table, table_seq, hand, number, facts): HandColumns) -> StoredHand {
@@ -132,7 +141,8 @@ impl StoredHand {
     /// Decodes the row, or returns `None` if no dealer could have stored it.
     pub fn decode(&self) -> Option<(Currency, HandRow)> {
         let StoredHand { currency, index, at, table, table_seq, hand, number, facts } = self.clone();
-        Currency::new(&currency).zip(rows::hands(vec![(index, at, table, table_seq, hand, number, facts)]).ok()?.pop())
+        Currency::new(&currency)
+            .zip(rows::decode_hands(vec![(index, at, table, table_seq, hand, number, facts)]).ok()?.pop())
     }
 
     /// Returns the key at which the page after `row` starts.
@@ -143,7 +153,7 @@ impl StoredHand {
 
 impl StoredSeat {
     /// Returns the row that a dealer would store for this seat change.
-    pub fn of(currency: &Currency, player: &PlayerId, row: &SeatRow) -> StoredSeat {
+    pub fn from_report_row(currency: &Currency, player: &PlayerId, row: &SeatRow) -> StoredSeat {
         let ((index, at, table, seq), currency) = (stamp_columns(row.stamp), currency.as_str().to_owned());
         StoredSeat::new((currency, player.as_str().to_owned(), index, at, table, seq, row.change as i64, row.chips))
     }
@@ -159,5 +169,5 @@ impl StoredSeat {
 }
 
 fn stamp_columns(stamp: Stamp) -> (i64, i64, Vec<u8>, i64) {
-    (bigint(stamp.index), stamp.at.0, stamp.table.0.to_vec(), bigint(stamp.table_seq.0))
+    (to_bigint(stamp.index), stamp.at.0, stamp.table.0.to_vec(), to_bigint(stamp.table_seq.0))
 }

@@ -66,9 +66,9 @@ pub enum SeatChange {
 }
 
 impl SeatChange {
-    fn of_kind(kind: i64) -> Result<SeatChange, StoreError> {
+    fn from_kind(kind: i64) -> Result<SeatChange, StoreError> {
         let changes = [SeatChange::Taken, SeatChange::ChipsAdded, SeatChange::Left];
-        changes.into_iter().find(|change| *change as i64 == kind).ok_or_else(damaged)
+        changes.into_iter().find(|change| *change as i64 == kind).ok_or_else(damaged_row_error)
     }
 }
 
@@ -150,7 +150,7 @@ pub struct Batch {
 }
 
 /// A table and a range of its records. It selects the hands dealt while one of those records was the latest.
-pub type Stretch = (TableId, Range<Seq>);
+pub type TableRange = (TableId, Range<Seq>);
 
 /// A snapshot of the chip totals of one currency.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -207,31 +207,35 @@ pub trait ReportStore: Send + Sync {
     async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError>;
 
     /// Lists the hands in `stretches` that were settled during `period`.
-    async fn hands_by_stretch(&self, stretches: &[Stretch], period: &Range<Micros>)
-    -> Result<Vec<HandRow>, StoreError>;
+    async fn hands_by_table_range(
+        &self,
+        stretches: &[TableRange],
+        period: &Range<Micros>,
+    ) -> Result<Vec<HandRow>, StoreError>;
 
     /// Lists all changes to a player's seats, in log order.
     async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError>;
 
-    /// Reads a few thousand hands and seat changes. `first` is [`Selection::first`], or the previous slice's `next`.
-    async fn slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError>;
+    /// Reads a few thousand hands and seat changes. `first` is [`Selection::first_key`], or the previous slice's
+    /// `next`.
+    async fn read_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError>;
 
     /// Loads, for each player, the table record in which they last took a seat before the end of the selection.
-    async fn seatings(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError>;
+    async fn seat_taken_records(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError>;
 
     /// Lists the tables that have uncollected rake, with the amounts.
-    async fn uncollected(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError>;
+    async fn uncollected_rake(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError>;
 
     /// Computes the books directly from the wallets and tables.
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError>;
 }
 
 /// Converts a sum to `i64`, saturating if it is out of range.
-pub(crate) fn saturate(sum: i128) -> i64 {
+pub(crate) fn saturating_i64(sum: i128) -> i64 {
     i64::try_from(sum).unwrap_or(if sum < 0 { i64::MIN } else { i64::MAX })
 }
 
 /// Returns the error for a report row that no dealer could have written.
-pub(crate) fn damaged() -> StoreError {
+pub(crate) fn damaged_row_error() -> StoreError {
     StoreError::Corrupt("a row of the reports cannot be read: run `razz-dealer report rebuild`".to_owned())
 }

@@ -24,7 +24,7 @@ type CursorColumns = (i64, i64, i64, Vec<u8>, i64);
 type HandColumns = (i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
 type SeatColumns = (i64, i64, Vec<u8>, i64, i64, i64);
 
-pub fn cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
+pub fn decode_cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
     let missing = || StoreError::Corrupt("the row of report_cursor is missing".to_owned());
     let (version, generation, size, root, unreadable) = rows.pop().ok_or_else(missing)?;
     // The empty log has no stored root. A damaged root matches no log, which causes the reports to be rebuilt.
@@ -33,10 +33,10 @@ pub fn cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
     Ok(Cursor { version, generation, head, unreadable: unreadable.unsigned_abs() })
 }
 
-pub fn sums(rows: Vec<(Option<String>, i64, i64, i64, i64)>) -> Sums {
+pub fn decode_sums(rows: Vec<(Option<String>, i64, i64, i64, i64)>) -> Sums {
     let mut sums = Sums::default();
     for (name, start, high, low, hands) in rows {
-        let sum = Sum { rake: whole(high, low), hands };
+        let sum = Sum { rake: combine_split_sum(high, low), hands };
         match name {
             None => sums.size = start.unsigned_abs(),
             Some(name) if name.is_empty() => _ = sums.by_time.insert(Micros(start), sum),
@@ -46,23 +46,23 @@ pub fn sums(rows: Vec<(Option<String>, i64, i64, i64, i64)>) -> Sums {
     sums
 }
 
-pub fn hands(rows: Vec<HandColumns>) -> Result<Vec<HandRow>, StoreError> {
+pub fn decode_hands(rows: Vec<HandColumns>) -> Result<Vec<HandRow>, StoreError> {
     let hand = |(index, at, table, seq, hand, number, facts): HandColumns| {
-        let stamp = stamp(index, at, table, seq)?;
-        Ok(HandRow { stamp, hand: HandId(id(hand)?), number: number.unsigned_abs(), facts })
+        let stamp = decode_stamp(index, at, table, seq)?;
+        Ok(HandRow { stamp, hand: HandId(decode_id(hand)?), number: number.unsigned_abs(), facts })
     };
     rows.into_iter().map(hand).collect()
 }
 
-pub fn seats(rows: Vec<SeatColumns>) -> Result<Vec<SeatRow>, StoreError> {
+pub fn decode_seats(rows: Vec<SeatColumns>) -> Result<Vec<SeatRow>, StoreError> {
     let seat = |(index, at, table, seq, kind, chips): SeatColumns| {
-        Ok(SeatRow { stamp: stamp(index, at, table, seq)?, change: SeatChange::of_kind(kind)?, chips })
+        Ok(SeatRow { stamp: decode_stamp(index, at, table, seq)?, change: SeatChange::from_kind(kind)?, chips })
     };
     rows.into_iter().map(seat).collect()
 }
 
-pub fn books(rows: &[(String, i64, i64)]) -> Books {
-    let sum = |name: &str| rows.iter().find(|row| row.0 == name).map_or(0, |row| whole(row.1, row.2));
+pub fn decode_books(rows: &[(String, i64, i64)]) -> Books {
+    let sum = |name: &str| rows.iter().find(|row| row.0 == name).map_or(0, |row| combine_split_sum(row.1, row.2));
     Books {
         deposits: sum("deposits"),
         withdrawals: sum("withdrawals"),
@@ -75,15 +75,15 @@ pub fn books(rows: &[(String, i64, i64)]) -> Books {
 
 /// Recombines a split sum. A sum can exceed 2^63, so the queries divide each amount by 10^9 and sum the quotients and
 /// remainders separately.
-fn whole(quotients: i64, remainders: i64) -> i128 {
+fn combine_split_sum(quotients: i64, remainders: i64) -> i128 {
     i128::from(quotients) * 1_000_000_000 + i128::from(remainders)
 }
 
-fn stamp(index: i64, at: i64, table: Vec<u8>, seq: i64) -> Result<Stamp, StoreError> {
+fn decode_stamp(index: i64, at: i64, table: Vec<u8>, seq: i64) -> Result<Stamp, StoreError> {
     let (index, table_seq) = (index.unsigned_abs(), Seq(seq.unsigned_abs()));
-    Ok(Stamp { index, at: Micros(at), table: TableId(id(table)?), table_seq })
+    Ok(Stamp { index, at: Micros(at), table: TableId(decode_id(table)?), table_seq })
 }
 
-fn id(bytes: Vec<u8>) -> Result<[u8; 16], StoreError> {
-    bytes.try_into().map_err(|_| super::damaged())
+fn decode_id(bytes: Vec<u8>) -> Result<[u8; 16], StoreError> {
+    bytes.try_into().map_err(|_| super::damaged_row_error())
 }

@@ -4,9 +4,9 @@ use async_trait::async_trait;
 use sqlx::sqlite::SqliteRow;
 use sqlx::{Connection as _, FromRow, Row as _, SqliteConnection, query_as};
 
-use super::error::meaning;
-use super::types::integer;
-use super::{SqliteStore, strays};
+use super::error::store_error;
+use super::types::to_integer;
+use super::{SqliteStore, orphans};
 use crate::engine::{Chips, PlayerId, Seat};
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::record::{Hash, Micros, Sealed, Seq};
@@ -19,7 +19,7 @@ type ResultRow = (u64, PlayerId, u8, Chips, Chips, Chips);
 impl AuditReads for SqliteStore {
     async fn table_records(&self, table: TableId, after: Seq, limit: u32) -> Result<Vec<StoredRecord>, StoreError> {
         let sql = "SELECT * FROM table_records WHERE table_id = ? AND seq > ? ORDER BY seq LIMIT ?";
-        self.connection.lock().await.rows(query_as(sql).bind(table).bind(after).bind(limit)).await
+        self.connection.lock().await.fetch_rows(query_as(sql).bind(table).bind(after).bind(limit)).await
     }
 
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError> {
@@ -38,16 +38,16 @@ impl AuditReads for SqliteStore {
 
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError> {
         let query = query_as("SELECT * FROM wallets WHERE player > coalesce(?, '') ORDER BY player LIMIT ?");
-        self.connection.lock().await.rows(query.bind(after.map(str::to_owned)).bind(limit)).await
+        self.connection.lock().await.fetch_rows(query.bind(after.map(str::to_owned)).bind(limit)).await
     }
 
     async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError> {
-        strays::find(self, limit).await
+        orphans::find_orphans(self, limit).await
     }
 
     async fn total(&self) -> Result<Total, StoreError> {
         let query = query_as(concat!(include_str!("total.sql"), "HAVING currency = ''"));
-        Ok(self.read_aside(query).await?.pop().unwrap_or_default())
+        Ok(self.read_slow(query).await?.pop().unwrap_or_default())
     }
 }
 
@@ -59,24 +59,24 @@ async fn hands_of(
     after: u64,
     limit: u32,
 ) -> Result<Vec<AuditedHand>, StoreError> {
-    let mut snapshot = conn.begin().await.map_err(meaning)?;
+    let mut snapshot = conn.begin().await.map_err(store_error)?;
     let sql = "SELECT hand, number FROM hands WHERE table_id = ? AND number > ? ORDER BY number LIMIT ?";
-    let query = query_as(sql).bind(table).bind(integer(after)).bind(limit);
-    let hands: Vec<(HandId, u64)> = query.fetch_all(&mut *snapshot).await.map_err(meaning)?;
-    let last = integer(hands.last().map_or(0, |(_, number)| *number));
+    let query = query_as(sql).bind(table).bind(to_integer(after)).bind(limit);
+    let hands: Vec<(HandId, u64)> = query.fetch_all(&mut *snapshot).await.map_err(store_error)?;
+    let last = to_integer(hands.last().map_or(0, |(_, number)| *number));
     let sql = "SELECT number, seq, hash, bytes, stored_at FROM hands JOIN hand_records USING (hand) \
                WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seq";
-    let query = query_as(sql).bind(table).bind(integer(after)).bind(last);
-    let records: Vec<RecordRow> = query.fetch_all(&mut *snapshot).await.map_err(meaning)?;
+    let query = query_as(sql).bind(table).bind(to_integer(after)).bind(last);
+    let records: Vec<RecordRow> = query.fetch_all(&mut *snapshot).await.map_err(store_error)?;
     let sql = "SELECT number, player, seat, put_in, won, rake FROM hands JOIN hand_players USING (hand) \
                WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seat";
-    let query = query_as(sql).bind(table).bind(integer(after)).bind(last);
-    let results: Vec<ResultRow> = query.fetch_all(&mut *snapshot).await.map_err(meaning)?;
-    snapshot.rollback().await.map_err(meaning)?;
+    let query = query_as(sql).bind(table).bind(to_integer(after)).bind(last);
+    let results: Vec<ResultRow> = query.fetch_all(&mut *snapshot).await.map_err(store_error)?;
+    snapshot.rollback().await.map_err(store_error)?;
     let (mut records, mut results) = (records.into_iter().peekable(), results.into_iter().peekable());
     let audited = |(id, number)| {
-        let records = std::iter::from_fn(|| records.next_if(|row| row.0 == number)).map(record).collect();
-        let results = std::iter::from_fn(|| results.next_if(|row| row.0 == number)).map(result);
+        let records = std::iter::from_fn(|| records.next_if(|row| row.0 == number)).map(decode_record).collect();
+        let results = std::iter::from_fn(|| results.next_if(|row| row.0 == number)).map(decode_result);
         Ok(AuditedHand { id, number, records, results: results.collect::<Result<_, _>>()? })
     };
     hands.into_iter().map(audited).collect()
@@ -101,11 +101,11 @@ impl FromRow<'_, SqliteRow> for Total {
     }
 }
 
-fn record((_, seq, hash, bytes, stored_at): RecordRow) -> StoredRecord {
+fn decode_record((_, seq, hash, bytes, stored_at): RecordRow) -> StoredRecord {
     StoredRecord { record: Sealed { seq, hash, bytes }, stored_at, request: None }
 }
 
-fn result((number, player, seat, put_in, won, rake): ResultRow) -> Result<PlayerResult, StoreError> {
+fn decode_result((number, player, seat, put_in, won, rake): ResultRow) -> Result<PlayerResult, StoreError> {
     let seat =
         Seat::new(seat).ok_or_else(|| StoreError::Corrupt(format!("hand {number} has a result of seat {seat}")))?;
     Ok(PlayerResult { player, seat, put_in, won, rake })

@@ -7,21 +7,21 @@ use sqlx::query::QueryAs;
 use sqlx::sqlite::{SqliteArguments, SqliteConnectOptions, SqliteLockingMode, SqliteRow, SqliteSynchronous};
 use sqlx::{ConnectOptions, Connection as _, Execute as _, FromRow, Sqlite, SqliteConnection, Transaction};
 
-use super::error::{is_busy, meaning};
+use super::error::{is_busy, store_error};
 use super::file::{self, Schema};
 use super::lock::{WriterLock, has_writer};
-use super::untouched::{self, PrivateCopy, Stamp};
+use super::read_only::{self, FileStats, PrivateCopy};
 use crate::record::Micros;
 use crate::store::StoreError;
 use crate::world::World;
 
 /// How long the writer waits for an SQLite lock. All commands are blocked during the wait.
-const WRITER_PATIENCE: Duration = Duration::from_millis(250);
+const WRITER_BUSY_TIMEOUT: Duration = Duration::from_millis(250);
 /// How long a reader waits for an SQLite lock. It has to wait only while another process recovers or closes the file.
-const READER_PATIENCE: Duration = Duration::from_secs(2);
+const READER_BUSY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Twice the size at which the write-ahead log normally restarts.
-const LONG_WAL_BYTES: u64 = 128 << 20;
+const WAL_LIMIT_BYTES: u64 = 128 << 20;
 
 // These pragmas read the file, so they can fail. If they were connect options, sqlx would then close the connection in
 // the background, and a command could exit before its `-wal` and `-shm` files are deleted.
@@ -39,18 +39,18 @@ pub(super) struct Connection {
     /// The writer's lock, which is held even during an outage. `None` for readers.
     lock: Option<WriterLock>,
     /// Whether the file belongs to another process, and must not be modified.
-    is_guest: bool,
+    must_not_modify: bool,
     /// The state of the files when the connection was opened. Set only if the connection takes no locks.
-    stamp: Option<Box<Stamp>>,
+    files_at_open: Option<Box<FileStats>>,
     wal: PathBuf,
-    /// The size of the write-ahead log at the last check, in units of [`LONG_WAL_BYTES`].
+    /// The size of the write-ahead log at the last check, in units of [`WAL_LIMIT_BYTES`].
     wal_units: u64,
     is_closed: bool,
     /// The simulated clock, if any.
     clock: Option<World>,
 }
 
-fn options(path: &Path) -> SqliteConnectOptions {
+fn base_options(path: &Path) -> SqliteConnectOptions {
     SqliteConnectOptions::new()
         .filename(path)
         // On macOS, a plain fsync does not reach the disk.
@@ -58,14 +58,14 @@ fn options(path: &Path) -> SqliteConnectOptions {
         .pragma("checkpoint_fullfsync", "ON")
         // Keep temporary data for sorting and for savepoint rollback in memory.
         .pragma("temp_store", "MEMORY")
-        .busy_timeout(WRITER_PATIENCE)
+        .busy_timeout(WRITER_BUSY_TIMEOUT)
         .disable_statement_logging()
 }
 
 /// Returns the options for a reader. Uses `query_only`, because a `read_only` connection cannot remove the `-wal` and
 /// `-shm` files when it is the last to close.
 fn reader_options(path: &Path) -> SqliteConnectOptions {
-    options(path).pragma("query_only", "ON").busy_timeout(READER_PATIENCE)
+    base_options(path).pragma("query_only", "ON").busy_timeout(READER_BUSY_TIMEOUT)
 }
 
 /// Rejects a file that is open under another name, such as a hard link, a single-file mount or its name before a move.
@@ -76,9 +76,13 @@ async fn check_no_alias(path: &Path) -> Result<(), StoreError> {
         return Ok(());
     }
     // Setting `synchronous` reads the file, which acquires the exclusive lock.
-    match options(path).locking_mode(SqliteLockingMode::Exclusive).synchronous(SqliteSynchronous::Full).connect().await
+    match base_options(path)
+        .locking_mode(SqliteLockingMode::Exclusive)
+        .synchronous(SqliteSynchronous::Full)
+        .connect()
+        .await
     {
-        Ok(alone) => alone.close().await.map_err(meaning),
+        Ok(exclusive) => exclusive.close().await.map_err(store_error),
         Err(error) if is_busy(&error) && !file::may_be_open(path) => Err(StoreError::Held),
         // Ignore other errors, because the real connection will report them.
         Err(_) => Ok(()),
@@ -93,14 +97,14 @@ pub(super) async fn begin_write(conn: &mut SqliteConnection) -> Result<Transacti
 
 impl Connection {
     fn new(options: SqliteConnectOptions, lock: Option<WriterLock>) -> Connection {
-        let wal = file::beside(options.get_filename(), file::WAL);
+        let wal = file::auxiliary_path(options.get_filename(), file::WAL);
         Connection {
             options,
             identity: None,
             open: None,
             lock,
-            is_guest: false,
-            stamp: None,
+            must_not_modify: false,
+            files_at_open: None,
             wal,
             wal_units: 0,
             is_closed: false,
@@ -115,15 +119,15 @@ impl Connection {
     /// the shared lock, so whichever process starts second is rejected.
     pub async fn open_writer(path: &Path) -> Result<Connection, StoreError> {
         let path = file::create(path)?;
-        file::check_not_protected(&path)?;
-        let lock = WriterLock::take(&path).await?;
+        file::check_not_read_only(&path)?;
+        let lock = WriterLock::acquire(&path).await?;
         check_no_alias(&path).await?;
-        let options = options(&path)
+        let options = base_options(&path)
             .foreign_keys(true)
             // A batch changes hundreds of pages, most of them repeatedly, so checkpoint every 64 MiB instead of the
             // default 4.
             .pragma("wal_autocheckpoint", "16384")
-            .pragma("journal_size_limit", LONG_WAL_BYTES.to_string())
+            .pragma("journal_size_limit", WAL_LIMIT_BYTES.to_string())
             // Each batch size needs a different statement, and preparing one takes longer than running it.
             .statement_cache_capacity(512);
         let mut connection = Connection::new(options, Some(lock));
@@ -137,18 +141,18 @@ impl Connection {
     /// Opens an existing database for reading, with or without a running writer. If it cannot be read in place, opens a
     /// temporary copy. Keep the returned copy until all connections are open.
     pub async fn open_reader(path: &Path) -> Result<(Connection, Schema, Option<PrivateCopy>), StoreError> {
-        let path = file::absolute(path)?;
+        let path = file::absolute_path(path)?;
         loop {
-            untouched::check_no_hidden_writer(&path).await?;
-            let copy = if untouched::needs_copy(&path) {
-                let Some(copy) = PrivateCopy::of(&path).await? else { continue };
+            read_only::check_no_hidden_writer(&path).await?;
+            let copy = if read_only::needs_copy(&path) {
+                let Some(copy) = PrivateCopy::create(&path).await? else { continue };
                 Some(copy)
             } else {
                 None
             };
             let options = reader_options(&copy.as_ref().map_or_else(|| path.clone(), PrivateCopy::path));
-            let mut connection = Connection { is_guest: copy.is_none(), ..Connection::new(options, None) };
-            let schema = file::schema(connection.get().await?).await;
+            let mut connection = Connection { must_not_modify: copy.is_none(), ..Connection::new(options, None) };
+            let schema = file::detect_schema(connection.get().await?).await;
             let is_outdated = connection.is_outdated();
             if schema.is_err() || is_outdated {
                 connection.disconnect().await;
@@ -171,7 +175,7 @@ impl Connection {
                 return Err(StoreError::Held);
             }
             if copy.is_none() {
-                copy = PrivateCopy::of(path).await?;
+                copy = PrivateCopy::create(path).await?;
             }
             if let Some(copy) = copy {
                 Connection::open_writer(&copy.path()).await?.close().await;
@@ -183,17 +187,17 @@ impl Connection {
     }
 
     /// Returns a read-only connection to the same file, which is opened on first use.
-    pub fn reader(&self) -> Connection {
+    pub fn new_reader(&self) -> Connection {
         Connection {
             identity: self.identity,
-            is_guest: self.is_guest,
+            must_not_modify: self.must_not_modify,
             ..Connection::new(reader_options(self.path()), None)
         }
     }
 
     /// See [`super::SqliteStore::simulate`].
     pub async fn simulate(&mut self, clock: World) -> Result<(), StoreError> {
-        sqlx::query("PRAGMA synchronous = OFF").execute(self.get().await?).await.map_err(meaning)?;
+        sqlx::query("PRAGMA synchronous = OFF").execute(self.get().await?).await.map_err(store_error)?;
         self.clock = Some(clock);
         Ok(())
     }
@@ -226,14 +230,17 @@ impl Connection {
     /// Whether a dealer has touched the file since it was opened without locks. If so, the last read must be retried,
     /// whatever its result.
     pub fn is_outdated(&self) -> bool {
-        self.stamp.as_deref().is_some_and(Stamp::has_changed)
+        self.files_at_open.as_deref().is_some_and(FileStats::has_changed)
     }
 
     async fn connect(&mut self) -> Result<SqliteConnection, StoreError> {
         loop {
             let options;
-            (options, self.stamp) =
-                if self.is_guest { untouched::options(&self.options) } else { (self.options.clone(), None) };
+            (options, self.files_at_open) = if self.must_not_modify {
+                read_only::connect_options(&self.options)
+            } else {
+                (self.options.clone(), None)
+            };
             let open = self.connect_with(&options).await;
             if open.is_ok() || !self.is_outdated() {
                 return open;
@@ -243,7 +250,7 @@ impl Connection {
 
     async fn connect_with(&mut self, options: &SqliteConnectOptions) -> Result<SqliteConnection, StoreError> {
         self.check_file().await?;
-        let refused = |error| if is_busy(&error) { StoreError::Held } else { meaning(error) };
+        let refused = |error| if is_busy(&error) { StoreError::Held } else { store_error(error) };
         let mut open = options.connect().await.map_err(refused)?;
         let settings = if self.is_writer() { WRITER_SETTINGS } else { READER_SETTINGS };
         if let Err(error) = sqlx::raw_sql(settings).execute(&mut open).await {
@@ -267,22 +274,22 @@ impl Connection {
         if self.lock.as_ref().is_some_and(|lock| !lock.is_in_place()) {
             // Disconnect, so that nothing is written until the lock is reacquired.
             self.disconnect().await;
-            self.lock = Some(WriterLock::take(self.options.get_filename()).await?);
+            self.lock = Some(WriterLock::acquire(self.options.get_filename()).await?);
         }
         Ok(())
     }
 
-    /// Whether it is time to call [`Connection::empty_wal`]. The log restarts only when no reader is active, which busy
-    /// readers can prevent. Returns `true` once per [`LONG_WAL_BYTES`] of growth, so a long-running reader causes few
-    /// waits.
+    /// Whether it is time to call [`Connection::truncate_wal`]. The log restarts only when no reader is active, which
+    /// busy readers can prevent. Returns `true` once per [`WAL_LIMIT_BYTES`] of growth, so a long-running reader causes
+    /// few waits.
     pub fn wal_has_grown(&mut self) -> bool {
-        let units = std::fs::metadata(&self.wal).map_or(0, |wal| wal.len().saturating_sub(1) / LONG_WAL_BYTES);
+        let units = std::fs::metadata(&self.wal).map_or(0, |wal| wal.len().saturating_sub(1) / WAL_LIMIT_BYTES);
         std::mem::replace(&mut self.wal_units, units) < units
     }
 
     /// Checkpoints and truncates the write-ahead log, provided that this is the writer and running reads finish in
     /// time.
-    pub async fn empty_wal(&mut self) {
+    pub async fn truncate_wal(&mut self) {
         let (Some(open), Some(_)) = (&mut self.open, &self.lock) else { return };
         // A failed checkpoint loses nothing, because the write-ahead log is part of the database.
         match sqlx::query_scalar::<_, bool>("PRAGMA wal_checkpoint(TRUNCATE)").fetch_one(open).await {
@@ -293,14 +300,14 @@ impl Connection {
     }
 
     /// Runs one statement and returns its rows. Disconnects if the error is an outage.
-    pub async fn rows<R>(&mut self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
+    pub async fn fetch_rows<R>(&mut self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
-        let rows = if self.is_guest {
-            Box::pin(self.rows_as_guest(query)).await
+        let rows = if self.must_not_modify {
+            Box::pin(self.fetch_rows_with_retry(query)).await
         } else {
-            query.fetch_all(self.get().await?).await.map_err(meaning)
+            query.fetch_all(self.get().await?).await.map_err(store_error)
         };
         if rows.as_ref().is_err_and(StoreError::is_outage) {
             self.disconnect().await;
@@ -308,19 +315,19 @@ impl Connection {
         rows
     }
 
-    async fn rows_as_guest<R>(
+    async fn fetch_rows_with_retry<R>(
         &mut self,
         mut query: QueryAs<'_, Sqlite, R, SqliteArguments>,
     ) -> Result<Vec<R>, StoreError>
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
-        let arguments = query.take_arguments().map_err(sqlx::Error::Encode).map_err(meaning)?.unwrap_or_default();
+        let arguments = query.take_arguments().map_err(sqlx::Error::Encode).map_err(store_error)?.unwrap_or_default();
         let sql = query.sql();
         loop {
             let rows = sqlx::query_as_with(sql.clone(), arguments.clone()).fetch_all(self.get().await?).await;
             if !self.is_outdated() {
-                return rows.map_err(meaning);
+                return rows.map_err(store_error);
             }
         }
     }
@@ -340,7 +347,7 @@ impl Connection {
     /// Closes the connection permanently, and releases the writer's lock.
     pub async fn close(&mut self) {
         self.is_closed = true;
-        self.empty_wal().await;
+        self.truncate_wal().await;
         self.disconnect().await;
         self.lock = None;
     }

@@ -16,26 +16,26 @@ impl DeckKeys for SqliteStore {
         let sql = "SELECT hands.*, tables.hand = hands.hand AND tables.hand_open AS in_use \
                    FROM hands JOIN tables ON tables.id = hands.table_id \
                    WHERE hands.hand > coalesce(?, x'') ORDER BY hands.hand LIMIT ?";
-        self.connection.lock().await.rows(query_as(sql).bind(after).bind(limit)).await
+        self.connection.lock().await.fetch_rows(query_as(sql).bind(after).bind(limit)).await
     }
 
     async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError> {
         let sql = "UPDATE hands SET key_id = ?, sealed = ? WHERE hand = ? AND key_id = ? AND sealed = ? RETURNING hand";
         let query = query_as(sql).bind(&new.key_id[..]).bind(&new.sealed[..]);
         let query = query.bind(hand).bind(&old.key_id[..]).bind(&old.sealed[..]);
-        let changed: Vec<(HandId,)> = self.connection.lock().await.rows(query).await?;
+        let changed: Vec<(HandId,)> = self.connection.lock().await.fetch_rows(query).await?;
         if changed.is_empty() { Err(StoreError::Conflict) } else { Ok(()) }
     }
 
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError> {
         let sql = "SELECT key_id, count(*) FROM tables JOIN hands ON hands.hand = tables.hand \
                    WHERE hand_open GROUP BY key_id ORDER BY key_id";
-        self.connection.lock().await.rows(query_as(sql)).await
+        self.connection.lock().await.fetch_rows(query_as(sql)).await
     }
 
     async fn old_keys(&self) -> Result<BTreeMap<Vec<u8>, bool>, StoreError> {
         let query = query_as("SELECT key_id, retired_at IS NOT NULL FROM old_keys");
-        let keys: Vec<(Vec<u8>, bool)> = self.connection.lock().await.rows(query).await?;
+        let keys: Vec<(Vec<u8>, bool)> = self.connection.lock().await.fetch_rows(query).await?;
         Ok(keys.into_iter().collect())
     }
 
@@ -43,14 +43,14 @@ impl DeckKeys for SqliteStore {
         let mut connection = self.connection.lock().await;
         let sql = "SELECT EXISTS (SELECT 1 FROM hands WHERE key_id = ?1), \
                           EXISTS (SELECT 1 FROM old_keys WHERE key_id = ?1)";
-        match connection.rows(query_as(sql).bind(key_id)).await?.first() {
+        match connection.fetch_rows(query_as(sql).bind(key_id)).await?.first() {
             Some((true, _)) => return Err(StoreError::KeyNeeded),
             Some((false, true)) => {}
             _ => return Err(StoreError::KeyUnknown),
         }
         let sql = "UPDATE old_keys SET retired_at = CAST(unixepoch('subsec') * 1000000 AS INTEGER) \
                    WHERE key_id = ? AND retired_at IS NULL RETURNING retired_at";
-        let _: Vec<(i64,)> = connection.rows(query_as(sql).bind(key_id)).await?;
+        let _: Vec<(i64,)> = connection.fetch_rows(query_as(sql).bind(key_id)).await?;
         Ok(())
     }
 }

@@ -17,7 +17,7 @@ mod code {
 }
 
 /// The constraint and trigger violations that a valid command can cause, keyed by SQLite's error message.
-const REFUSALS: [(&str, StoreError); 4] = [
+const KNOWN_VIOLATIONS: [(&str, StoreError); 4] = [
     ("CHECK constraint failed: balance_too_low", StoreError::BalanceTooLow),
     ("CHECK constraint failed: chip_limit", StoreError::ChipLimit),
     ("the key is retired", StoreError::KeyRetired),
@@ -26,15 +26,15 @@ const REFUSALS: [(&str, StoreError); 4] = [
 
 /// Converts an sqlx error to a `StoreError`.
 #[expect(clippy::needless_pass_by_value, reason = "what `map_err` takes")]
-pub(super) fn meaning(error: sqlx::Error) -> StoreError {
-    if let Some(cause) = refused_write(&error) {
+pub(super) fn store_error(error: sqlx::Error) -> StoreError {
+    if let Some(cause) = write_failure_cause(&error) {
         return StoreError::Unreachable(cause.to_owned());
     }
-    let words = error.as_database_error().map(sqlx::error::DatabaseError::message).unwrap_or_default();
+    let message = error.as_database_error().map(sqlx::error::DatabaseError::message).unwrap_or_default();
     match (primary_code(&error), &error) {
         (Some(code::CONSTRAINT), _) => {
-            let known = REFUSALS.into_iter().find(|(refusal, _)| *refusal == words);
-            known.map_or_else(|| StoreError::Corrupt(words.to_owned()), |(_, meaning)| meaning)
+            let known = KNOWN_VIOLATIONS.into_iter().find(|(violation, _)| *violation == message);
+            known.map_or_else(|| StoreError::Corrupt(message.to_owned()), |(_, mapped)| mapped)
         }
         (Some(code::BUSY), _) => {
             StoreError::Unreachable("another program has locked the file: end its transaction".to_owned())
@@ -47,7 +47,7 @@ pub(super) fn meaning(error: sqlx::Error) -> StoreError {
 
 /// Returns the cause if the disk rejected a write. A commit that fails this way has not happened, because its last
 /// frame is not in the write-ahead log. The same is not true of a failed sync.
-pub(super) fn refused_write(error: &sqlx::Error) -> Option<&'static str> {
+pub(super) fn write_failure_cause(error: &sqlx::Error) -> Option<&'static str> {
     match (primary_code(error)?, extended_code(error)?) {
         (code::FULL, _) => Some("the disk is full"),
         (code::READ_ONLY, _) => Some("the file or its disk is read-only"),

@@ -11,16 +11,16 @@ use rustix::io::Errno;
 use sqlx::SqliteConnection;
 use sqlx::migrate::{MigrateError, Migrator};
 
-use super::error::meaning;
+use super::error::store_error;
 use crate::store::{StoreError, migrations};
 
-static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::sqlite);
+static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::sqlite_migrator);
 
 /// "Razz" in ASCII. The first migration writes it into the file's header.
 const APPLICATION_ID: i64 = 0x5261_7A7A;
 
 /// The byte range of the application ID in the header.
-const APPLICATION_ID_AT: std::ops::Range<usize> = 68..72;
+const APPLICATION_ID_RANGE: std::ops::Range<usize> = 68..72;
 
 /// The page size of a new file.
 const PAGE_BYTES: u64 = 4096;
@@ -39,7 +39,7 @@ pub(crate) const JOURNAL: &str = "-journal";
 pub(crate) const SUFFIXES: [&str; 4] = [WAL, SHM, LOCK, JOURNAL];
 
 /// The oldest schema that readers can use without migrating. Later schemas add nothing that they need.
-const READABLE_SCHEMA: i64 = 11;
+const MIN_READABLE_SCHEMA: i64 = 11;
 
 /// The age of a supported schema.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -50,49 +50,49 @@ pub(crate) enum Schema {
 }
 
 /// Makes a path absolute, because SQLite treats some relative paths as special names rather than files.
-pub(super) fn absolute(path: &Path) -> Result<PathBuf, StoreError> {
-    std::path::absolute(path).map_err(|error| unreachable(path, &error))
+pub(super) fn absolute_path(path: &Path) -> Result<PathBuf, StoreError> {
+    std::path::absolute(path).map_err(|error| io_error(path, &error))
 }
 
 /// Creates the file with owner-only permissions if it does not exist. Returns its absolute path.
 pub(super) fn create(path: &Path) -> Result<PathBuf, StoreError> {
-    let path = absolute(path)?;
-    check_whole(&path)?;
+    let path = absolute_path(path)?;
+    check_not_truncated(&path)?;
     match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
-        Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(unreachable(&path, &error)),
+        Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(io_error(&path, &error)),
         _ => Ok(path),
     }
 }
 
 /// Returns the path of the auxiliary file with one of the [`SUFFIXES`]. If `path` is a symbolic link, the file is next
 /// to its target.
-pub(crate) fn beside(path: &Path, suffix: &str) -> PathBuf {
+pub(crate) fn auxiliary_path(path: &Path, suffix: &str) -> PathBuf {
     let mut name = path.canonicalize().unwrap_or_else(|_| path.to_owned()).into_os_string();
     name.push(suffix);
     name.into()
 }
 
-fn has_log(path: &Path) -> bool {
-    std::fs::metadata(beside(path, WAL)).is_ok_and(|log| log.len() > 0)
+fn has_wal(path: &Path) -> bool {
+    std::fs::metadata(auxiliary_path(path, WAL)).is_ok_and(|log| log.len() > 0)
 }
 
 /// Whether a process has the file open under this name, or crashed while it did.
 pub(super) fn may_be_open(path: &Path) -> bool {
-    beside(path, SHM).exists()
+    auxiliary_path(path, SHM).exists()
 }
 
 /// Rejects a write-protected database. SQLite would open it read-only, and leave auxiliary files behind.
-pub(super) fn check_not_protected(path: &Path) -> Result<(), StoreError> {
-    let files = ["", WAL, SHM].map(|suffix| beside(path, suffix));
+pub(super) fn check_not_read_only(path: &Path) -> Result<(), StoreError> {
+    let files = ["", WAL, SHM].map(|suffix| auxiliary_path(path, suffix));
     let is_protected = |path: &&Path| {
         matches!(accessat(CWD, *path, Access::WRITE_OK, AtFlags::EACCESS), Err(Errno::ACCESS | Errno::ROFS))
     };
     let protected = files.iter().map(PathBuf::as_path).chain(files[0].parent()).find(is_protected);
-    protected.map_or(Ok(()), |path| Err(read_only(path)))
+    protected.map_or(Ok(()), |path| Err(read_only_error(path)))
 }
 
 /// Returns the error for a read-only file or folder that must be writable.
-pub(crate) fn read_only(path: &Path) -> StoreError {
+pub(crate) fn read_only_error(path: &Path) -> StoreError {
     let path = path.display();
     StoreError::Unreachable(format!(
         "{path} is read-only, but this command writes: allow writes, or use a writable copy"
@@ -104,28 +104,29 @@ pub(super) fn check_existing(path: &Path) -> Result<(), StoreError> {
     if is_blank(path) {
         return Err(StoreError::Corrupt("it is not a database of this service: it is empty".to_owned()));
     }
-    if !is_ours(path)? {
+    if !may_be_razz_database(path)? {
         return Err(StoreError::Corrupt("it is not a database of this service".to_owned()));
     }
-    check_whole(path)
+    check_not_truncated(path)
 }
 
 /// Whether the file exists but is too small to hold any table. A new database consists of one page and its write-ahead
 /// log, so a copy without the log can also look blank.
 pub(crate) fn is_blank(path: &Path) -> bool {
-    let is_blank = |bytes| bytes < PAGE_BYTES || (bytes == PAGE_BYTES && !has_log(path));
+    let is_blank = |bytes| bytes < PAGE_BYTES || (bytes == PAGE_BYTES && !has_wal(path));
     std::fs::metadata(path).is_ok_and(|file| file.is_file() && is_blank(file.len()))
 }
 
 /// Rejects truncation that SQLite would hide by deleting an empty file's write-ahead log or padding a partial page with
 /// zeros.
-fn check_whole(path: &Path) -> Result<(), StoreError> {
+fn check_not_truncated(path: &Path) -> Result<(), StoreError> {
     let bytes = std::fs::metadata(path).map_or(0, |file| file.len());
-    let what = if has_log(path) {
+    let what = if has_wal(path) {
         // A checkpoint on a full disk can leave a partial page, but the write-ahead log then has the complete page.
         (bytes < PAGE_BYTES).then_some("the file is missing or empty, but its -wal file is not")
     } else {
-        (!bytes.is_multiple_of(MIN_PAGE_BYTES) && is_ours(path)?).then_some("the end of the file is cut off")
+        (!bytes.is_multiple_of(MIN_PAGE_BYTES) && may_be_razz_database(path)?)
+            .then_some("the end of the file is cut off")
     };
     what.map_or(Ok(()), |what| Err(StoreError::Corrupt(format!("{what}; restore the database from a backup"))))
 }
@@ -135,45 +136,45 @@ pub(super) fn identity(path: &Path) -> Option<(u64, u64)> {
     std::fs::metadata(path).ok().map(|file| (file.dev(), file.ino()))
 }
 
-/// Whether the file could be a database of this service. [`schema`] does the definitive check.
-fn is_ours(path: &Path) -> Result<bool, StoreError> {
+/// Whether the file could be a database of this service. [`detect_schema`] does the definitive check.
+fn may_be_razz_database(path: &Path) -> Result<bool, StoreError> {
     // The header may exist only in the write-ahead log. Also, never read a file that may be open, because closing any
     // descriptor releases all of this process's SQLite locks on it.
-    if path.exists() && (has_log(path) || may_be_open(path)) {
+    if path.exists() && (has_wal(path) || may_be_open(path)) {
         return Ok(true);
     }
     let mut header = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(APPLICATION_ID_AT.end as u64).read_to_end(&mut header));
-    read.map_err(|error| unreachable(path, &error))?;
-    let id = header.get(APPLICATION_ID_AT).and_then(|id| id.try_into().ok()).map(i32::from_be_bytes);
+    let read = File::open(path).and_then(|file| file.take(APPLICATION_ID_RANGE.end as u64).read_to_end(&mut header));
+    read.map_err(|error| io_error(path, &error))?;
+    let id = header.get(APPLICATION_ID_RANGE).and_then(|id| id.try_into().ok()).map(i32::from_be_bytes);
     Ok(id.map(i64::from) == Some(APPLICATION_ID))
 }
 
 /// Validates and classifies the schema, without writing anything.
-pub(super) async fn schema(conn: &mut SqliteConnection) -> Result<Schema, StoreError> {
+pub(super) async fn detect_schema(conn: &mut SqliteConnection) -> Result<Schema, StoreError> {
     let sql = "SELECT application_id, EXISTS ( \
                    SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name <> '_sqlx_migrations' \
                ) FROM pragma_application_id";
-    let (id, has_tables): (i64, bool) = sqlx::query_as(sql).fetch_one(&mut *conn).await.map_err(meaning)?;
+    let (id, has_tables): (i64, bool) = sqlx::query_as(sql).fetch_one(&mut *conn).await.map_err(store_error)?;
     if !has_tables {
         return Ok(Schema::Older);
     }
     if id != APPLICATION_ID {
         return Err(StoreError::Corrupt("it is a database of another program".to_owned()));
     }
-    let checksums = sqlx::query_as(migrations::CHECKSUMS).fetch_all(&mut *conn).await.map_err(meaning)?;
+    let checksums = sqlx::query_as(migrations::SELECT_CHECKSUMS).fetch_all(&mut *conn).await.map_err(store_error)?;
     migrations::check_released(&checksums)?;
     let sql = "SELECT version, checksum FROM _sqlx_migrations ORDER BY version DESC";
-    let applied: Vec<(i64, Vec<u8>)> = sqlx::query_as(sql).fetch_all(conn).await.map_err(meaning)?;
+    let applied: Vec<(i64, Vec<u8>)> = sqlx::query_as(sql).fetch_all(conn).await.map_err(store_error)?;
     for (version, checksum) in &applied {
         let Some(known) = MIGRATIONS.iter().find(|known| known.version == *version) else {
-            return Err(StoreError::NewerFormat { found: *version, known: migrations::newest(&MIGRATIONS) });
+            return Err(StoreError::NewerFormat { found: *version, known: migrations::newest_version(&MIGRATIONS) });
         };
         if *known.checksum != **checksum {
             return Err(StoreError::Corrupt(MigrateError::VersionMismatch(*version).to_string()));
         }
     }
-    Ok(if applied.first().is_some_and(|(version, _)| *version >= READABLE_SCHEMA) {
+    Ok(if applied.first().is_some_and(|(version, _)| *version >= MIN_READABLE_SCHEMA) {
         Schema::Current
     } else {
         Schema::Older
@@ -182,14 +183,14 @@ pub(super) async fn schema(conn: &mut SqliteConnection) -> Result<Schema, StoreE
 
 /// Brings the schema up to date.
 pub(super) async fn migrate(conn: &mut SqliteConnection) -> Result<(), StoreError> {
-    schema(conn).await?;
+    detect_schema(conn).await?;
     match MIGRATIONS.run_direct(None, conn, false).await {
         Ok(()) => Ok(()),
-        Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => Err(meaning(error)),
+        Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => Err(store_error(error)),
         Err(error) => Err(StoreError::Corrupt(error.to_string())),
     }
 }
 
-pub(super) fn unreachable(path: &Path, error: &io::Error) -> StoreError {
+pub(super) fn io_error(path: &Path, error: &io::Error) -> StoreError {
     StoreError::Unreachable(format!("{}: {error}", path.display()))
 }

@@ -10,8 +10,8 @@ use super::SqliteStore;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Sealed, Seq};
-use crate::store::hand_lists::by_hand;
-use crate::store::hand_search::{self, Facts, Found, HandIndexes, TableKey};
+use crate::store::hand_lists::group_by_hand;
+use crate::store::hand_search::{self, HandAttributes, HandIndexes, ScanResult, TableKey};
 use crate::store::{HandEnd, HandLists, HandQuery, RecordsOf, StoreError};
 
 /// Encodes hand IDs as a JSON array, which is the only way to bind a list in SQLite.
@@ -23,7 +23,7 @@ fn json_list(hands: &[HandId]) -> String {
 impl HandLists for SqliteStore {
     async fn hands(&self, query: &HandQuery, after: Option<HandId>, limit: u32) -> Result<Vec<HandId>, StoreError> {
         let (first, end) = query.ids(after);
-        hand_search::newest(self, query, first..end, limit).await
+        hand_search::find_newest_hands(self, query, first..end, limit).await
     }
 
     async fn last_end(&self) -> Result<u64, StoreError> {
@@ -32,20 +32,20 @@ impl HandLists for SqliteStore {
     }
 
     async fn ends(&self, query: &HandQuery, after: u64, until: u64, limit: u32) -> Result<Vec<HandEnd>, StoreError> {
-        hand_search::ended(self, query, [after, until], limit).await
+        hand_search::find_ended_hands(self, query, [after, until], limit).await
     }
 
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
         let sql = "SELECT hand, seq, hash, bytes FROM hand_records \
                    WHERE hand IN (SELECT unhex(value) FROM json_each(?)) ORDER BY hand, seq";
         let rows: Vec<(HandId, Seq, Hash, Vec<u8>)> = self.read_list(query_as(sql).bind(json_list(hands))).await?;
-        Ok(by_hand(rows.into_iter().map(|(hand, seq, hash, bytes)| (hand, Sealed { seq, hash, bytes }))))
+        Ok(group_by_hand(rows.into_iter().map(|(hand, seq, hash, bytes)| (hand, Sealed { seq, hash, bytes }))))
     }
 }
 
 #[async_trait]
 impl HandIndexes for SqliteStore {
-    async fn by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> Found<HandId> {
+    async fn hands_by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> ScanResult<HandId> {
         let sql = if player.is_some() {
             "SELECT hand FROM hand_players WHERE player = ?4 AND hand >= ?1 AND hand < ?2 ORDER BY hand DESC LIMIT ?3"
         } else {
@@ -55,30 +55,40 @@ impl HandIndexes for SqliteStore {
         Ok(rows.into_iter().map(|(hand,)| hand).collect())
     }
 
-    async fn at_tables(&self, tables: &[(TableId, HandId)], first: HandId, limit: u32) -> Found<(TableId, HandId)> {
+    async fn hands_at_tables(
+        &self,
+        tables: &[(TableId, HandId)],
+        first: HandId,
+        limit: u32,
+    ) -> ScanResult<(TableId, HandId)> {
         let sql = "SELECT table_id, hand FROM json_each(?1) AS asked CROSS JOIN hands WHERE hand IN ( \
                        SELECT hand FROM hands \
                        WHERE table_id = unhex(asked.key) AND hand < unhex(asked.value) AND hand >= ?2 \
                        ORDER BY hand DESC LIMIT ?3 \
                    )";
-        let asked: Value = tables.iter().map(|(id, before)| (hex::encode(id.0), hex::encode(before.0))).collect();
-        self.read_list(query_as(sql).bind(asked.to_string()).bind(first).bind(limit)).await
+        let requested: Value = tables.iter().map(|(id, before)| (hex::encode(id.0), hex::encode(before.0))).collect();
+        self.read_list(query_as(sql).bind(requested.to_string()).bind(first).bind(limit)).await
     }
 
-    async fn by_end(&self, numbers: &RangeInclusive<u64>, _: &Range<HandId>, limit: u32) -> Found<HandEnd> {
+    async fn hands_by_end(&self, numbers: &RangeInclusive<u64>, _: &Range<HandId>, limit: u32) -> ScanResult<HandEnd> {
         let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN ? AND ? ORDER BY ended LIMIT ?";
         let query = query_as(sql).bind(Seq(*numbers.start())).bind(Seq(*numbers.end())).bind(limit);
         Ok(self.read_list(query).await?.into_iter().map(|(Seq(number), hand)| HandEnd { number, hand }).collect())
     }
 
-    async fn tables_in(&self, currency: &Currency, before: Option<TableKey>, limit: u32) -> Found<TableKey> {
+    async fn tables_in_currency(
+        &self,
+        currency: &Currency,
+        before: Option<TableKey>,
+        limit: u32,
+    ) -> ScanResult<TableKey> {
         let sql = "SELECT created_at, id FROM tables WHERE currency = ? AND (created_at, id) < (?, ?) \
                    ORDER BY created_at DESC, id DESC LIMIT ?";
         let (at, id) = before.unwrap_or((Micros(i64::MAX), TableId([u8::MAX; 16])));
         self.read_list(query_as(sql).bind(currency.as_str()).bind(at).bind(id).bind(limit)).await
     }
 
-    async fn tables_of(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> Found<TableId> {
+    async fn tables_of_wallet(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> ScanResult<TableId> {
         let sql = "SELECT table_id FROM wallet_records WHERE player = ? AND table_id < ? \
                    ORDER BY table_id DESC LIMIT ?";
         // A 17-byte value sorts after every 16-byte ID.
@@ -87,18 +97,21 @@ impl HandIndexes for SqliteStore {
         Ok(rows.into_iter().map(|(table,)| table).collect())
     }
 
-    async fn open_hands_of(&self, player: &PlayerId) -> Found<HandId> {
+    async fn open_hands_of(&self, player: &PlayerId) -> ScanResult<HandId> {
         let sql = "SELECT hand FROM tables INDEXED BY tables_with_open_hands WHERE hand_open AND hand IS NOT NULL \
                    AND ? IN (player1, player2, player3, player4, player5, player6, player7, player8)";
         Ok(self.read_list(query_as(sql).bind(player)).await?.into_iter().map(|(hand,)| hand).collect())
     }
 
-    async fn facts(&self, hands: &[HandId], player: Option<&PlayerId>) -> Found<Facts> {
+    async fn hand_attributes(&self, hands: &[HandId], player: Option<&PlayerId>) -> ScanResult<HandAttributes> {
         let sql = "SELECT unhex(value), table_id, coalesce(currency, ''), \
                        (SELECT ended FROM hand_players WHERE hand = unhex(value) AND (?2 IS NULL OR player = ?2)) \
                    FROM json_each(?1) \
                    LEFT JOIN hands ON hands.hand = unhex(value) LEFT JOIN tables ON tables.id = table_id";
         let rows = self.read_list(query_as(sql).bind(json_list(hands)).bind(player)).await?;
-        Ok(rows.into_iter().map(|(hand, table, currency, ended)| Facts { hand, table, currency, ended }).collect())
+        Ok(rows
+            .into_iter()
+            .map(|(hand, table, currency, ended)| HandAttributes { hand, table, currency, ended })
+            .collect())
     }
 }

@@ -5,19 +5,19 @@ use std::collections::BTreeSet;
 
 use sqlx::{QueryBuilder, SqliteConnection};
 
-use super::error::meaning;
-use super::types::integer;
+use super::error::store_error;
+use super::types::to_integer;
 use crate::ledger::HandId;
 use crate::record::{Hash, Micros, Sealed};
-use crate::store::batch::Outcome;
+use crate::store::batch::CommitResult;
 use crate::store::{Commit, Deal, End, StoreError};
 
 /// Writes the commands whose preconditions hold. On error, the caller must roll back.
-pub(super) async fn write(
+pub(super) async fn write_hand_commits(
     conn: &mut SqliteConnection,
     commits: &[&Commit],
     at: Option<Micros>,
-) -> Result<Vec<Outcome>, StoreError> {
+) -> Result<Vec<CommitResult>, StoreError> {
     let (mut records, mut deals, mut ends) = (Vec::new(), Vec::new(), Vec::new());
     for commit in commits {
         match commit {
@@ -28,7 +28,7 @@ pub(super) async fn write(
             Commit::Table(_) | Commit::Transfer(_) => {}
         }
     }
-    let begun = begin(conn, &deals).await?;
+    let begun = insert_hands(conn, &deals).await?;
     deals.retain(|deal| begun.contains(&deal.hand));
     ends.extend(deals.iter().filter_map(|deal| deal.end.as_ref()));
 
@@ -39,9 +39,9 @@ pub(super) async fn write(
     let is_stored = |record: &Sealed| stored.contains(&record.hash.0);
 
     ends.retain(|end| is_stored(&end.record));
-    finish(conn, &ends).await?;
-    let is_whole = |deal: &&Deal| is_stored(&deal.record) && deal.end.iter().all(|end| is_stored(&end.record));
-    if !deals.iter().all(is_whole) {
+    end_hands(conn, &ends).await?;
+    let is_fully_stored = |deal: &&Deal| is_stored(&deal.record) && deal.end.iter().all(|end| is_stored(&end.record));
+    if !deals.iter().all(is_fully_stored) {
         return Err(StoreError::Conflict);
     }
     let is_written = |commit: &Commit| match commit {
@@ -54,7 +54,7 @@ pub(super) async fn write(
 }
 
 /// Inserts a hand for each deal whose table is still in the expected state. Returns the IDs of the inserted hands.
-async fn begin(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BTreeSet<HandId>, StoreError> {
+async fn insert_hands(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BTreeSet<HandId>, StoreError> {
     if deals.is_empty() {
         return Ok(BTreeSet::new());
     }
@@ -65,7 +65,7 @@ async fn begin(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BTreeSet<
     sql.push_values(deals, |mut row, deal| {
         row.push_bind(deal.hand)
             .push_bind(deal.table)
-            .push_bind(integer(deal.number))
+            .push_bind(to_integer(deal.number))
             .push_bind(&deal.deck.key_id[..])
             .push_bind(&deal.deck.sealed[..])
             .push_bind(deal.table_hash)
@@ -76,7 +76,7 @@ async fn begin(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BTreeSet<
          WHERE tables.id = column2 AND tables.hands = column3 - 1 AND tables.hash = column6 AND NOT tables.hand_open \
          ON CONFLICT DO NOTHING RETURNING hand",
     );
-    let hands = sql.build_query_scalar().fetch_all(conn).await.map_err(meaning)?;
+    let hands = sql.build_query_scalar().fetch_all(conn).await.map_err(store_error)?;
     Ok(hands.into_iter().collect())
 }
 
@@ -100,17 +100,17 @@ async fn insert_records(
         }
     });
     sql.push(" ON CONFLICT DO NOTHING RETURNING hash");
-    let hashes: Vec<Hash> = sql.build_query_scalar().fetch_all(conn).await.map_err(meaning)?;
+    let hashes: Vec<Hash> = sql.build_query_scalar().fetch_all(conn).await.map_err(store_error)?;
     Ok(hashes.into_iter().map(|hash| hash.0).collect())
 }
 
 /// Ends hands whose last records are already stored. Fails with `Conflict` if any of them was not open.
-async fn finish(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), StoreError> {
+async fn end_hands(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), StoreError> {
     if ends.is_empty() {
         return Ok(());
     }
     let next = sqlx::query_scalar("SELECT coalesce(max(ended), 0) + 1 FROM hand_players").fetch_one(&mut *conn);
-    let next: i64 = next.await.map_err(meaning)?;
+    let next: i64 = next.await.map_err(store_error)?;
     let numbered = (next..).zip(ends);
     let results = numbered.flat_map(|(ended, end)| end.results.iter().map(move |result| (ended, end.hand, result)));
     let mut sql = QueryBuilder::new("INSERT INTO hand_players (hand, seat, player, put_in, won, rake, ended) ");
@@ -124,9 +124,9 @@ async fn finish(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), StoreE
             .push_bind(ended);
     });
     sql.push(" ON CONFLICT DO NOTHING");
-    sql.build().execute(&mut *conn).await.map_err(meaning)?;
+    sql.build().execute(&mut *conn).await.map_err(store_error)?;
     let hands: Vec<String> = ends.iter().map(|end| end.hand.to_string()).collect();
     let query = sqlx::query(include_str!("end_hands.sql")).bind(serde_json::json!(hands).to_string());
-    let ended = query.execute(conn).await.map_err(meaning)?.rows_affected();
+    let ended = query.execute(conn).await.map_err(store_error)?.rows_affected();
     if ended == ends.len() as u64 { Ok(()) } else { Err(StoreError::Conflict) }
 }

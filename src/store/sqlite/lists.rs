@@ -15,9 +15,9 @@ type Rows<T> = QueryAs<'static, Sqlite, T, SqliteArguments>;
 const LOBBY: &str = concat!(include_str!("tables.sql"), include_str!("lobby.sql"));
 
 /// The latest time that SQLite can store.
-const END_OF_TIME: Micros = Micros(i64::MAX);
+const MAX_TIME: Micros = Micros(i64::MAX);
 
-pub(super) fn lobby(
+pub(super) fn lobby_query(
     filter: &LobbyFilter,
     before: Option<(Micros, TableId)>,
     limit: u32,
@@ -34,7 +34,7 @@ pub(super) fn lobby(
     let visible = if filter.viewer.is_some() { visible } else { "" };
     let order = "ORDER BY tables.created_at DESC, tables.id DESC LIMIT ?7";
     let sql = format!("{LOBBY} {open} {bought_in} {in_currency} {visible} {order}");
-    let (created_at, id) = before.unwrap_or((END_OF_TIME, TableId([u8::MAX; 16])));
+    let (created_at, id) = before.unwrap_or((MAX_TIME, TableId([u8::MAX; 16])));
     query_as(AssertSqlSafe(sql))
         .bind(created_at)
         .bind(id)
@@ -47,8 +47,8 @@ pub(super) fn lobby(
         .bind(filter.viewer.clone())
 }
 
-pub(super) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<StoredTransfer> {
-    let (whose, position) = match &query.of {
+pub(super) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<StoredTransfer> {
+    let (owner_filter, position) = match &query.of {
         TransfersOf::Wallet { table: None, .. } => ("player = ?1", "seq"),
         TransfersOf::Wallet { table: Some(_), .. } => ("player = ?1 AND table_id = ?2", "seq"),
         TransfersOf::Table(_) => ("table_id = ?2", "table_seq"),
@@ -58,10 +58,10 @@ pub(super) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -
         TransfersOf::Table(table) => (None, Some(*table)),
     };
     let (follows, order, start) = if query.oldest_first { (">", "ASC", 0) } else { ("<", "DESC", u64::MAX) };
-    let in_time = if query.from.is_some() || query.until.is_some() {
+    let time_filter = if query.from.is_some() || query.until.is_some() {
         // Use the time index to bound the positions. Otherwise all earlier and later transfers would be read too.
         let times = "stored_at >= ?4 AND stored_at < ?5";
-        let of_times = format!("FROM wallet_records WHERE {whose} AND {times}");
+        let of_times = format!("FROM wallet_records WHERE {owner_filter} AND {times}");
         let (first, last) =
             (format!("SELECT min(+{position}) {of_times}"), format!("SELECT max(+{position}) {of_times}"));
         format!("AND {times} AND {position} BETWEEN ({first}) AND ({last})")
@@ -69,7 +69,7 @@ pub(super) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -
         String::new()
     };
     let sql = format!(
-        "SELECT * FROM wallet_records WHERE {whose} {in_time} AND {position} {follows} ?3 \
+        "SELECT * FROM wallet_records WHERE {owner_filter} {time_filter} AND {position} {follows} ?3 \
          ORDER BY {position} {order} LIMIT ?6"
     );
     query_as(AssertSqlSafe(sql))
@@ -77,6 +77,6 @@ pub(super) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -
         .bind(table)
         .bind(after.unwrap_or(Seq(start)))
         .bind(query.from.unwrap_or(Micros(0)))
-        .bind(query.until.unwrap_or(END_OF_TIME))
+        .bind(query.until.unwrap_or(MAX_TIME))
         .bind(limit)
 }

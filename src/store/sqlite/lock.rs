@@ -15,11 +15,11 @@ use crate::store::StoreError;
 
 /// The number of attempts to acquire the lock. They give an exiting process a quarter of a second to release it.
 const ATTEMPTS: u32 = 10;
-const PAUSE: Duration = Duration::from_millis(25);
+const RETRY_INTERVAL: Duration = Duration::from_millis(25);
 
 /// Whether a process holds the writer's lock on this database. Does not create the lock file.
 pub(crate) fn has_writer(database: &Path) -> bool {
-    let file = File::open(file::beside(database, file::LOCK));
+    let file = File::open(file::auxiliary_path(database, file::LOCK));
     file.is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }
 
@@ -31,32 +31,33 @@ pub(super) struct WriterLock {
 
 impl WriterLock {
     /// Acquires the lock, or fails with `Held` if the database already has a writer.
-    pub async fn take(database: &Path) -> Result<WriterLock, StoreError> {
-        let path = file::beside(database, file::LOCK);
+    pub async fn acquire(database: &Path) -> Result<WriterLock, StoreError> {
+        let path = file::auxiliary_path(database, file::LOCK);
         for _ in 0..ATTEMPTS {
-            match WriterLock::try_take(database, &path).map_err(|error| file::unreachable(&path, &error))? {
+            match WriterLock::try_acquire(database, &path).map_err(|error| file::io_error(&path, &error))? {
                 Some(lock) => return Ok(lock),
-                None => tokio::time::sleep(PAUSE).await,
+                None => tokio::time::sleep(RETRY_INTERVAL).await,
             }
         }
         Err(StoreError::Held)
     }
 
-    fn try_take(database: &Path, path: &Path) -> io::Result<Option<WriterLock>> {
-        let like = fs::metadata(database)?;
-        let file = match OpenOptions::new().write(true).create_new(true).mode(like.mode() & 0o660).open(path) {
-            Ok(file) => {
-                // Give the file to the database's owner, so that a lock file left by a killed root process does not
-                // lock them out. This may fail for users other than root.
-                let _ = fchown(&file, Some(like.uid()), Some(like.gid()));
-                file
-            }
-            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
-            Err(_) => match OpenOptions::new().write(true).open(path) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-                opened => opened?,
-            },
-        };
+    fn try_acquire(database: &Path, path: &Path) -> io::Result<Option<WriterLock>> {
+        let database_metadata = fs::metadata(database)?;
+        let file =
+            match OpenOptions::new().write(true).create_new(true).mode(database_metadata.mode() & 0o660).open(path) {
+                Ok(file) => {
+                    // Give the file to the database's owner, so that a lock file left by a killed root process does not
+                    // lock them out. This may fail for users other than root.
+                    let _ = fchown(&file, Some(database_metadata.uid()), Some(database_metadata.gid()));
+                    file
+                }
+                Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
+                Err(_) => match OpenOptions::new().write(true).open(path) {
+                    Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+                    opened => opened?,
+                },
+            };
         match file.try_lock() {
             // The previous holder may have deleted the file since we opened it.
             Ok(()) => Ok(Some(WriterLock { path: path.to_owned(), file }).filter(WriterLock::is_in_place)),
@@ -67,7 +68,7 @@ impl WriterLock {
 
     /// Whether the lock's path still refers to the locked file.
     pub fn is_in_place(&self) -> bool {
-        self.file.metadata().is_ok_and(|own| file::identity(&self.path) == Some((own.dev(), own.ino())))
+        self.file.metadata().is_ok_and(|locked| file::identity(&self.path) == Some((locked.dev(), locked.ino())))
     }
 }
 

@@ -8,10 +8,10 @@ use sqlx::{AssertSqlSafe, SqliteConnection, query, query_as, raw_sql};
 
 use super::SqliteStore;
 use super::connection::begin_write;
-use super::error::meaning;
+use super::error::store_error;
 use super::rows::EPOCH;
 use crate::evidence::{Subject, Subtree};
-use crate::store::log::{bigint, leaves_of, records_of, state_of, subtrees_of};
+use crate::store::log::{decode_leaves, decode_linked_records, decode_state, decode_subtrees, to_bigint};
 use crate::store::reports::ReportStore;
 use crate::store::webhooks::WebhookStore;
 use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, Store, StoreError, StoredLeaf, StoredLog};
@@ -21,7 +21,7 @@ impl LogStore for SqliteStore {
     async fn state(&self) -> Result<StoredLog, StoreError> {
         let sql = "SELECT size, root, checkpoint, (SELECT coalesce(max(n) + 1, 0) FROM tlog_leaves), false, ? \
                    FROM tlog_head WHERE one = 1";
-        state_of(self.connection.lock().await.rows(query_as(sql).bind(EPOCH.0)).await?.pop())
+        decode_state(self.connection.lock().await.fetch_rows(query_as(sql).bind(EPOCH.0)).await?.pop())
     }
 
     async fn append(&self, _limit: u32) -> Result<u64, StoreError> {
@@ -30,7 +30,7 @@ impl LogStore for SqliteStore {
 
     async fn advance(&self, from: &StoredLog, to: &Advance) -> Result<bool, StoreError> {
         let mut connection = self.connection.lock().await;
-        let advanced = advance(connection.get().await?, from, to).await.map_err(meaning);
+        let advanced = advance(connection.get().await?, from, to).await.map_err(store_error);
         if advanced.as_ref().is_err_and(StoreError::is_outage) {
             connection.disconnect().await;
         }
@@ -38,35 +38,38 @@ impl LogStore for SqliteStore {
     }
 
     async fn reset(&self) -> Result<(), StoreError> {
-        reset(self.connection.lock().await.get().await?).await.map_err(meaning)
+        reset(self.connection.lock().await.get().await?).await.map_err(store_error)
     }
 
     async fn leaves(&self, indexes: Range<u64>) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, CAST(leaf AS BLOB) FROM tlog_leaves WHERE n >= ? AND n < ? ORDER BY n";
-        leaves_of(self.read_list(query_as(sql).bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
+        decode_leaves(self.read_list(query_as(sql).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end))).await?)
     }
 
     async fn subtrees(&self, level: u32, indexes: Range<u64>) -> Result<Vec<Subtree>, StoreError> {
         let sql = "SELECT n, hash FROM tlog_hashes WHERE level = ? AND n >= ? AND n < ? ORDER BY n";
-        let query = query_as(sql).bind(level).bind(bigint(indexes.start)).bind(bigint(indexes.end));
-        subtrees_of(level, self.read_list(query).await?)
+        let query = query_as(sql).bind(level).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end));
+        decode_subtrees(level, self.read_list(query).await?)
     }
 
     async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
         // The expression must match that of the index `tlog_keys`.
         let sql = "SELECT n, leaf FROM tlog_leaves \
                    WHERE substr(leaf, 1, 10 + unicode(CAST(substr(leaf, 2, 1) AS TEXT))) = ? ORDER BY n";
-        leaves_of(self.connection.lock().await.rows(query_as(sql).bind(subject.key())).await?)
+        decode_leaves(self.connection.lock().await.fetch_rows(query_as(sql).bind(subject.key())).await?)
     }
 
     async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
         let entry = |subject: &Subject| match subject {
             Subject::Hand { .. } => json!([]),
-            Subject::Table { table, seq } => json!([hex::encode(table.0), null, bigint(seq.0)]),
-            Subject::Wallet { player, seq } => json!([null, hex::encode(player.as_str()), bigint(seq.0)]),
+            Subject::Table { table, seq } => json!([hex::encode(table.0), null, to_bigint(seq.0)]),
+            Subject::Wallet { player, seq } => json!([null, hex::encode(player.as_str()), to_bigint(seq.0)]),
         };
-        let asked = subjects.iter().map(entry).collect::<Value>().to_string();
-        records_of(subjects.len(), self.read_list(query_as(include_str!("log_records.sql")).bind(asked)).await?)
+        let requested = subjects.iter().map(entry).collect::<Value>().to_string();
+        decode_linked_records(
+            subjects.len(),
+            self.read_list(query_as(include_str!("log_records.sql")).bind(requested)).await?,
+        )
     }
 
     fn audit(&self) -> Option<&dyn LogAudit> {
@@ -97,14 +100,14 @@ async fn advance(conn: &mut SqliteConnection, from: &StoredLog, to: &Advance) ->
     let mut transaction = begin_write(conn).await?;
     let sql = "UPDATE tlog_head SET size = ?, root = ?, checkpoint = coalesce(?, checkpoint) \
                WHERE size = ? AND checkpoint IS ?";
-    let update = query(sql).bind(bigint(to.head.size)).bind(&to.head.root.0[..]).bind(&to.checkpoint);
-    let update = update.bind(bigint(from.head.size)).bind(&from.checkpoint);
+    let update = query(sql).bind(to_bigint(to.head.size)).bind(&to.head.root.0[..]).bind(&to.checkpoint);
+    let update = update.bind(to_bigint(from.head.size)).bind(&from.checkpoint);
     if update.execute(&mut *transaction).await?.rows_affected() == 0 {
         return transaction.rollback().await.map(|()| false);
     }
     for Subtree { level, index, hash } in &to.subtrees {
         let insert = query("INSERT INTO tlog_hashes (level, n, hash) VALUES (?, ?, ?)");
-        insert.bind(level).bind(bigint(*index)).bind(&hash.0[..]).execute(&mut *transaction).await?;
+        insert.bind(level).bind(to_bigint(*index)).bind(&hash.0[..]).execute(&mut *transaction).await?;
     }
     transaction.commit().await.map(|()| true)
 }

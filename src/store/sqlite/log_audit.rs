@@ -11,12 +11,12 @@ use sqlx::types::Uuid;
 use super::SqliteStore;
 use super::audit_reads::CurrencyTotal;
 use crate::ledger::{HandId, TableId};
-use crate::store::log::{bigint, leaves_of};
-use crate::store::log_audit::{ENDS_FROM, HandColumns, TableColumns, known_leaves};
+use crate::store::log::{decode_leaves, to_bigint};
+use crate::store::log_audit::{ENDS_FROM, HandColumns, TableColumns, decode_known_leaves};
 use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
 
 /// Selects leaves by key. The key expression must match that of the index `tlog_keys`.
-const BY_KEY: &str = "SELECT n, leaf FROM ( \
+const LEAVES_BY_KEY: &str = "SELECT n, leaf FROM ( \
                           SELECT n, leaf, substr(leaf, 1, 10 + unicode(CAST(substr(leaf, 2, 1) AS TEXT))) AS key \
                           FROM tlog_leaves \
                       ) WHERE key >= ? AND key < ? ORDER BY key LIMIT ?";
@@ -25,8 +25,8 @@ const BY_KEY: &str = "SELECT n, leaf FROM ( \
 impl LogAudit for SqliteStore {
     async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE n >= ? AND n < ? ORDER BY n LIMIT ?";
-        let query = query_as(sql).bind(bigint(indexes.start)).bind(bigint(indexes.end)).bind(limit);
-        leaves_of(self.read_aside(query).await?)
+        let query = query_as(sql).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end)).bind(limit);
+        decode_leaves(self.read_slow(query).await?)
     }
 
     async fn leaves_by_key(
@@ -35,8 +35,8 @@ impl LogAudit for SqliteStore {
         _with_queue: bool,
         limit: u32,
     ) -> Result<Vec<KnownLeaf>, StoreError> {
-        let query = query_as(BY_KEY).bind(keys.start).bind(keys.end).bind(limit);
-        Ok(known_leaves(self.read_aside(query).await?))
+        let query = query_as(LEAVES_BY_KEY).bind(keys.start).bind(keys.end).bind(limit);
+        Ok(decode_known_leaves(self.read_slow(query).await?))
     }
 
     async fn queued(&self, _after: i64, _limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError> {
@@ -45,19 +45,19 @@ impl LogAudit for SqliteStore {
 
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError> {
         let sql = "SELECT hand, key_id, sealed FROM json_each(?) CROSS JOIN hands ON hand = unhex(value)";
-        let asked = hands.iter().map(|hand| hex::encode(hand.0)).collect::<Value>().to_string();
-        let rows = self.read_aside(query_as(sql).bind(asked)).await?;
+        let requested = hands.iter().map(|hand| hex::encode(hand.0)).collect::<Value>().to_string();
+        let rows = self.read_slow(query_as(sql).bind(requested)).await?;
         Ok(rows.into_iter().map(|(hand, key_id, sealed)| (hand, SealedDeck { key_id, sealed })).collect())
     }
 
     async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
-        let rows = self.read_aside(query_as(include_str!("total.sql"))).await?;
+        let rows = self.read_slow(query_as(include_str!("total.sql"))).await?;
         Ok(rows.into_iter().map(|CurrencyTotal(currency, total)| (currency, total)).collect())
     }
 
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
         let query = query_as(include_str!("table_columns.sql")).bind(table);
-        Ok(self.read_aside(query).await?.pop())
+        Ok(self.read_slow(query).await?.pop())
     }
 
     async fn hand_columns(
@@ -67,10 +67,10 @@ impl LogAudit for SqliteStore {
         limit: u32,
     ) -> Result<Vec<HandColumns>, StoreError> {
         let query = query_as(include_str!("hand_columns.sql")).bind(table).bind(after.0).bind(after.1).bind(limit);
-        self.read_aside(query).await
+        self.read_slow(query).await
     }
 
     async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
-        self.read_aside(query_as(ENDS_FROM).bind(first).bind(limit)).await
+        self.read_slow(query_as(ENDS_FROM).bind(first).bind(limit)).await
     }
 }

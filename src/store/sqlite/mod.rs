@@ -17,14 +17,14 @@ mod lists;
 mod lock;
 mod log;
 mod log_audit;
+mod orphans;
+mod read_only;
 mod reports;
 mod rows;
 mod staff;
-mod strays;
 mod tables;
 mod tournaments;
 mod types;
-mod untouched;
 mod wallet_lists;
 mod webhooks;
 mod writable;
@@ -40,7 +40,7 @@ use sqlx::sqlite::{SqliteArguments, SqliteRow};
 use sqlx::{FromRow, Sqlite, query_as};
 use tokio::sync::{Mutex, mpsc};
 
-use super::batch::{QUEUE, Waiting, check, submit};
+use super::batch::{PendingCommit, QUEUE_CAPACITY, submit, validate_commit};
 use super::{
     Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Parts, Position, RequestKey, Row, SealedDeck,
     Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery, WalletLists,
@@ -49,15 +49,15 @@ use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Sealed, Seq, Tip};
 use crate::world::World;
-pub(crate) use backup::{Copied, copy};
+pub(crate) use backup::{BackupSummary, back_up};
 use connection::Connection;
-pub(crate) use file::{JOURNAL, SUFFIXES, Schema, beside, is_blank, read_only};
+pub(crate) use file::{JOURNAL, SUFFIXES, Schema, auxiliary_path, is_blank, read_only_error};
 pub(crate) use lock::has_writer;
-use rows::{EPOCH, idle};
-use types::integer;
+use rows::{EPOCH, idle_duration};
+use types::to_integer;
 
 /// The number of SQLite virtual machine steps between checks for whether a slow read has been cancelled.
-const STEPS_PER_CHECK: i32 = 100_000;
+const STEPS_PER_CANCEL_CHECK: i32 = 100_000;
 
 /// A store in an `SQLite` file.
 pub struct SqliteStore {
@@ -66,9 +66,9 @@ pub struct SqliteStore {
     /// lock while the writer reconnects. On a full disk, that file could not be recreated.
     lists: Mutex<Connection>,
     /// The connection for slow reads, such as reports and audits.
-    aside: Mutex<Connection>,
+    slow_reads: Mutex<Connection>,
     is_writer: bool,
-    queue: mpsc::Sender<Waiting>,
+    queue: mpsc::Sender<PendingCommit>,
     /// Whether a write has failed and no trial write has succeeded since.
     has_failed: AtomicBool,
 }
@@ -81,7 +81,7 @@ impl SqliteStore {
     /// if it predates 0.1.0, `Corrupt` if it is not a database of this service, and `Unreachable` if it cannot be read
     /// or created.
     pub async fn open(path: &Path) -> Result<SqliteStore, StoreError> {
-        SqliteStore::over(Box::pin(Connection::open_writer(path)).await?).await
+        SqliteStore::from_connection(Box::pin(Connection::open_writer(path)).await?).await
     }
 
     /// Opens an existing database. A file that is not a database of this service is left unchanged.
@@ -102,7 +102,7 @@ impl SqliteStore {
     pub async fn open_reader(path: &Path) -> Result<SqliteStore, StoreError> {
         file::check_existing(path)?;
         let (connection, _copy) = Box::pin(Connection::open_current_reader(path)).await?;
-        SqliteStore::over(connection).await
+        SqliteStore::from_connection(connection).await
     }
 
     /// Timestamps records with `clock`, and stops commits from waiting for the disk. Use this only on a temporary
@@ -111,16 +111,16 @@ impl SqliteStore {
         self.connection.lock().await.simulate(clock).await
     }
 
-    async fn over(connection: Connection) -> Result<SqliteStore, StoreError> {
-        let (mut lists, mut aside) = (Mutex::new(connection.reader()), Mutex::new(connection.reader()));
+    async fn from_connection(connection: Connection) -> Result<SqliteStore, StoreError> {
+        let (mut lists, mut slow_reads) = (Mutex::new(connection.new_reader()), Mutex::new(connection.new_reader()));
         lists.get_mut().get().await?;
         // Connect now, because a temporary database is deleted as soon as it has been opened.
-        aside.get_mut().get().await?;
+        slow_reads.get_mut().get().await?;
         let is_writer = connection.is_writer();
         let connection = Arc::new(Mutex::new(connection));
-        let (queue, received) = mpsc::channel(QUEUE);
+        let (queue, received) = mpsc::channel(QUEUE_CAPACITY);
         tokio::spawn(writer::run(Arc::clone(&connection), received));
-        Ok(SqliteStore { connection, lists, aside, is_writer, queue, has_failed: AtomicBool::default() })
+        Ok(SqliteStore { connection, lists, slow_reads, is_writer, queue, has_failed: AtomicBool::default() })
     }
 
     /// Reads one page of a list, without blocking commands.
@@ -128,27 +128,29 @@ impl SqliteStore {
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
-        self.lists.lock().await.rows(query).await
+        self.lists.lock().await.fetch_rows(query).await
     }
 
     /// Runs a slow read without blocking commands or lists. Dropping the future cancels the read. The caller must not
     /// hold the lock on `connection`.
-    async fn read_aside<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
+    async fn read_slow<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
-        let mut aside = self.aside.lock().await;
+        let mut slow_reads = self.slow_reads.lock().await;
         // Empty the write-ahead log between slow reads, because the writer would time out waiting for one to finish.
-        if aside.wal_has_grown() {
-            self.connection.lock().await.empty_wal().await;
+        if slow_reads.wal_has_grown() {
+            self.connection.lock().await.truncate_wal().await;
         }
         // Interrupt the query if this future is dropped. Otherwise the driver's thread would keep running it, and delay
         // the next read.
         let caller = Arc::new(());
         let is_wanted = Arc::downgrade(&caller);
-        let handle = aside.get().await?.lock_handle().await;
-        handle.map_err(error::meaning)?.set_progress_handler(STEPS_PER_CHECK, move || is_wanted.strong_count() > 0);
-        aside.rows(query).await
+        let handle = slow_reads.get().await?.lock_handle().await;
+        handle
+            .map_err(error::store_error)?
+            .set_progress_handler(STEPS_PER_CANCEL_CHECK, move || is_wanted.strong_count() > 0);
+        slow_reads.fetch_rows(query).await
     }
 }
 
@@ -169,20 +171,21 @@ impl Store for SqliteStore {
 
     async fn table(&self, table: TableId) -> Result<Option<StoredTable>, StoreError> {
         let query = query_as(concat!(include_str!("tables.sql"), "WHERE tables.id = ?")).bind(table);
-        Ok(self.connection.lock().await.rows(query).await?.pop())
+        Ok(self.connection.lock().await.fetch_rows(query).await?.pop())
     }
 
     async fn position(&self, table: TableId, _latest: Option<HandId>) -> Result<Option<Position>, StoreError> {
         let query = query_as(include_str!("position.sql")).bind(table);
-        Ok(self.connection.lock().await.rows(query).await?.pop())
+        Ok(self.connection.lock().await.fetch_rows(query).await?.pop())
     }
 
     async fn hand(&self, hand: HandId) -> Result<StoredHand, StoreError> {
         let sql = "SELECT seq, hash, bytes, \
                        CAST(CAST(unixepoch('subsec') * 1000000 AS INTEGER) - stored_at AS INTEGER) \
                    FROM hand_records WHERE hand = ? ORDER BY seq";
-        let rows: Vec<(Seq, Hash, Vec<u8>, i64)> = self.connection.lock().await.rows(query_as(sql).bind(hand)).await?;
-        let idle = idle(rows.last().map_or(0, |last| last.3));
+        let rows: Vec<(Seq, Hash, Vec<u8>, i64)> =
+            self.connection.lock().await.fetch_rows(query_as(sql).bind(hand)).await?;
+        let idle = idle_duration(rows.last().map_or(0, |last| last.3));
         Ok(StoredHand {
             records: rows.into_iter().map(|(seq, hash, bytes, _)| Sealed { seq, hash, bytes }).collect(),
             idle,
@@ -191,13 +194,13 @@ impl Store for SqliteStore {
 
     async fn hand_id(&self, table: TableId, number: u64) -> Result<Option<HandId>, StoreError> {
         let query = query_as("SELECT hand FROM hands WHERE table_id = ? AND number = ?").bind(table);
-        let row = self.connection.lock().await.rows(query.bind(integer(number))).await?.pop();
+        let row = self.connection.lock().await.fetch_rows(query.bind(to_integer(number))).await?.pop();
         Ok(row.map(|(hand,)| hand))
     }
 
     async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError> {
         let query = query_as("SELECT * FROM wallets WHERE player = ?").bind(player.as_str());
-        let wallet = self.connection.lock().await.rows(query).await?.pop();
+        let wallet = self.connection.lock().await.fetch_rows(query).await?.pop();
         let empty = || StoredWallet { player: player.clone(), tip: Tip::default(), balance: 0 };
         Ok((EPOCH, wallet.unwrap_or_else(empty)))
     }
@@ -205,14 +208,14 @@ impl Store for SqliteStore {
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
         let sql = "SELECT * FROM table_records WHERE table_id = ? AND actor = ? AND request_id = ?";
         let query = query_as(sql).bind(table).bind(&key.actor).bind(&key.id);
-        Ok(self.connection.lock().await.rows(query).await?.pop())
+        Ok(self.connection.lock().await.fetch_rows(query).await?.pop())
     }
 
     async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
         let sql = "SELECT * FROM wallet_records \
                    WHERE player = ? AND actor = ? AND request_id = ? AND table_id IS NULL";
         let query = query_as(sql).bind(player.as_str()).bind(&key.actor).bind(&key.id);
-        Ok(self.connection.lock().await.rows(query).await?.pop())
+        Ok(self.connection.lock().await.fetch_rows(query).await?.pop())
     }
 
     async fn transfers(
@@ -221,7 +224,7 @@ impl Store for SqliteStore {
         after: Option<Seq>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        self.read_list(lists::transfers(query, after, limit)).await
+        self.read_list(lists::transfers_query(query, after, limit)).await
     }
 
     async fn lobby(
@@ -230,48 +233,50 @@ impl Store for SqliteStore {
         before: Option<(Micros, TableId)>,
         limit: u32,
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError> {
-        self.read_list(lists::lobby(filter, before, limit)).await
+        self.read_list(lists::lobby_query(filter, before, limit)).await
     }
 
     async fn tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<Row<TableId, StoredTable>>, StoreError> {
         let sql = concat!(include_str!("tables.sql"), "WHERE tables.id > coalesce(?, x'') ORDER BY tables.id LIMIT ?");
-        self.connection.lock().await.rows(query_as(sql).bind(after).bind(limit)).await
+        self.connection.lock().await.fetch_rows(query_as(sql).bind(after).bind(limit)).await
     }
 
     async fn open_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError> {
         let query = query_as(include_str!("open_hands.sql")).bind(after).bind(limit);
-        let rows: Vec<(TableId, HandId, u64, Seq, i64)> = self.connection.lock().await.rows(query).await?;
-        let open = |(table, hand, number, seq, micros)| OpenHand { table, hand, number, seq, idle: idle(micros) };
+        let rows: Vec<(TableId, HandId, u64, Seq, i64)> = self.connection.lock().await.fetch_rows(query).await?;
+        let open =
+            |(table, hand, number, seq, micros)| OpenHand { table, hand, number, seq, idle: idle_duration(micros) };
         Ok(rows.into_iter().map(open).collect())
     }
 
     async fn overdue_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError> {
         let query = query_as(include_str!("overdue_hands.sql")).bind(after).bind(limit);
-        let rows: Vec<(TableId, HandId, u64, Seq, i64)> = self.connection.lock().await.rows(query).await?;
-        let open = |(table, hand, number, seq, micros)| OpenHand { table, hand, number, seq, idle: idle(micros) };
+        let rows: Vec<(TableId, HandId, u64, Seq, i64)> = self.connection.lock().await.fetch_rows(query).await?;
+        let open =
+            |(table, hand, number, seq, micros)| OpenHand { table, hand, number, seq, idle: idle_duration(micros) };
         Ok(rows.into_iter().map(open).collect())
     }
 
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError> {
         let query = query_as(include_str!("idle_tables.sql")).bind(after).bind(limit);
-        let rows: Vec<(TableId,)> = self.connection.lock().await.rows(query).await?;
+        let rows: Vec<(TableId,)> = self.connection.lock().await.fetch_rows(query).await?;
         Ok(rows.into_iter().map(|(table,)| table).collect())
     }
 
     async fn in_play(&self) -> Result<InPlay, StoreError> {
         let sql = "SELECT count(*), coalesce(sum(iif(currency = '', bank - rake, 0)), 0) FROM tables WHERE hand_open";
         let query = query_as(sql);
-        let row: Option<(u64, u64)> = self.connection.lock().await.rows(query).await?.pop();
+        let row: Option<(u64, u64)> = self.connection.lock().await.fetch_rows(query).await?.pop();
         Ok(row.map_or_else(InPlay::default, |(hands, chips)| InPlay { hands, chips }))
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {
         let query = query_as("SELECT key_id, sealed FROM hands WHERE hand = ?").bind(hand);
-        Ok(self.connection.lock().await.rows(query).await?.pop())
+        Ok(self.connection.lock().await.fetch_rows(query).await?.pop())
     }
 
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError> {
-        check(&commit)?;
+        validate_commit(&commit)?;
         let outcome = submit(&self.queue, epoch, commit).await;
         if outcome.as_ref().is_err_and(StoreError::is_outage) {
             self.has_failed.store(true, Ordering::Relaxed);
@@ -280,7 +285,7 @@ impl Store for SqliteStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts::all(self)
+        Parts::common(self)
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
@@ -293,7 +298,7 @@ impl Store for SqliteStore {
 
     async fn close(&self) {
         // Close the writer last, so that no read prevents it from emptying the write-ahead log.
-        for connection in [&self.aside, &self.lists, &*self.connection] {
+        for connection in [&self.slow_reads, &self.lists, &*self.connection] {
             connection.lock().await.close().await;
         }
     }

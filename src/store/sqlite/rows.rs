@@ -13,33 +13,33 @@ use crate::store::{
     StoredTransfer, StoredWallet,
 };
 
-type Read<T> = Result<T, sqlx::Error>;
+type DecodeResult<T> = Result<T, sqlx::Error>;
 
 /// The epoch is constant, because SQLite runs inside this process and cannot restart separately.
 pub(super) const EPOCH: Epoch = Epoch(0);
 
 /// Converts a row's age to a `Duration`. A negative age means that the clock was set back, and counts as
 /// `Duration::MAX`.
-pub(super) fn idle(micros: i64) -> Duration {
+pub(super) fn idle_duration(micros: i64) -> Duration {
     u64::try_from(micros).map_or(Duration::MAX, Duration::from_micros)
 }
 
-fn damaged(what: &str) -> sqlx::Error {
+fn decode_error(what: &str) -> sqlx::Error {
     sqlx::Error::Decode(what.into())
 }
 
-fn wallet_key(row: &SqliteRow) -> Read<PlayerId> {
-    PlayerId::from_wallet_key(row.try_get("player")?).ok_or_else(|| damaged("the key of a wallet is not valid"))
+fn decode_wallet_key(row: &SqliteRow) -> DecodeResult<PlayerId> {
+    PlayerId::from_wallet_key(row.try_get("player")?).ok_or_else(|| decode_error("the key of a wallet is not valid"))
 }
 
 impl FromRow<'_, SqliteRow> for Sealed {
-    fn from_row(row: &SqliteRow) -> Read<Sealed> {
+    fn from_row(row: &SqliteRow) -> DecodeResult<Sealed> {
         Ok(Sealed { seq: row.try_get("seq")?, hash: row.try_get("hash")?, bytes: row.try_get("bytes")? })
     }
 }
 
 impl FromRow<'_, SqliteRow> for StoredRecord {
-    fn from_row(row: &SqliteRow) -> Read<StoredRecord> {
+    fn from_row(row: &SqliteRow) -> DecodeResult<StoredRecord> {
         let request = RequestKey { actor: row.try_get("actor")?, id: row.try_get("request_id")? };
         Ok(StoredRecord {
             record: Sealed::from_row(row)?,
@@ -50,9 +50,9 @@ impl FromRow<'_, SqliteRow> for StoredRecord {
 }
 
 impl FromRow<'_, SqliteRow> for StoredTransfer {
-    fn from_row(row: &SqliteRow) -> Read<StoredTransfer> {
+    fn from_row(row: &SqliteRow) -> DecodeResult<StoredTransfer> {
         let amount: i64 = row.try_get("amount")?;
-        let chips = Chips::new(amount.abs()).ok_or_else(|| damaged("the amount is too large"))?;
+        let chips = Chips::new(amount.abs()).ok_or_else(|| decode_error("the amount is too large"))?;
         let (table, seq): (Option<TableId>, Option<Seq>) = (row.try_get("table_id")?, row.try_get("table_seq")?);
         let seat: Option<u8> = row.try_get("seat")?;
         let kind = match (table.zip(seq), seat.map(Seat::new)) {
@@ -62,35 +62,35 @@ impl FromRow<'_, SqliteRow> for StoredTransfer {
             (Some((table, seq)), Some(None)) => TransferKind::Rake { table, seq },
             (Some((table, seq)), Some(Some(seat))) if amount > 0 => TransferKind::CashOut { table, seq, seat },
             (Some((table, seq)), Some(Some(seat))) => TransferKind::BuyIn { table, seq, seat },
-            _ => return Err(damaged("a transfer has half of another side")),
+            _ => return Err(decode_error("a transfer has half of another side")),
         };
-        let transfer = Transfer::of_wallet(&wallet_key(row)?, chips, kind);
+        let transfer = Transfer::of_wallet(&decode_wallet_key(row)?, chips, kind);
         Ok(StoredTransfer { stored: StoredRecord::from_row(row)?, transfer })
     }
 }
 
 impl FromRow<'_, SqliteRow> for StoredWallet {
-    fn from_row(row: &SqliteRow) -> Read<StoredWallet> {
+    fn from_row(row: &SqliteRow) -> DecodeResult<StoredWallet> {
         let tip = Tip { seq: row.try_get("seq")?, hash: row.try_get("hash")? };
-        Ok(StoredWallet { player: wallet_key(row)?, tip, balance: row.try_get("balance")? })
+        Ok(StoredWallet { player: decode_wallet_key(row)?, tip, balance: row.try_get("balance")? })
     }
 }
 
 impl FromRow<'_, SqliteRow> for SealedDeck {
-    fn from_row(row: &SqliteRow) -> Read<SealedDeck> {
+    fn from_row(row: &SqliteRow) -> DecodeResult<SealedDeck> {
         Ok(SealedDeck { key_id: row.try_get("key_id")?, sealed: row.try_get("sealed")? })
     }
 }
 
 /// Decodes the latest hand from a table's row.
-fn latest(row: &SqliteRow) -> Read<Option<LatestHand>> {
+fn decode_latest_hand(row: &SqliteRow) -> DecodeResult<Option<LatestHand>> {
     let (hand, is_open) = (row.try_get::<Option<_>, _>("hand")?, row.try_get("hand_open")?);
     Ok(hand.map(|id| LatestHand { id, is_open }))
 }
 
 impl FromRow<'_, SqliteRow> for Position {
-    fn from_row(row: &SqliteRow) -> Read<Position> {
-        let latest = latest(row)?;
+    fn from_row(row: &SqliteRow) -> DecodeResult<Position> {
+        let latest = decode_latest_hand(row)?;
         let hand = match latest {
             Some(_) => Tip { seq: row.try_get("hand_seq")?, hash: row.try_get("hand_hash")? },
             None => Tip::default(),
@@ -100,36 +100,36 @@ impl FromRow<'_, SqliteRow> for Position {
 }
 
 /// Decodes a table's last record, and the tip before it.
-fn last_record(row: &SqliteRow) -> Read<(Tip, Sealed)> {
+fn decode_last_record(row: &SqliteRow) -> DecodeResult<(Tip, Sealed)> {
     // Check for NULL explicitly, because sqlx would decode it as an empty record.
     let bytes: Option<Vec<u8>> = row.try_get("bytes")?;
-    let bytes = bytes.ok_or_else(|| damaged("the last record of the table is missing"))?;
+    let bytes = bytes.ok_or_else(|| decode_error("the last record of the table is missing"))?;
     let record = Sealed { seq: row.try_get("seq")?, hash: row.try_get("hash")?, bytes };
     let previous_hash: Option<Hash> = row.try_get("previous_hash")?;
     let previous = match (record.seq, previous_hash) {
         (Seq(1), _) => Tip::default(),
         (Seq(seq), Some(hash)) => Tip { seq: Seq(seq - 1), hash },
-        _ => return Err(damaged("the record before the last one of the table is missing")),
+        _ => return Err(decode_error("the record before the last one of the table is missing")),
     };
     Ok((previous, record))
 }
 
 impl FromRow<'_, SqliteRow> for ListedTable {
-    fn from_row(row: &SqliteRow) -> Read<ListedTable> {
-        let (previous, record) = last_record(row)?;
+    fn from_row(row: &SqliteRow) -> DecodeResult<ListedTable> {
+        let (previous, record) = decode_last_record(row)?;
         Ok(ListedTable { created_at: row.try_get("created_at")?, previous, record })
     }
 }
 
 impl FromRow<'_, SqliteRow> for Row<(Micros, TableId), ListedTable> {
-    fn from_row(row: &SqliteRow) -> Read<Self> {
-        Ok(Row { key: (row.try_get("created_at")?, row.try_get("id")?), row: readable(row) })
+    fn from_row(row: &SqliteRow) -> DecodeResult<Self> {
+        Ok(Row { key: (row.try_get("created_at")?, row.try_get("id")?), row: decode_page_row(row) })
     }
 }
 
 impl FromRow<'_, SqliteRow> for StoredTable {
-    fn from_row(row: &SqliteRow) -> Read<StoredTable> {
-        let (previous, record) = last_record(row)?;
+    fn from_row(row: &SqliteRow) -> DecodeResult<StoredTable> {
+        let (previous, record) = decode_last_record(row)?;
         let (mut players, mut chips) = (PerSeat::<Option<PlayerId>>::default(), TableChips::default());
         for seat in Seat::all() {
             players[seat] = row.try_get(&*format!("player{seat}"))?;
@@ -145,25 +145,25 @@ impl FromRow<'_, SqliteRow> for StoredTable {
             chips,
             bank: row.try_get("bank")?,
             hands: row.try_get("hands")?,
-            latest: latest(row)?,
+            latest: decode_latest_hand(row)?,
             last_hand: row.try_get::<Option<Hash>, _>("last_hash")?.unwrap_or_default(),
         })
     }
 }
 
 impl FromRow<'_, SqliteRow> for Row<TableId, StoredTable> {
-    fn from_row(row: &SqliteRow) -> Read<Self> {
-        Ok(Row { key: row.try_get("id")?, row: readable(row) })
+    fn from_row(row: &SqliteRow) -> DecodeResult<Self> {
+        Ok(Row { key: row.try_get("id")?, row: decode_page_row(row) })
     }
 }
 
 impl FromRow<'_, SqliteRow> for Row<String, StoredWallet> {
-    fn from_row(row: &SqliteRow) -> Read<Self> {
-        Ok(Row { key: row.try_get("player")?, row: readable(row) })
+    fn from_row(row: &SqliteRow) -> DecodeResult<Self> {
+        Ok(Row { key: row.try_get("player")?, row: decode_page_row(row) })
     }
 }
 
 /// Decodes one row of a page into a separate `Result`, so that a damaged row does not fail the others.
-fn readable<T: for<'r> FromRow<'r, SqliteRow>>(row: &SqliteRow) -> Result<T, StoreError> {
-    T::from_row(row).map_err(super::error::meaning)
+fn decode_page_row<T: for<'r> FromRow<'r, SqliteRow>>(row: &SqliteRow) -> Result<T, StoreError> {
+    T::from_row(row).map_err(super::error::store_error)
 }

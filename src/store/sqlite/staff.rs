@@ -7,25 +7,27 @@ use sqlx::{Sqlite, SqliteConnection, query, query_as};
 
 use super::SqliteStore;
 use super::connection::begin_write;
-use super::error::{meaning, refused_write};
+use super::error::{store_error, write_failure_cause};
 use crate::engine::PlayerId;
-use crate::store::staff::{self, Pending, StaffQuery, StaffRecord, StaffRequest, StaffStore};
-use crate::store::suspension::{Guarded, STANDING, Verdict};
+use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
+use crate::store::suspension::{SELECT_SUSPENSION_STATE, SuspensionCheck, SuspensionVerdict};
 use crate::store::{Commit, StoreError};
 
-const TIME: &str = "stored_at";
+const TIME_COLUMN: &str = "stored_at";
 
 /// The first schema with staff records.
-const SCHEMA_OF_TABLE: i64 = 17;
+const FIRST_SCHEMA_WITH_STAFF: i64 = 17;
 
 /// Rejects `commit` if a suspension forbids it. Call this in the transaction that writes the commit.
-pub(super) async fn admit(conn: &mut SqliteConnection, commit: &Commit) -> Result<(), StoreError> {
-    let Some(guarded) = Guarded::of(commit) else { return Ok(()) };
-    let standing = query_as(STANDING).bind(&guarded.player).bind(&guarded.wallet);
-    match guarded.verdict(standing.fetch_optional(&mut *conn).await.map_err(meaning)?) {
-        Verdict::Allowed => Ok(()),
-        Verdict::Moved => query(staff::ADD_PENDING).bind(guarded.player).execute(conn).await.map(drop).map_err(meaning),
-        Verdict::Forbidden => Err(StoreError::Suspended),
+pub(super) async fn check_suspension(conn: &mut SqliteConnection, commit: &Commit) -> Result<(), StoreError> {
+    let Some(check) = SuspensionCheck::for_commit(commit) else { return Ok(()) };
+    let suspension = query_as(SELECT_SUSPENSION_STATE).bind(&check.player).bind(&check.wallet);
+    match check.verdict(suspension.fetch_optional(&mut *conn).await.map_err(store_error)?) {
+        SuspensionVerdict::Allowed => Ok(()),
+        SuspensionVerdict::TournamentMove => {
+            query(staff::ADD_PENDING).bind(check.player).execute(conn).await.map(drop).map_err(store_error)
+        }
+        SuspensionVerdict::Forbidden => Err(StoreError::Suspended),
     }
 }
 
@@ -39,19 +41,20 @@ impl SqliteStore {
     ) -> Result<StaffRecord, StoreError> {
         let mut connection = self.connection.lock().await;
         let added = async {
-            let mut transaction = begin_write(connection.get().await?).await.map_err(meaning)?;
+            let mut transaction = begin_write(connection.get().await?).await.map_err(store_error)?;
             for statement in first {
-                if statement.execute(&mut *transaction).await.map_err(meaning)?.rows_affected() == 0 {
+                if statement.execute(&mut *transaction).await.map_err(store_error)?.rows_affected() == 0 {
                     return Err(StoreError::Conflict);
                 }
             }
             let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;
-            let insert = query_as(staff::insert(TIME)).bind(kind.name()).bind(subject).bind(reason).bind(caller);
+            let insert =
+                query_as(staff::insert_sql(TIME_COLUMN)).bind(kind.name()).bind(subject).bind(reason).bind(caller);
             let mut rows =
-                insert.bind(id).bind(hash).bind(case_id).fetch_all(&mut *transaction).await.map_err(meaning)?;
+                insert.bind(id).bind(hash).bind(case_id).fetch_all(&mut *transaction).await.map_err(store_error)?;
             match transaction.commit().await {
-                Ok(()) => staff::record_of(rows.pop().ok_or(StoreError::OutcomeUnknown)?),
-                Err(error) if refused_write(&error).is_some() => Err(meaning(error)),
+                Ok(()) => staff::decode_record(rows.pop().ok_or(StoreError::OutcomeUnknown)?),
+                Err(error) if write_failure_cause(&error).is_some() => Err(store_error(error)),
                 Err(_) => Err(StoreError::OutcomeUnknown),
             }
         };
@@ -66,7 +69,7 @@ impl SqliteStore {
 #[async_trait]
 impl StaffStore for SqliteStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
-        let pending = request.kind.suspends().then(|| query(staff::ADD_PENDING).bind(request.subject.clone()));
+        let pending = request.kind.is_suspension().then(|| query(staff::ADD_PENDING).bind(request.subject.clone()));
         self.add_staff_record_after(Vec::from_iter(pending), request).await
     }
 
@@ -75,23 +78,23 @@ impl StaffStore for SqliteStore {
         // An audit reads an older file in place, without migrating it.
         if let StaffQuery::From(_) = query {
             let schema = query_as::<_, (i64,)>("SELECT max(version) FROM _sqlx_migrations");
-            match self.connection.lock().await.rows(schema).await?.pop() {
-                Some((..SCHEMA_OF_TABLE,)) => return Ok(Vec::new()),
-                Some((SCHEMA_OF_TABLE..staff::SCHEMA_OF_CASES,)) => cases = "'', NULL",
+            match self.connection.lock().await.fetch_rows(schema).await?.pop() {
+                Some((..FIRST_SCHEMA_WITH_STAFF,)) => return Ok(Vec::new()),
+                Some((FIRST_SCHEMA_WITH_STAFF..staff::FIRST_SCHEMA_WITH_CASES,)) => cases = "'', NULL",
                 _ => {}
             }
         }
-        let (sql, number, subject, id) = query.select(TIME, cases);
+        let (sql, number, subject, id) = query.select_sql(TIME_COLUMN, cases);
         let select = query_as(sql).bind(number).bind(subject).bind(id).bind(limit);
-        self.connection.lock().await.rows(select).await?.into_iter().map(staff::record_of).collect()
+        self.connection.lock().await.fetch_rows(select).await?.into_iter().map(staff::decode_record).collect()
     }
 
-    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<Pending>, StoreError> {
-        let rows = self.connection.lock().await.rows(query_as(staff::PENDING).bind(player)).await?;
-        Ok(rows.into_iter().map(|(id, player)| Pending { id, player }).collect())
+    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<PendingSuspension>, StoreError> {
+        let rows = self.connection.lock().await.fetch_rows(query_as(staff::SELECT_PENDING).bind(player)).await?;
+        Ok(rows.into_iter().map(|(id, player)| PendingSuspension { id, player }).collect())
     }
 
     async fn remove_pending(&self, id: &str) -> Result<(), StoreError> {
-        self.connection.lock().await.rows(query_as::<_, ()>(staff::REMOVE_PENDING).bind(id)).await.map(drop)
+        self.connection.lock().await.fetch_rows(query_as::<_, ()>(staff::REMOVE_PENDING).bind(id)).await.map(drop)
     }
 }

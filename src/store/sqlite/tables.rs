@@ -2,58 +2,58 @@
 
 use sqlx::{SqliteConnection, query_as, query_scalar};
 
-use super::error::meaning;
+use super::error::store_error;
 use crate::engine::Seat;
 use crate::ledger::TableId;
 use crate::record::{Hash, Micros, Seq};
-use crate::store::{LatestHand, NewTransfer, StoreError, TableChange, guests_column};
+use crate::store::{LatestHand, NewTransfer, StoreError, TableChange, encode_guests};
 
 /// Writes a change to a table, and the transfer that belongs to it.
-pub(super) async fn change(
+pub(super) async fn write_table_change(
     conn: &mut SqliteConnection,
     change: &TableChange,
     at: Option<Micros>,
 ) -> Result<(), StoreError> {
-    check_table(conn, change).await?;
+    check_preconditions(conn, change).await?;
     let sql = "INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes, stored_at) \
                VALUES (?, ?, ?, ?, ?, ?, coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";
     let query = sqlx::query(sql).bind(change.table).bind(change.record.seq);
     let query = query.bind(&change.request.actor).bind(&change.request.id);
     let query = query.bind(change.record.hash).bind(&change.record.bytes[..]).bind(at);
-    query.execute(&mut *conn).await.map_err(meaning)?;
+    query.execute(&mut *conn).await.map_err(store_error)?;
     // A transfer requires its player to be in the seat, so write a cash-out before updating the table, and a buy-in
     // after.
-    let (leaving, coming) = match &change.transfer {
+    let (outgoing, incoming) = match &change.transfer {
         Some(transfer) if transfer.transfer.kind.is_gain() => (Some(transfer), None),
         other => (None, other.as_ref()),
     };
-    if let Some(transfer) = leaving {
-        self::transfer(conn, transfer, at).await?;
+    if let Some(transfer) = outgoing {
+        self::write_transfer(conn, transfer, at).await?;
     }
     let query = sqlx::query(include_str!("change_table.sql")).bind(change.table).bind(change.record.seq);
     let query = query.bind(change.record.hash).bind(change.small_bet);
     let query = query.bind(change.seat_count).bind(change.closed).bind(change.deal_after_ms).bind(change.leaving);
     let query = query.bind(change.currency.as_str()).bind(change.frees_seats);
-    let mut query = query.bind(change.guests.as_deref().map(guests_column));
+    let mut query = query.bind(change.guests.as_deref().map(encode_guests));
     for (_, player) in change.players.iter() {
         query = query.bind(player.as_ref().map(|player| player.as_str().to_owned()));
     }
-    query.bind(at).execute(&mut *conn).await.map_err(meaning)?;
-    if let Some(transfer) = coming {
-        self::transfer(conn, transfer, at).await?;
+    query.bind(at).execute(&mut *conn).await.map_err(store_error)?;
+    if let Some(transfer) = incoming {
+        self::write_transfer(conn, transfer, at).await?;
     }
     Ok(())
 }
 
 /// Fails if the request is a duplicate, or if the table is not in the state that the change expects.
-async fn check_table(conn: &mut SqliteConnection, change: &TableChange) -> Result<(), StoreError> {
+async fn check_preconditions(conn: &mut SqliteConnection, change: &TableChange) -> Result<(), StoreError> {
     let sql = "SELECT EXISTS (SELECT 1 FROM table_records WHERE table_id = ? AND actor = ? AND request_id = ?)";
     let query = query_scalar(sql).bind(change.table).bind(&change.request.actor).bind(&change.request.id);
-    if query.fetch_one(&mut *conn).await.map_err(meaning)? {
+    if query.fetch_one(&mut *conn).await.map_err(store_error)? {
         return Err(StoreError::DuplicateRequest);
     }
     let sql = "SELECT hash, hand, hand_open FROM tables WHERE id = ?";
-    let row = query_as(sql).bind(change.table).fetch_optional(conn).await.map_err(meaning)?;
+    let row = query_as(sql).bind(change.table).fetch_optional(conn).await.map_err(store_error)?;
     let (hash, latest) = match row {
         Some((hash, hand, is_open)) => (hash, Option::map(hand, |id| LatestHand { id, is_open })),
         None => (Hash::default(), None),
@@ -62,7 +62,7 @@ async fn check_table(conn: &mut SqliteConnection, change: &TableChange) -> Resul
 }
 
 /// Writes a transfer. The database moves the chips.
-pub(super) async fn transfer(
+pub(super) async fn write_transfer(
     conn: &mut SqliteConnection,
     new: &NewTransfer,
     at: Option<Micros>,
@@ -76,12 +76,12 @@ pub(super) async fn transfer(
                        WHERE player = ? AND actor = ? AND request_id = ? AND table_id IS NULL \
                    )";
         let query = query_scalar(sql).bind(player).bind(&new.request.actor).bind(&new.request.id);
-        if query.fetch_one(&mut *conn).await.map_err(meaning)? {
+        if query.fetch_one(&mut *conn).await.map_err(store_error)? {
             return Err(StoreError::DuplicateRequest);
         }
     }
     let query = query_scalar("SELECT hash FROM wallets WHERE player = ?").bind(player);
-    let hash: Option<Hash> = query.fetch_optional(&mut *conn).await.map_err(meaning)?;
+    let hash: Option<Hash> = query.fetch_optional(&mut *conn).await.map_err(store_error)?;
     if hash.unwrap_or_default() != new.previous {
         return Err(StoreError::Conflict);
     }
@@ -92,6 +92,6 @@ pub(super) async fn transfer(
     // Seat 0 is the rake.
     let seat = table.map(|_| kind.seat().map_or(0, Seat::number));
     let query = query.bind(new.transfer.gain()).bind(table).bind(table_seq).bind(seat);
-    query.bind(new.record.hash).bind(&new.record.bytes[..]).bind(at).execute(conn).await.map_err(meaning)?;
+    query.bind(new.record.hash).bind(&new.record.bytes[..]).bind(at).execute(conn).await.map_err(store_error)?;
     Ok(())
 }

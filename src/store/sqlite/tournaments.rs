@@ -8,40 +8,45 @@ use super::SqliteStore;
 use crate::engine::{Micros, TournamentClock, TournamentKey};
 use crate::store::StoreError;
 use crate::store::staff::{StaffRecord, StaffRequest};
-use crate::store::tournaments::{BEAT, ClockChange, ClockStore, MARK_COPIED, SWAP, StoredClock, clocks_of, select};
+use crate::store::tournaments::{
+    ClockChange, ClockStore, MARK_COPIED, RECORD_HEARTBEAT, SWAP_CLOCK, StoredClock, decode_clocks, select_clocks_sql,
+};
 
 #[async_trait]
 impl ClockStore for SqliteStore {
     async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError> {
         let select = match key {
-            Some(key) => query_as(select(true, "NULL")).bind(key.currency.to_string()).bind(key.start.0),
-            None => query_as(select(false, "NULL")),
+            Some(key) => query_as(select_clocks_sql(true, "NULL")).bind(key.currency.to_string()).bind(key.start.0),
+            None => query_as(select_clocks_sql(false, "NULL")),
         };
-        clocks_of(self.connection.lock().await.rows(select).await?, key.is_some())
+        decode_clocks(self.connection.lock().await.fetch_rows(select).await?, key.is_some())
     }
 
     async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError> {
-        let swap = query_as::<_, (i64,)>(SWAP).bind(change.key.currency.to_string());
-        let swap = change.numbers().into_iter().fold(swap, QueryAs::bind);
-        Ok(!self.connection.lock().await.rows(swap).await?.is_empty())
+        let swap = query_as::<_, (i64,)>(SWAP_CLOCK).bind(change.key.currency.to_string());
+        let swap = change.swap_parameters().into_iter().fold(swap, QueryAs::bind);
+        Ok(!self.connection.lock().await.fetch_rows(swap).await?.is_empty())
     }
 
-    async fn change_clock_for(
+    async fn change_clock_with_record(
         &self,
         change: ClockChange<'_>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
-        let swap = change.numbers().into_iter().fold(query(SWAP).bind(change.key.currency.to_string()), Query::bind);
+        let swap = change
+            .swap_parameters()
+            .into_iter()
+            .fold(query(SWAP_CLOCK).bind(change.key.currency.to_string()), Query::bind);
         self.add_staff_record_after(vec![swap], request).await
     }
 
-    async fn beat_clocks(&self, now: Micros) -> Result<(), StoreError> {
-        let beat = query_as::<_, ()>(BEAT).bind(now.0).bind(TournamentClock::MAX_GAP);
-        self.connection.lock().await.rows(beat).await.map(drop)
+    async fn record_heartbeats(&self, now: Micros) -> Result<(), StoreError> {
+        let beat = query_as::<_, ()>(RECORD_HEARTBEAT).bind(now.0).bind(TournamentClock::MAX_GAP);
+        self.connection.lock().await.fetch_rows(beat).await.map(drop)
     }
 
     async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {
         let mark = query_as::<_, ()>(MARK_COPIED).bind(key.currency.to_string()).bind(key.start.0);
-        self.connection.lock().await.rows(mark.bind(i64::from(version))).await.map(drop)
+        self.connection.lock().await.fetch_rows(mark.bind(i64::from(version))).await.map(drop)
     }
 }

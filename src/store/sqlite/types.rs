@@ -46,11 +46,11 @@ stored! {
     PlayerId as String: |player| player.as_str().to_owned(), |player| PlayerId::new(&player);
     Chips as i64: |chips| chips.units(), Chips::new;
     Micros as i64: |micros| micros.0, |micros| Some(Micros(micros));
-    Seq as i64: |seq| integer(seq.0), |seq| u64::try_from(seq).ok().map(Seq);
+    Seq as i64: |seq| to_integer(seq.0), |seq| u64::try_from(seq).ok().map(Seq);
 }
 
 /// Converts a number to an SQLite integer, saturating at `i64::MAX`. No stored number is larger, so a search above it
 /// finds nothing.
-pub(super) fn integer(number: u64) -> i64 {
+pub(super) fn to_integer(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }

@@ -12,7 +12,7 @@ use crate::store::{
 
 /// Matches the wallet keys of player `?1`. A space sorts just before `!`, which is the lowest character allowed in an
 /// ID.
-const OF_OWNER: &str = "player >= ?1 AND player < ?1 || '!'";
+const OWNER_FILTER: &str = "player >= ?1 AND player < ?1 || '!'";
 
 #[async_trait]
 impl WalletLists for SqliteStore {
@@ -24,7 +24,7 @@ impl WalletLists for SqliteStore {
     ) -> Result<Vec<StoredWallet>, StoreError> {
         let (condition, value) = match filter {
             WalletFilter::Key(key) => ("player = ?1", key.as_str()),
-            WalletFilter::Owner(owner) => (OF_OWNER, owner.as_str()),
+            WalletFilter::Owner(owner) => (OWNER_FILTER, owner.as_str()),
             WalletFilter::Currency(currency) if currency.is_default() => ("instr(player, ' ') = 0", ""),
             WalletFilter::Currency(currency) => {
                 ("instr(player, ' ') > 0 AND substr(player, instr(player, ' ') + 1) = ?1", currency.as_str())
@@ -46,7 +46,7 @@ impl WalletLists for SqliteStore {
         let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction}");
         // Read a page from each wallet's index, and merge the pages.
         let sql = format!(
-            "SELECT page.* FROM (SELECT player AS key FROM wallets WHERE {OF_OWNER}) \
+            "SELECT page.* FROM (SELECT player AS key FROM wallets WHERE {OWNER_FILTER}) \
              CROSS JOIN wallet_records AS page WHERE page.rowid IN ( \
                  SELECT rowid FROM wallet_records \
                  WHERE player = key AND stored_at BETWEEN ?2 AND ?3 \

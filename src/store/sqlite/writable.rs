@@ -7,8 +7,8 @@ use sqlx::SqliteConnection;
 
 use super::SqliteStore;
 use super::connection::begin_write;
-use super::error::meaning;
-use crate::store::writable::TRIAL_BYTES;
+use super::error::store_error;
+use crate::store::writable::TRIAL_WRITE_BYTES;
 use crate::store::{StoreError, Writable};
 
 #[async_trait]
@@ -22,19 +22,22 @@ impl Writable for SqliteStore {
             // Reconnect, because a connection that was opened while the file was read-only stays read-only.
             connection.disconnect().await;
         }
-        checked.map_err(meaning)
+        checked.map_err(store_error)
     }
 }
 
-async fn try_write(conn: &mut SqliteConnection, needs_room: bool) -> Result<(), sqlx::Error> {
+async fn try_write(conn: &mut SqliteConnection, needs_trial_write: bool) -> Result<(), sqlx::Error> {
     let mut transaction = begin_write(conn).await?;
-    if !needs_room {
+    if !needs_trial_write {
         sqlx::query("DELETE FROM old_keys WHERE false").execute(&mut *transaction).await?;
         return transaction.rollback().await;
     }
     // Commit the trial write, because only a commit reaches the disk. Dropping the table frees its pages again.
     sqlx::query("CREATE TABLE trial_write (bytes BLOB)").execute(&mut *transaction).await?;
-    sqlx::query("INSERT INTO trial_write VALUES (zeroblob(?))").bind(TRIAL_BYTES).execute(&mut *transaction).await?;
+    sqlx::query("INSERT INTO trial_write VALUES (zeroblob(?))")
+        .bind(TRIAL_WRITE_BYTES)
+        .execute(&mut *transaction)
+        .await?;
     sqlx::query("DROP TABLE trial_write").execute(&mut *transaction).await?;
     transaction.commit().await
 }

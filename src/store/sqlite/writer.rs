@@ -8,15 +8,15 @@ use sqlx::{Connection as _, SqliteConnection};
 use tokio::sync::{Mutex, mpsc};
 
 use super::connection::{Connection, begin_write};
-use super::error::{meaning, refused_write};
+use super::error::{store_error, write_failure_cause};
 use super::{hands, staff, tables};
 use crate::record::Micros;
-use crate::store::batch::{Outcome, Waiting, fill, next_batch};
+use crate::store::batch::{CommitResult, PendingCommit, drain_queue, next_batch};
 use crate::store::{Commit, StoreError};
 use crate::telemetry::Batch;
 
 /// Writes queued commands in batches, until all senders have been dropped.
-pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Receiver<Waiting>) {
+pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Receiver<PendingCommit>) {
     let mut waiting = VecDeque::new();
     loop {
         if waiting.is_empty() {
@@ -26,9 +26,9 @@ pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Rec
         // Yield, so that the previous batch's callers can add their next commands to this batch.
         tokio::task::yield_now().await;
         let mut connection = connection.lock().await;
-        fill(&mut waiting, &mut queue);
+        drain_queue(&mut waiting, &mut queue);
         let mut batch = next_batch(&mut waiting);
-        batch.sort_by_key(|member| !is_of_hand(&member.commit));
+        batch.sort_by_key(|member| !is_hand_commit(&member.commit));
         let measured = Batch::begin(batch.iter_mut().map(|member| &mut member.step));
         let commits: Vec<&Commit> = batch.iter().map(|member| &member.commit).collect();
         let outcomes = match write_batch(&mut connection, &commits).await {
@@ -39,33 +39,33 @@ pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Rec
             }
         };
         drop(measured);
-        batch.into_iter().zip(outcomes).for_each(|(member, outcome)| member.answer(outcome));
+        batch.into_iter().zip(outcomes).for_each(|(member, outcome)| member.respond(outcome));
         if connection.wal_has_grown() {
-            connection.empty_wal().await;
+            connection.truncate_wal().await;
         }
     }
 }
 
 /// Whether a commit belongs to a hand. Such commits are frequent, so they share statements.
-const fn is_of_hand(commit: &Commit) -> bool {
+const fn is_hand_commit(commit: &Commit) -> bool {
     matches!(commit, Commit::Act(_) | Commit::Deal(_) | Commit::End(_))
 }
 
 /// Writes a batch in one transaction. Hand commits must come first in `commits`. On error, nothing was written.
-async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result<Vec<Outcome>, StoreError> {
+async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result<Vec<CommitResult>, StoreError> {
     let at = connection.simulated_time();
-    let mut transaction = begin_write(connection.get().await?).await.map_err(meaning)?;
-    let (of_hands, others) = commits.split_at(commits.partition_point(|commit| is_of_hand(commit)));
+    let mut transaction = begin_write(connection.get().await?).await.map_err(store_error)?;
+    let (hand_commits, others) = commits.split_at(commits.partition_point(|commit| is_hand_commit(commit)));
     let mut outcomes = Vec::with_capacity(commits.len());
-    if !of_hands.is_empty() {
-        outcomes.extend(write(&mut transaction, of_hands, at).await?);
+    if !hand_commits.is_empty() {
+        outcomes.extend(write_in_savepoint(&mut transaction, hand_commits, at).await?);
     }
     for other in others {
-        outcomes.extend(write(&mut transaction, &[other], at).await?);
+        outcomes.extend(write_in_savepoint(&mut transaction, &[other], at).await?);
     }
     if let Err(error) = transaction.commit().await {
-        if refused_write(&error).is_some() {
-            return Err(meaning(error));
+        if write_failure_cause(&error).is_some() {
+            return Err(store_error(error));
         }
         tracing::error!(%error, "a commit failed, and its outcome is not known");
         connection.disconnect().await;
@@ -75,34 +75,36 @@ async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result
 }
 
 /// Writes commands together in one savepoint. If the database rejects any of them, retries each separately.
-async fn write(
+async fn write_in_savepoint(
     conn: &mut SqliteConnection,
     commits: &[&Commit],
     at: Option<Micros>,
-) -> Result<Vec<Outcome>, StoreError> {
-    let mut savepoint = conn.begin().await.map_err(meaning)?;
-    let admitted = if let [commit] = commits { staff::admit(&mut savepoint, commit).await } else { Ok(()) };
+) -> Result<Vec<CommitResult>, StoreError> {
+    let mut savepoint = conn.begin().await.map_err(store_error)?;
+    let admitted = if let [commit] = commits { staff::check_suspension(&mut savepoint, commit).await } else { Ok(()) };
     let written = match commits {
         _ if admitted.is_err() => admitted.map(|()| Vec::new()),
-        [Commit::Table(change)] => tables::change(&mut savepoint, change, at).await.map(|()| vec![Ok(())]),
-        [Commit::Transfer(transfer)] => tables::transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())]),
-        _ => hands::write(&mut savepoint, commits, at).await,
+        [Commit::Table(change)] => tables::write_table_change(&mut savepoint, change, at).await.map(|()| vec![Ok(())]),
+        [Commit::Transfer(transfer)] => {
+            tables::write_transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())])
+        }
+        _ => hands::write_hand_commits(&mut savepoint, commits, at).await,
     };
     let refusal = match written {
         Ok(outcomes) => {
-            savepoint.commit().await.map_err(meaning)?;
+            savepoint.commit().await.map_err(store_error)?;
             return Ok(outcomes);
         }
         Err(error) if error.is_outage() => return Err(error),
         Err(error) => error,
     };
-    savepoint.rollback().await.map_err(meaning)?;
+    savepoint.rollback().await.map_err(store_error)?;
     if commits.len() == 1 {
         return Ok(vec![Err(refusal)]);
     }
     let mut outcomes = Vec::with_capacity(commits.len());
     for commit in commits {
-        outcomes.extend(Box::pin(write(conn, &[commit], at)).await?);
+        outcomes.extend(Box::pin(write_in_savepoint(conn, &[commit], at)).await?);
     }
     Ok(outcomes)
 }

@@ -47,32 +47,38 @@ pub(crate) enum Fault {
 }
 
 /// The reason why a leaf's content could not be decoded.
-pub(super) enum Failure {
+pub(super) enum DecodeFailure {
     Fault(Fault),
     /// The records use this format, which is too new for this dealer.
     TooNew(u32),
 }
 
-impl From<Fault> for Failure {
-    fn from(fault: Fault) -> Failure {
-        Failure::Fault(fault)
+impl From<Fault> for DecodeFailure {
+    fn from(fault: Fault) -> DecodeFailure {
+        DecodeFailure::Fault(fault)
     }
 }
 
-impl From<RecordError> for Failure {
-    fn from(error: RecordError) -> Failure {
-        if let RecordError::NewerFormat(format) = error { Failure::TooNew(format) } else { Fault::Invalid.into() }
+impl From<RecordError> for DecodeFailure {
+    fn from(error: RecordError) -> DecodeFailure {
+        if let RecordError::NewerFormat(format) = error { DecodeFailure::TooNew(format) } else { Fault::Invalid.into() }
     }
 }
 
-impl From<Wrong> for Failure {
-    fn from(wrong: Wrong) -> Failure {
-        wrong.newer.map_or(Fault::Invalid.into(), Failure::TooNew)
+impl From<Wrong> for DecodeFailure {
+    fn from(wrong: Wrong) -> DecodeFailure {
+        wrong.newer.map_or(Fault::Invalid.into(), DecodeFailure::TooNew)
     }
 }
 
 /// Verifies and replays the hand whose last record has the hash `last`. Any records added after that one are ignored.
-pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: &[Sealed]) -> Result<Content, Failure> {
+pub(super) fn decode_hand(
+    table: TableId,
+    number: u64,
+    id: HandId,
+    last: Hash,
+    stored: &[Sealed],
+) -> Result<Content, DecodeFailure> {
     if stored.is_empty() {
         return Err(Fault::Missing.into());
     }
@@ -84,7 +90,7 @@ pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: 
     }
     let (&(tip, bytes), rest) = records.split_first().ok_or(Fault::Invalid)?;
     let first = HandRecord::decode(bytes)?;
-    let mut played = PlayedHand::open(id, tip, &first)?;
+    let mut played = PlayedHand::from_first_record(id, tip, &first)?;
     let HandRecord { mut events, mut origin, .. } = first;
     for &(tip, bytes) in rest {
         let record = HandRecord::decode(bytes)?;
@@ -100,7 +106,7 @@ pub(super) fn hand(table: TableId, number: u64, id: HandId, last: Hash, stored: 
 }
 
 /// Decodes a table or wallet record whose hash has already been verified.
-pub(super) fn record(stream: &Stream, record: &Sealed, stored_at: Micros) -> Result<Content, Failure> {
+pub(super) fn decode_record(stream: &Stream, record: &Sealed, stored_at: Micros) -> Result<Content, DecodeFailure> {
     let Sealed { seq, ref bytes, .. } = *record;
     if let Stream::Table(table) = *stream {
         let record = Box::new(TableRecord::decode(bytes)?);

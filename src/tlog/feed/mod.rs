@@ -13,7 +13,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 
 pub(crate) use check::{Content, Fault};
-pub(crate) use records::contents;
+pub(crate) use records::read_contents;
 
 use super::tiles::Tiles;
 use super::{Hashed, Log, LogError};
@@ -73,7 +73,7 @@ impl Feed {
             Start::After(cursor) => cursor,
             Start::Now => log.catch_up().await.map(|()| hashed.borrow().head)?,
         };
-        Ok(Feed { tree: tree_of(&log, cursor).await?, log, hashed, proved: VecDeque::new() })
+        Ok(Feed { tree: tree_at_cursor(&log, cursor).await?, log, hashed, proved: VecDeque::new() })
     }
 
     /// Checks that the feed can be read from the first entry to the end. Proves all leaves but reads no records,
@@ -99,7 +99,8 @@ impl Feed {
         self.tree.head()
     }
 
-    /// Waits until [`Feed::read`] would return entries or an error. Does not access the store, and is cancel safe.
+    /// Waits until [`Feed::read_message`] would return entries or an error. Does not access the store, and is cancel
+    /// safe.
     pub async fn ready(&mut self) {
         let size = self.tree.size();
         // This cannot fail, because the sender lives as long as `self.log`.
@@ -116,12 +117,12 @@ impl Feed {
         if let Err(error) = self.prove_leaves().await {
             self.log.suspect_if_forked(self.tree.size(), &error);
             if matches!(error, LogError::Forked(_)) {
-                tree_of(&self.log, self.cursor()).await?;
+                tree_at_cursor(&self.log, self.cursor()).await?;
             }
             return Err(error);
         }
         let count = self.proved.len().min(PAGE);
-        let contents = contents(&*self.log.store, &self.proved.make_contiguous()[..count]).await?;
+        let contents = read_contents(&*self.log.store, &self.proved.make_contiguous()[..count]).await?;
         let entries = self.proved.drain(..contents.len()).zip(contents).map(|(leaf, content)| {
             self.tree.push(&leaf);
             Entry { leaf, cursor: self.tree.head(), content }
@@ -155,6 +156,6 @@ impl Feed {
 }
 
 /// Returns the tree that a cursor identifies, or `CursorUnknown` if the stored log does not begin with that tree.
-async fn tree_of(log: &Log, cursor: Head) -> Result<Frontier, LogError> {
+async fn tree_at_cursor(log: &Log, cursor: Head) -> Result<Frontier, LogError> {
     log.tree_at(cursor.size).await?.filter(|tree| tree.head() == cursor).ok_or(LogError::CursorUnknown)
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::slice;
 
-use super::check::{self, Content, Failure, Fault};
+use super::check::{self, Content, DecodeFailure, Fault};
 use crate::evidence::{Leaf, LeafError, Subject};
 use crate::ledger::{HandId, Seq};
 use crate::record::{Hash, Sealed, Stream, chain};
@@ -21,20 +21,20 @@ struct Rows {
 ///
 /// # Errors
 /// `TooNew` if the first leaf of the page has such a format.
-pub(crate) async fn contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Result<Vec<Content>, LogError> {
+pub(crate) async fn read_contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Result<Vec<Content>, LogError> {
     let leaves: Vec<_> = leaves.iter().map(|leaf| Leaf::decode(leaf)).collect();
     let subjects: Vec<Subject> = leaves.iter().flatten().map(|leaf| leaf.subject.clone()).collect();
-    let rows = read(store, &subjects).await?;
+    let rows = read_rows(store, &subjects).await?;
     let mut contents = Vec::with_capacity(leaves.len());
     for leaf in leaves {
         contents.push(match leaf {
             Err(LeafError::UnknownKind) => Content::Unknown,
             Err(LeafError::Malformed) => Content::Unreadable { subject: None, fault: Fault::Invalid },
-            Ok(leaf) => match content(store, &leaf, rows.as_ref()).await? {
+            Ok(leaf) => match read_content(store, &leaf, rows.as_ref()).await? {
                 Ok(content) => content,
-                Err(Failure::Fault(fault)) => Content::Unreadable { subject: Some(leaf.subject), fault },
-                Err(Failure::TooNew(format)) if contents.is_empty() => return Err(LogError::TooNew(format)),
-                Err(Failure::TooNew(_)) => break,
+                Err(DecodeFailure::Fault(fault)) => Content::Unreadable { subject: Some(leaf.subject), fault },
+                Err(DecodeFailure::TooNew(format)) if contents.is_empty() => return Err(LogError::TooNew(format)),
+                Err(DecodeFailure::TooNew(_)) => break,
             },
         });
     }
@@ -42,7 +42,7 @@ pub(crate) async fn contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Result<Ve
 }
 
 /// Reads the records of these subjects. Returns `None` if a row is too damaged for the store to return.
-async fn read(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Rows>, StoreError> {
+async fn read_rows(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Rows>, StoreError> {
     let (mut hands, mut others) = (Vec::new(), Vec::new());
     for subject in subjects {
         match subject {
@@ -69,12 +69,22 @@ async fn read(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Rows>, S
 
 /// Returns the content of one leaf. If `page` could not be read, reads the leaf's rows separately, so that a damaged
 /// row affects only one entry.
-async fn content(store: &dyn Store, leaf: &Leaf, page: Option<&Rows>) -> Result<Result<Content, Failure>, StoreError> {
-    let alone = if page.is_none() { read(store, slice::from_ref(&leaf.subject)).await? } else { None };
+async fn read_content(
+    store: &dyn Store,
+    leaf: &Leaf,
+    page: Option<&Rows>,
+) -> Result<Result<Content, DecodeFailure>, StoreError> {
+    let alone = if page.is_none() { read_rows(store, slice::from_ref(&leaf.subject)).await? } else { None };
     let Some(rows) = page.or(alone.as_ref()) else { return Ok(Err(Fault::Changed.into())) };
     let stream = match &leaf.subject {
         &Subject::Hand { table, number, hand } => {
-            return Ok(check::hand(table, number, hand, leaf.hash, rows.hands.get(&hand).map_or(&[], Vec::as_slice)));
+            return Ok(check::decode_hand(
+                table,
+                number,
+                hand,
+                leaf.hash,
+                rows.hands.get(&hand).map_or(&[], Vec::as_slice),
+            ));
         }
         Subject::Table { table, .. } => Stream::Table(*table),
         Subject::Wallet { player, .. } => Stream::Wallet(player.clone()),
@@ -84,12 +94,12 @@ async fn content(store: &dyn Store, leaf: &Leaf, page: Option<&Rows>) -> Result<
     };
     let follows = |previous: Hash| chain(previous, &stream, record.seq, &record.bytes) == leaf.hash;
     // If the previous record was deleted or rehashed, fall back to the original hash in its leaf.
-    let matches = follows(*previous) || logged_before(store, &leaf.subject).await?.into_iter().any(follows);
-    Ok(if matches { check::record(&stream, record, *stored_at) } else { Err(Fault::Changed.into()) })
+    let matches = follows(*previous) || previous_logged_hashes(store, &leaf.subject).await?.into_iter().any(follows);
+    Ok(if matches { check::decode_record(&stream, record, *stored_at) } else { Err(Fault::Changed.into()) })
 }
 
 /// Returns the hashes that the log holds for the record preceding `subject`.
-async fn logged_before(store: &dyn Store, subject: &Subject) -> Result<Vec<Hash>, StoreError> {
+async fn previous_logged_hashes(store: &dyn Store, subject: &Subject) -> Result<Vec<Hash>, StoreError> {
     let mut before = subject.clone();
     if let Subject::Table { seq, .. } | Subject::Wallet { seq, .. } = &mut before {
         *seq = Seq(seq.0.saturating_sub(1));

@@ -5,11 +5,11 @@ use std::fmt::Write;
 use razz_dealer::engine::{Preset, Viewer};
 use razz_dealer::history::phh;
 use razz_dealer::ledger::results;
-use support::phh::{SHOWDOWN, changed, read};
-use support::played::{SEED, hands, random, randoms, recorded};
+use support::engine_hands::{SEED, export_sample_size, play_recorded, random_hand, random_hands};
+use support::phh::{SHOWDOWN, parse_hand, replace_once};
 
 /// Returns the lines that must stay the same when other players replay the hand at another time.
-fn lasting(text: &str) -> Vec<&str> {
+fn stable_lines(text: &str) -> Vec<&str> {
     let other = ["hand =", "table =", "players =", "year =", "month =", "day =", "time ="];
     let lines = text.lines().filter(|line| !other.iter().any(|start| line.starts_with(start)));
     // Strip comments such as "time is up", because no player times out in the replay.
@@ -19,14 +19,14 @@ fn lasting(text: &str) -> Vec<&str> {
 /// Writes some of the hands to `target/tmp/random.phhs`, which `tests/clients/python/read_phh.py` reads.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn random_hands_are_the_same_when_they_are_played_again() {
-    let (mut file, for_pokerkit) = (String::new(), hands(1_000));
+fn random_hands_are_unchanged_by_phh_round_trip() {
+    let (mut file, for_pokerkit) = (String::new(), export_sample_size(1_000));
     let replayed = support::sample::size("RAZZ_REPLAYED_HANDS", 500, 10_000);
-    for (index, played) in randoms(SEED, true, replayed.max(for_pokerkit)).enumerate() {
+    for (index, played) in random_hands(SEED, true, replayed.max(for_pokerkit)).enumerate() {
         let text = phh::write(&played.ended).expect("it was settled");
-        let again = recorded(&read(&text).expect("a hand"), Preset::Romanian);
+        let again = play_recorded(&parse_hand(&text).expect("a hand"), Preset::Romanian);
         let again = phh::write(&again.ended).expect("it was settled");
-        assert_eq!(lasting(&again), lasting(&text), "{text}");
+        assert_eq!(stable_lines(&again), stable_lines(&text), "{text}");
         if index < for_pokerkit {
             file += &phh::write_table(&played.ended).expect("it was settled");
         }
@@ -35,9 +35,9 @@ fn random_hands_are_the_same_when_they_are_played_again() {
 }
 
 #[test]
-fn hidden_cards_are_question_marks() {
+fn phh_export_writes_hidden_cards_as_question_marks() {
     let mut hidden = 0;
-    for played in randoms(SEED, false, 200) {
+    for played in random_hands(SEED, false, 200) {
         let hand = &played.ended.hand;
         let own = hand.opening().dealt_in[0].player.clone();
         for viewer in [Viewer::Public, Viewer::Player(own)] {
@@ -56,17 +56,19 @@ fn hidden_cards_are_question_marks() {
         }
     }
     assert!(hidden > 500, "only {hidden} cards were hidden");
-    assert!(random(SEED, 0, true).is_none_or(|played| !phh::write(&played.ended).expect("settled").contains("??")));
+    assert!(
+        random_hand(SEED, 0, true).is_none_or(|played| !phh::write(&played.ended).expect("settled").contains("??"))
+    );
 }
 
 /// R37: each pot's rake is attributed to the players in proportion to what they put into that pot.
 #[test]
-fn each_player_has_a_part_of_the_rake_of_each_pot() {
+fn r37_rake_is_attributed_to_players_per_pot() {
     let three_pots = include_str!("../../fuzz/inputs/histories/r37-rake-over-three-pots.phh");
-    let heads_up = changed(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb', 'p1 cbr 10', 'p2 cc'");
+    let heads_up = replace_once(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb', 'p1 cbr 10', 'p2 cc'");
     let heads_up = heads_up + "_rake_amount = 1\n_rake_step = 20\n";
     for (text, expected) in [(three_pots, &[1, 2, 2, 1][..]), (&heads_up, &[1, 0])] {
-        let played = recorded(&read(text).expect("a hand"), Preset::Pokerstars);
+        let played = play_recorded(&parse_hand(text).expect("a hand"), Preset::Pokerstars);
         let parts: Vec<i64> = results(&played.ended.hand).iter().map(|result| result.rake.units()).collect();
         assert_eq!(parts, expected);
     }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use razz_dealer::engine::{PlayerId, Preset, Viewer};
 use razz_dealer::history::{phh, pokerstars};
 use razz_dealer::ledger::{HandId, results};
-use support::phh::{SHOWDOWN, changed};
-use support::played::{randoms, recorded};
+use support::engine_hands::{play_recorded, random_hands};
+use support::phh::{SHOWDOWN, replace_once};
 
 /// `SHOWDOWN` as the second player sees it, with a raise and a rake.
 const EXPECTED: &str = "\
@@ -55,17 +55,17 @@ Seat 2: p2 mucked [9h 9s Kd Qd Jd Td 8d]
 ";
 
 #[test]
-fn a_hand_reads_as_trackers_expect() {
-    let text = changed(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb', 'p1 cbr 10', 'p2 cc'");
+fn pokerstars_export_matches_expected_text() {
+    let text = replace_once(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb', 'p1 cbr 10', 'p2 cc'");
     let text = text + "_rake_amount = 1\n_rake_step = 20\n";
     let hand = phh::read("hand.phh", &text).next().expect("a hand").hand.expect("a hand");
-    let played = recorded(&hand, Preset::Pokerstars);
+    let played = play_recorded(&hand, Preset::Pokerstars);
     let viewer = Viewer::Player(PlayerId::new("p2").expect("an id"));
     assert_eq!(pokerstars::write(&played.seen_by(&viewer)).expect("it was settled"), EXPECTED);
 }
 
 /// Converts an amount such as `$1.05` to cents.
-fn cents(text: &str) -> i64 {
+fn parse_cents(text: &str) -> i64 {
     let text = text.trim_matches(['(', ')', '.']).strip_prefix('$').expect("dollars");
     let (whole, cents) = text.split_once('.').unwrap_or((text, "00"));
     assert_eq!(cents.len(), 2, "{text}");
@@ -73,7 +73,7 @@ fn cents(text: &str) -> i64 {
 }
 
 /// Computes each player's net gain, the total pot and the rake from the text, as a tracker would.
-fn computed(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
+fn compute_totals(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
     let (mut gains, mut bets) = (BTreeMap::<String, i64>::new(), BTreeMap::<String, i64>::new());
     let (mut pot, mut rake) = (0, 0);
     for line in text.lines() {
@@ -82,18 +82,18 @@ fn computed(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
         let mut pay = |player: String, chips: i64| *gains.entry(player).or_default() += chips;
         match words[..] {
             ["***", ..] => bets.clear(),
-            [_, "posts", "the", "ante", chips, ..] => pay(player, -cents(chips)),
+            [_, "posts", "the", "ante", chips, ..] => pay(player, -parse_cents(chips)),
             [_, "brings", "in", "for", chips, ..] | [_, "calls" | "bets", chips, ..] => {
-                pay(player.clone(), -cents(chips));
-                *bets.entry(player).or_default() += cents(chips);
+                pay(player.clone(), -parse_cents(chips));
+                *bets.entry(player).or_default() += parse_cents(chips);
             }
             [_, "raises", _, "to", chips, ..] => {
-                let before = bets.insert(player.clone(), cents(chips)).unwrap_or_default();
-                pay(player, before - cents(chips));
+                let before = bets.insert(player.clone(), parse_cents(chips)).unwrap_or_default();
+                pay(player, before - parse_cents(chips));
             }
-            ["Uncalled", "bet", chips, "returned", "to", player] => pay(player.to_owned(), cents(chips)),
-            [_, "collected", chips, "from", ..] => pay(player, cents(chips)),
-            ["Total", "pot", total, .., "|", "Rake", taken] => (pot, rake) = (cents(total), cents(taken)),
+            ["Uncalled", "bet", chips, "returned", "to", player] => pay(player.to_owned(), parse_cents(chips)),
+            [_, "collected", chips, "from", ..] => pay(player, parse_cents(chips)),
+            ["Total", "pot", total, .., "|", "Rake", taken] => (pot, rake) = (parse_cents(total), parse_cents(taken)),
             _ => {}
         }
     }
@@ -102,10 +102,10 @@ fn computed(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn amounts_always_add_up() {
-    for played in randoms(77, false, 2000) {
+fn pokerstars_amounts_add_up_for_random_hands() {
+    for played in random_hands(77, false, 2000) {
         let text = pokerstars::write(&played.ended).expect("it was settled");
-        let (gains, pot, rake) = computed(&text);
+        let (gains, pot, rake) = compute_totals(&text);
         let hand = &played.ended.hand;
         assert_eq!((pot, rake), (hand.total_pot().units(), hand.rake_taken().units()), "{text}");
         for result in results(hand) {
@@ -114,20 +114,21 @@ fn amounts_always_add_up() {
         // If there are several pots, the summary lists each one net of rake.
         let summary = text.lines().find(|line| line.starts_with("Total pot")).expect("a summary");
         let parts = summary.split("pot").skip(2).map(|part| part.split(' ').nth(1).expect("an amount"));
-        let parts: i64 = parts.map(cents).sum();
+        let parts: i64 = parts.map(parse_cents).sum();
         assert!(parts == 0 || parts == pot - rake, "{summary}");
         // A tracker may read the winnings from the summary's seat lines alone, so those must add up too.
         let seats = text.lines().skip_while(|line| !line.starts_with("Total pot"));
         let won = seats.filter_map(|line| line.split_once("won (").or_else(|| line.split_once("collected (")));
-        let won: i64 = won.map(|(_, rest)| cents(rest.split(')').next().expect("an amount"))).sum();
+        let won: i64 = won.map(|(_, rest)| parse_cents(rest.split(')').next().expect("an amount"))).sum();
         assert_eq!(won, pot - rake, "{text}");
     }
 }
 
 #[test]
-fn hand_numbers_differ_and_fit_into_63_bits() {
+fn pokerstars_hand_numbers_increase_and_fit_63_bits() {
     let last = HandId([0xff; 16]);
     assert_eq!(pokerstars::hand_number(last), u64::MAX >> 1);
-    let numbers: Vec<u64> = randoms(78, false, 100).map(|played| pokerstars::hand_number(played.ended.id)).collect();
+    let numbers: Vec<u64> =
+        random_hands(78, false, 100).map(|played| pokerstars::hand_number(played.ended.id)).collect();
     assert!(numbers.is_sorted_by(|one, next| one < next), "{numbers:?}");
 }

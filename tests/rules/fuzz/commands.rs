@@ -8,9 +8,9 @@ use super::super::laws::Game;
 pub fn commands(data: &[u8]) {
     let mut dice = Dice::scripted(data);
     let (decks, thorough) = (dice.below(1 << 16), dice.chance(10));
-    let mut game = Game::with(dice, decks);
+    let mut game = Game::with_dice(dice, decks);
     for _ in 0..3 {
-        if game.hand(thorough).is_none() {
+        if game.play_hand(thorough).is_none() {
             break;
         }
     }

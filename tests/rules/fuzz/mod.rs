@@ -10,12 +10,12 @@ pub use records::records;
 /// Whatever the players do, the rules, pots and chips must match those of a second implementation.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn stored_commands() {
-    support::fuzz::run_stored("commands", commands);
+fn commands_fuzz_target_passes_on_stored_inputs() {
+    support::fuzz::run_stored_inputs("commands", commands);
 }
 
 /// A damaged record must be rejected with an error, and must never cause a panic.
 #[test]
-fn stored_records() {
-    support::fuzz::run_stored("records", records);
+fn records_fuzz_target_passes_on_stored_inputs() {
+    support::fuzz::run_stored_inputs("records", records);
 }

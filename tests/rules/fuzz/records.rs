@@ -5,38 +5,39 @@ use razz_dealer::history;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::{HandRecord, Sealed, Stream, TableRecord, Tip, WalletRecord};
 use razz_dealer::replay::{HandCards, PlayedHand, PlayedTable, PlayedWallet};
-use support::fuzz::split;
+use support::fuzz::split_records;
 
 use super::super::laws::chips_in_play;
 
 /// Reads the input as the records of a hand, of a table and of a wallet. The records get valid hashes, as a forger
 /// would give them.
 pub fn records(data: &[u8]) {
-    let records = split(data);
+    let records = split_records(data);
     for bytes in &records {
-        read_again(bytes, HandRecord::decode, HandRecord::encode);
-        read_again(bytes, TableRecord::decode, TableRecord::encode);
-        read_again(bytes, WalletRecord::decode, WalletRecord::encode);
+        assert_round_trip(bytes, HandRecord::decode, HandRecord::encode);
+        assert_round_trip(bytes, TableRecord::decode, TableRecord::encode);
+        assert_round_trip(bytes, WalletRecord::decode, WalletRecord::encode);
     }
     let hand = HandId([1; 16]);
-    let forged = chained(&Stream::Hand(hand), &records);
+    let forged = chain_records(&Stream::Hand(hand), &records);
     if let Ok(played) = PlayedHand::replay(hand, &forged) {
-        assert_whole(&played.hand);
+        assert_chips_conserved(&played.hand);
         HandCards::of(hand, &forged).expect("the same records");
         history::of_records(hand, &forged).expect("the same records");
     }
     let table = TableId([1; 16]);
-    let mut forged = chained(&Stream::Table(table), &records).into_iter();
+    let mut forged = chain_records(&Stream::Table(table), &records).into_iter();
     if let Some(Ok((mut played, _))) = forged.next().map(|first| PlayedTable::begin(table, &first)) {
         let _ = forged.try_for_each(|record| played.take(&record).map(drop));
     }
     let player = PlayerId::new("lucja-7").expect("an id");
     let mut wallet = PlayedWallet::empty(player.clone());
-    let _ = chained(&Stream::Wallet(player), &records).iter().try_for_each(|record| wallet.take(record).map(drop));
+    let _ =
+        chain_records(&Stream::Wallet(player), &records).iter().try_for_each(|record| wallet.take(record).map(drop));
 }
 
 /// Checks that a record which decodes is unchanged after it is encoded and decoded again.
-fn read_again<T: PartialEq + std::fmt::Debug, E: PartialEq + std::fmt::Debug>(
+fn assert_round_trip<T: PartialEq + std::fmt::Debug, E: PartialEq + std::fmt::Debug>(
     bytes: &[u8],
     read: impl Fn(&[u8]) -> Result<T, E>,
     write: impl Fn(&T) -> Vec<u8>,
@@ -46,7 +47,7 @@ fn read_again<T: PartialEq + std::fmt::Debug, E: PartialEq + std::fmt::Debug>(
     }
 }
 
-fn chained(stream: &Stream, records: &[&[u8]]) -> Vec<Sealed> {
+fn chain_records(stream: &Stream, records: &[&[u8]]) -> Vec<Sealed> {
     let mut tip = Tip::default();
     let next = |bytes: &&[u8]| {
         let sealed = Sealed::next(stream, tip, bytes.to_vec());
@@ -57,7 +58,7 @@ fn chained(stream: &Stream, records: &[&[u8]]) -> Vec<Sealed> {
 }
 
 /// Checks that no chip was created or lost in a replayed hand (promise 2).
-fn assert_whole(hand: &Hand) {
-    let (brought, there) = chips_in_play(hand);
-    assert_eq!(brought, there, "chips were made or lost");
+fn assert_chips_conserved(hand: &Hand) {
+    let (brought, in_play) = chips_in_play(hand);
+    assert_eq!(brought, in_play, "chips were made or lost");
 }

@@ -15,26 +15,30 @@ fn player(number: i64) -> PlayerId {
     PlayerId::new(&format!("p{number}")).expect("a player id")
 }
 
-fn change(table: &mut Table, command: &TableCommand, now: Micros) -> Result<(), Rejection> {
+fn change_table(table: &mut Table, command: &TableCommand, now: Micros) -> Result<(), Rejection> {
     let event = table.decide(command, now)?.expect("an event");
     table.apply(&event, now).expect("what was decided");
     Ok(())
 }
 
 fn sit_down(table: &mut Table, number: i64, units: i64, now: Micros) -> Result<(), Rejection> {
-    change(table, &TableCommand::TakeSeat { seat: None, player: player(number), chips: chips(units) }, now)
+    change_table(table, &TableCommand::TakeSeat { seat: None, player: player(number), chips: chips(units) }, now)
 }
 
 #[test]
-fn the_one_with_the_fewest_chips_is_forgotten_first() {
+fn full_departure_list_evicts_smallest_stack_first() {
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("valid stakes");
     let hand = Settings::new(stakes, Preset::Pokerstars.rules());
     let settings = TableSettings { return_window_ms: 60_000, ..hand.into() };
     let mut table = Table::new(settings, Micros(0));
     for number in 0..=100 {
         sit_down(&mut table, number, if number == 7 { 40 } else { 50 }, Micros(number)).expect("a free seat");
-        change(&mut table, &TableCommand::LeaveSeat { player: player(number), after_hand: false }, Micros(number))
-            .expect("gone");
+        change_table(
+            &mut table,
+            &TableCommand::LeaveSeat { player: player(number), after_hand: false },
+            Micros(number),
+        )
+        .expect("gone");
     }
     assert_eq!(table.state().departures.len(), 100);
     sit_down(&mut table, 7, 1, Micros(101)).expect("a free seat");
@@ -43,7 +47,7 @@ fn the_one_with_the_fewest_chips_is_forgotten_first() {
     // The table forgets players who return, and players whose return window has expired.
     sit_down(&mut table, 0, 50, Micros(101)).expect("a free seat");
     assert_eq!(table.state().departures.len(), 99);
-    change(&mut table, &TableCommand::LeaveSeat { player: player(7), after_hand: false }, Micros(MINUTE + 99))
+    change_table(&mut table, &TableCommand::LeaveSeat { player: player(7), after_hand: false }, Micros(MINUTE + 99))
         .expect("gone");
     let left: Vec<PlayerId> = table.state().departures.iter().map(|left| left.player.clone()).collect();
     assert_eq!(left, [player(100), player(7)]);

@@ -6,7 +6,7 @@ use super::runner::Runner;
 
 /// The result of a hand, as far as its players can see it.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Ending {
+pub struct ObservedResult {
     /// The chips in front of each seat.
     stacks: Vec<(Seat, Chips)>,
     /// The seats that showed their hands, in the order of showing.
@@ -17,17 +17,17 @@ pub struct Ending {
 }
 
 impl Runner {
-    pub fn ending(&self) -> Ending {
+    pub fn observed_result(&self) -> ObservedResult {
         let hand = self.hand();
         let players: Vec<Seat> = hand.players().map(|(seat, _)| seat).collect();
         let views = players.iter().filter_map(|&viewer| {
             let player = hand.player_id(viewer)?.clone();
             Some((viewer, self.view(&Viewer::Player(player))))
         });
-        Ending {
+        ObservedResult {
             stacks: self.stacks(),
             shown: hand.shown().collect(),
-            mucked: mucked(hand),
+            mucked: mucked_seats(hand),
             seen: views
                 .flat_map(|(viewer, view)| view.seats.into_iter().map(move |seat| (viewer, seat.seat, seat.down)))
                 .collect(),
@@ -36,6 +36,6 @@ impl Runner {
 }
 
 /// Returns the seats that mucked, in seat order.
-pub fn mucked(hand: &Hand) -> Vec<Seat> {
+pub fn mucked_seats(hand: &Hand) -> Vec<Seat> {
     hand.players().filter(|(_, player)| player.showing() == Showing::Mucked).map(|(seat, _)| seat).collect()
 }

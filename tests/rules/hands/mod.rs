@@ -59,22 +59,22 @@ use std::path::Path;
 
 use razz_dealer::engine::Preset;
 
+mod deck_builder;
 mod departures;
 mod ending;
 mod expect;
-mod order;
+mod invariants;
 mod refusal;
+mod request;
 mod rules;
 mod runner;
 mod script;
 mod settings;
-mod stock;
-mod watch;
 mod words;
 
-use script::{Played, Script};
+use script::{Script, ScriptRun};
 
-fn all_scripts() -> Vec<Script> {
+fn load_scripts() -> Vec<Script> {
     let folder = support::root().join("tests/hands");
     let entries = std::fs::read_dir(&folder).expect("tests/hands is there");
     let mut paths: Vec<_> = entries.map(|entry| entry.expect("its entries can be read").path()).collect();
@@ -82,47 +82,47 @@ fn all_scripts() -> Vec<Script> {
     let read = |path: &Path| {
         let name = path.file_name().expect("a file has a name").to_string_lossy().into_owned();
         let text = std::fs::read_to_string(path).expect("a script can be read");
-        Script::read(&name, &text).unwrap_or_else(|problem| panic!("{problem}"))
+        Script::parse(&name, &text).unwrap_or_else(|problem| panic!("{problem}"))
     };
     let scripts = paths.iter().filter(|path| path.extension().is_some_and(|end| end == "hand"));
     scripts.map(|path| read(path)).collect()
 }
 
-fn played() -> Vec<(Script, Vec<Played>)> {
+fn play_all_scripts() -> Vec<(Script, Vec<ScriptRun>)> {
     let with_runs = |script: Script| {
         let runs = script.play().unwrap_or_else(|problem| panic!("{problem}"));
         (script, runs)
     };
-    all_scripts().into_iter().map(with_runs).collect()
+    load_scripts().into_iter().map(with_runs).collect()
 }
 
 #[test]
-fn every_script_ends_as_written() {
-    let scripts = all_scripts();
+fn all_hand_scripts_pass() {
+    let scripts = load_scripts();
     let problems: Vec<String> = scripts.iter().filter_map(|script| script.play().err()).collect();
     let (wrong, all) = (problems.len(), scripts.len());
     assert!(problems.is_empty(), "{wrong} of {all} scripts fail:\n{}", problems.join("\n"));
 }
 
 #[test]
-fn every_rule_has_a_script() {
-    let named: BTreeSet<u8> = all_scripts().into_iter().flat_map(|script| script.rules).collect();
+fn every_rule_is_covered_by_a_script() {
+    let named: BTreeSet<u8> = load_scripts().into_iter().flat_map(|script| script.rules).collect();
     let missing: Vec<u8> = (1..=47).filter(|rule| !named.contains(rule)).collect();
     assert!(missing.is_empty(), "no script has these rules in its header: {missing:?}");
 }
 
 #[test]
-fn every_rejection_is_met_in_a_script() {
-    let runs = played().into_iter().flat_map(|(_, runs)| runs);
-    let met: BTreeSet<&str> = runs.flat_map(|run| run.refusals).collect();
-    let missing: Vec<_> = refusal::ALL.iter().filter(|name| !met.contains(*name)).collect();
+fn every_rejection_is_covered_by_a_script() {
+    let runs = play_all_scripts().into_iter().flat_map(|(_, runs)| runs);
+    let covered: BTreeSet<&str> = runs.flat_map(|run| run.refusals).collect();
+    let missing: Vec<_> = refusal::ALL.iter().filter(|name| !covered.contains(*name)).collect();
     assert!(missing.is_empty(), "no script meets these refusals: {missing:?}");
 }
 
 /// For each rule on which two presets differ, some script must end differently under the two values. See "Presets" in
 /// `docs/rules.md`.
 #[test]
-fn every_disputed_rule_makes_a_hand_end_otherwise() {
+fn every_preset_difference_changes_a_script_result() {
     let mut wanted: BTreeSet<(String, String, String)> = BTreeSet::new();
     let mut values: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for preset in Preset::ALL {
@@ -135,17 +135,18 @@ fn every_disputed_rule_makes_a_hand_end_otherwise() {
         }
     }
     for (field, values) in values {
-        for (a, b) in pairs(&values.into_iter().collect::<Vec<_>>()) {
+        for (a, b) in all_pairs(&values.into_iter().collect::<Vec<_>>()) {
             wanted.insert((field.to_owned(), a, b));
         }
     }
     assert!(wanted.len() > 10, "the presets of section 9 have more differences: {wanted:?}");
-    for (script, runs) in played() {
+    for (script, runs) in play_all_scripts() {
         let Some(field) = &script.flip else { continue };
-        let others = pairs(&runs).into_iter().filter(|(a, b)| a.ending != b.ending);
-        let told: Vec<_> = others.map(|(a, b)| (a.value.clone().min(b.value.clone()), a.value.max(b.value))).collect();
-        assert!(!told.is_empty(), "{} ends the same way under every value of {field}", script.name);
-        for (low, high) in told {
+        let others = all_pairs(&runs).into_iter().filter(|(a, b)| a.ending != b.ending);
+        let covered: Vec<_> =
+            others.map(|(a, b)| (a.value.clone().min(b.value.clone()), a.value.max(b.value))).collect();
+        assert!(!covered.is_empty(), "{} ends the same way under every value of {field}", script.name);
+        for (low, high) in covered {
             wanted.remove(&(field.clone(), low, high));
         }
     }
@@ -188,7 +189,7 @@ const FIELDS: [(&str, [&str; 5]); 11] = [
 ];
 
 #[test]
-fn every_preset_is_as_section_9_has_it() {
+fn presets_match_documented_rules() {
     assert_eq!(PRESETS, Preset::ALL.map(Preset::name));
     for (index, preset) in Preset::ALL.into_iter().enumerate() {
         let wanted: Vec<_> = FIELDS.iter().map(|(field, values)| (*field, values[index].to_owned())).collect();
@@ -199,7 +200,7 @@ fn every_preset_is_as_section_9_has_it() {
     assert_eq!(Preset::ALL.map(Preset::bring_in_divisor), [Some(4), None, None, Some(3), None]);
 }
 
-fn pairs<T: Clone>(items: &[T]) -> Vec<(T, T)> {
+fn all_pairs<T: Clone>(items: &[T]) -> Vec<(T, T)> {
     let with_later = |(index, item): (usize, &T)| {
         let item = item.clone();
         items.iter().skip(index + 1).map(move |other| (item.clone(), other.clone())).collect::<Vec<_>>()
@@ -207,10 +208,11 @@ fn pairs<T: Clone>(items: &[T]) -> Vec<(T, T)> {
     items.iter().enumerate().flat_map(with_later).collect()
 }
 
-const OPENING: &str = "# R12: a sample\n# By hand: nothing\nseat 1 stack 9\nseat 2 stack 9 cards ?? ?? Kd\ndeal\n";
+const SAMPLE_SCRIPT_START: &str =
+    "# R12: a sample\n# By hand: nothing\nseat 1 stack 9\nseat 2 stack 9 cards ?? ?? Kd\ndeal\n";
 
 #[test]
-fn a_wrong_script_is_refused_by_line() {
+fn script_errors_report_file_and_line() {
     let samples = [
         ("raise the roof", "sample:6: `raise` is no statement"),
         ("legal 2: bring_in 3, complete 8 all-in", "sample:6: the script says 2: bring_in 3"),
@@ -229,16 +231,16 @@ fn a_wrong_script_is_refused_by_line() {
         ("under no: deal", "sample:6: `under` needs a `flip` line"),
     ];
     for (lines, problem) in samples {
-        let script = Script::read("sample", &format!("{OPENING}{lines}\n")).expect("it can be read");
+        let script = Script::parse("sample", &format!("{SAMPLE_SCRIPT_START}{lines}\n")).expect("it can be read");
         let found = script.play().map(|_| ()).expect_err(lines);
         assert!(found.starts_with(problem), "`{lines}` is refused as {found}");
     }
 }
 
 #[test]
-fn a_script_names_its_rules_and_its_arithmetic() {
-    assert!(Script::read("sample", "deal\n").is_err_and(|problem| problem.starts_with("sample:1: the header")));
-    assert!(Script::read("sample", "# R12: a\ndeal\n").is_err_and(|problem| problem.contains("By hand")));
-    let script = Script::read("sample", "# R12 R41: a\n# By hand: b\n").expect("it can be read");
+fn script_requires_rule_header_and_arithmetic_comment() {
+    assert!(Script::parse("sample", "deal\n").is_err_and(|problem| problem.starts_with("sample:1: the header")));
+    assert!(Script::parse("sample", "# R12: a\ndeal\n").is_err_and(|problem| problem.contains("By hand")));
+    let script = Script::parse("sample", "# R12 R41: a\n# By hand: b\n").expect("it can be read");
     assert_eq!(script.rules, [12, 41]);
 }

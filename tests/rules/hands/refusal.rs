@@ -63,19 +63,19 @@ rejections!(
 );
 
 /// Formats a rejection as scripts write it, such as `CapReached { max_raises: 3, legal: [fold, call 40] }`.
-pub fn in_script(rejection: &Rejection) -> String {
+pub fn format_for_script(rejection: &Rejection) -> String {
     if let Rejection::TournamentPaused { until } = rejection {
         return format!("TournamentPaused {{ until: second {} }}", (until.0 - START.0) / 1_000_000);
     }
     let plain = format!("{rejection:?}");
-    let plain = match legal(rejection) {
+    let plain = match legal_actions(rejection) {
         Some(legal) => plain.replace(&format!("{legal:?}"), &format!("[{legal}]")),
         None => plain,
     };
     plain.replace(": seat ", ": ")
 }
 
-const fn legal(rejection: &Rejection) -> Option<&Legal> {
+const fn legal_actions(rejection: &Rejection) -> Option<&Legal> {
     match rejection {
         Rejection::CapReached { legal, .. }
         | Rejection::OpponentsAllIn { legal }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::ending::Ending;
-use super::runner::{Flip, Runner};
+use super::ending::ObservedResult;
+use super::runner::{RuleOverride, Runner};
 
 /// A parsed script.
 pub struct Script {
@@ -23,16 +23,16 @@ pub struct Script {
 
 /// The result of one run of a script.
 #[derive(Clone)]
-pub struct Played {
+pub struct ScriptRun {
     /// The value of the flipped rule, or empty if the script has no `flip`.
     pub value: String,
-    pub ending: Ending,
+    pub ending: ObservedResult,
     pub refusals: BTreeSet<&'static str>,
 }
 
 impl Script {
-    pub fn read(name: &str, text: &str) -> Result<Script, String> {
-        let rules = text.lines().next().and_then(header);
+    pub fn parse(name: &str, text: &str) -> Result<Script, String> {
+        let rules = text.lines().next().and_then(parse_header);
         let rules = rules.ok_or_else(|| format!("{name}:1: the header `# R1: what the hand proves` is missing"))?;
         if !text.lines().any(|line| line.starts_with("# By hand")) {
             return Err(format!("{name}:2: the arithmetic, `# By hand: ...`, is missing"));
@@ -61,30 +61,30 @@ impl Script {
     }
 
     /// Plays the script once, or once under each value of the rule that it flips.
-    pub fn play(&self) -> Result<Vec<Played>, String> {
+    pub fn play(&self) -> Result<Vec<ScriptRun>, String> {
         match &self.flip {
-            None => Ok(vec![self.run(None)?]),
+            None => Ok(vec![self.run_once(None)?]),
             Some(field) => {
-                let flips = self.values.iter().map(|value| Flip { field: field.clone(), value: value.clone() });
-                flips.map(|flip| self.run(Some(flip))).collect()
+                let flips = self.values.iter().map(|value| RuleOverride { field: field.clone(), value: value.clone() });
+                flips.map(|flip| self.run_once(Some(flip))).collect()
             }
         }
     }
 
-    fn run(&self, flip: Option<Flip>) -> Result<Played, String> {
+    fn run_once(&self, flip: Option<RuleOverride>) -> Result<ScriptRun, String> {
         let value = flip.as_ref().map(|flip| flip.value.clone()).unwrap_or_default();
         let run = if value.is_empty() { String::new() } else { format!(" (under {value})") };
         let mut runner = Runner::new(flip);
         for (line, statement) in &self.statements {
             runner.run(statement).map_err(|problem| format!("{}:{line}: {problem}{run}", self.name))?;
         }
-        runner.close().map_err(|problem| format!("{}:{}: {problem}{run}", self.name, self.end))?;
-        Ok(Played { value, ending: runner.ending(), refusals: runner.refusals })
+        runner.check_final_state().map_err(|problem| format!("{}:{}: {problem}{run}", self.name, self.end))?;
+        Ok(ScriptRun { value, ending: runner.observed_result(), refusals: runner.refusals })
     }
 }
 
 /// Parses the rule numbers from a header such as `# R19 R21: ...`.
-fn header(line: &str) -> Option<Vec<u8>> {
+fn parse_header(line: &str) -> Option<Vec<u8>> {
     let (rules, _) = line.strip_prefix("# ")?.split_once(':')?;
     rules.split_whitespace().map(|rule| rule.strip_prefix('R')?.parse().ok()).collect()
 }

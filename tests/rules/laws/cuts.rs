@@ -6,17 +6,17 @@ use std::collections::VecDeque;
 use razz_dealer::engine::{
     Chips, Command, Cut, Event, Hand, Opening, Pledge, Positions, Rejection, Seat, Table, TableCommand, decide,
 };
-use support::world::player;
+use support::random_tables::player;
 
-use super::reference::Next;
-use super::walk::{Game, Play};
-use super::{noise, views};
+use super::game::{Game, HandRun};
+use super::reference::NextStep;
+use super::{table_commands, views};
 
 const CUT_TIME_MS: u32 = 1000;
 
 /// Enables cuts in one game out of nine, and removes the eighth seat from those tables.
-pub fn table(table: Table, world: u64) -> Table {
-    if world % 9 != 2 {
+pub fn maybe_enable_cuts(table: Table, game_index: u64) -> Table {
+    if game_index % 9 != 2 {
         return table;
     }
     let (mut state, mut chips) = (table.state().clone(), *table.chips());
@@ -26,18 +26,18 @@ pub fn table(table: Table, world: u64) -> Table {
 }
 
 impl Game {
-    fn bytes(&mut self) -> [u8; 32] {
+    fn random_bytes(&mut self) -> [u8; 32] {
         [self.dice.below(256).to_le_bytes()[0]; 32]
     }
 
     /// Makes a random subset of the players pledge before the deal.
-    pub(super) fn pledge(&mut self) {
+    pub(super) fn make_pledges(&mut self) {
         for seat in Seat::all() {
             let state = self.table.state();
             if state.settings.cut_time_ms > 0 && state.seats[seat].is_some() && self.dice.chance(50) {
-                let pledge = Pledge::new(self.bytes());
+                let pledge = Pledge::new(self.random_bytes());
                 self.pledges[seat] = Some(pledge.clone());
-                self.carry_out(&TableCommand::PledgeCut { player: player(seat), pledge });
+                self.change_table(&TableCommand::PledgeCut { player: player(seat), pledge });
             }
         }
     }
@@ -51,42 +51,42 @@ impl Game {
     }
 
     /// Makes the players cut in random order, until all have cut, the cut time runs out, or the hand is voided.
-    pub(super) fn cut(&mut self, play: &mut Play, thorough: bool) {
-        while let Next::Cuts(awaited) = play.reference.next(&play.deck) {
+    pub(super) fn make_cuts(&mut self, play: &mut HandRun, thorough: bool) {
+        while let NextStep::Cuts(awaited) = play.reference.next(&play.deck) {
             let mut order = std::array::from_fn(|place| u8::try_from(place).expect("52 places"));
             self.dice.shuffle(&mut order);
             let positions = Positions::new(order);
-            only_cuts_are_accepted(self.table.hand(), play, &awaited, &positions);
+            assert_only_cuts_accepted(self.table.hand(), play, &awaited, &positions);
             if thorough {
-                views::show_what_they_may(self.table.hand(), play, thorough);
+                views::assert_card_visibility(self.table.hand(), play, thorough);
             }
             let deck_cut = Event::DeckCut { positions: positions.clone() };
             match self.dice.below(100) {
-                0..3 => self.void(play),
-                3..10 => noise::around_the_hand(self, play),
-                10..20 => self.command(play, &Command::EndCut { positions }, VecDeque::from([deck_cut])),
+                0..3 => self.void_hand(play),
+                3..10 => table_commands::send_random_command(self, play),
+                10..20 => self.send_command(play, &Command::EndCut { positions }, VecDeque::from([deck_cut])),
                 _ => {
-                    let (seat, cut) = (self.dice.pick(&awaited).expect("somebody"), Cut(self.bytes()));
-                    let next_pledge = self.dice.chance(70).then(|| Pledge::new(self.bytes()));
+                    let (seat, cut) = (self.dice.pick(&awaited).expect("somebody"), Cut(self.random_bytes()));
+                    let next_pledge = self.dice.chance(70).then(|| Pledge::new(self.random_bytes()));
                     self.pledges[seat].clone_from(&next_pledge);
                     let mut expected = VecDeque::from([Event::CutMade { seat, cut, next_pledge: next_pledge.clone() }]);
                     expected.extend((awaited.len() == 1).then_some(deck_cut));
-                    self.command(play, &Command::Cut { seat, cut, next_pledge, positions }, expected);
+                    self.send_command(play, &Command::Cut { seat, cut, next_pledge, positions }, expected);
                 }
             }
         }
     }
 }
 
-fn only_cuts_are_accepted(hand: &Hand, play: &Play, awaited: &[Seat], positions: &Positions) {
-    let (number, answer) = (hand.number(), |command| decide(hand, &play.deck, &command));
+fn assert_only_cuts_accepted(hand: &Hand, play: &HandRun, awaited: &[Seat], positions: &Positions) {
+    let (number, try_command) = (hand.number(), |command| decide(hand, &play.deck, &command));
     assert_eq!(hand.legal().seat, None);
-    assert_eq!(answer(Command::TimeOut), Err(Rejection::NoTurnYet { hand: number }.into()));
-    assert_eq!(answer(Command::Settle), Err(Rejection::StillCutting { hand: number }.into()));
+    assert_eq!(try_command(Command::TimeOut), Err(Rejection::NoTurnYet { hand: number }.into()));
+    assert_eq!(try_command(Command::Settle), Err(Rejection::StillCutting { hand: number }.into()));
     for seat in Seat::all() {
         let cut = Command::Cut { seat, cut: Cut([0; 32]), next_pledge: None, positions: positions.clone() };
-        assert_eq!(answer(cut).is_ok(), awaited.contains(&seat), "seat {seat} after {:?}", play.log);
+        assert_eq!(try_command(cut).is_ok(), awaited.contains(&seat), "seat {seat} after {:?}", play.log);
     }
     let one_card = Command::EndCut { positions: Positions::new([0; 52]) };
-    assert!(answer(one_card).is_err(), "a position would be dealt twice");
+    assert!(try_command(one_card).is_err(), "a position would be dealt twice");
 }

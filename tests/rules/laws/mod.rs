@@ -19,45 +19,45 @@
 //! - The hand plays out the same way with all amounts scaled up to the maximum.
 //! - Every view is searched for hidden cards.
 
+mod betting;
 mod cuts;
-mod grid;
-mod noise;
+mod game;
+mod history;
+mod legality;
 mod players;
-mod referee;
 mod reference;
 mod replay;
 mod scale;
 mod showdown;
-mod story;
+mod table_commands;
 mod tally;
 mod tournament;
 mod views;
-mod walk;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+pub use game::{Game, chips_in_play};
 use tally::Tally;
-pub use walk::{Game, chips_in_play};
 
 /// The number of hands in a full run, which is enough for each rare case to occur 100 times.
-const HANDS: u64 = 40_000;
+const FULL_RUN_HANDS: u64 = 40_000;
 
 /// One game in this many gets the thorough checks.
-const THOROUGH: u64 = 10;
+const THOROUGH_INTERVAL: u64 = 10;
 
 #[test]
-fn laws_hold_over_random_hands() {
-    let wanted = support::sample::size("RAZZ_LAW_HANDS", 200, HANDS);
-    let (world, hands) = (AtomicU64::new(0), AtomicU64::new(0));
+fn engine_invariants_hold_over_random_hands() {
+    let wanted = support::sample::size("RAZZ_LAW_HANDS", 200, FULL_RUN_HANDS);
+    let (next_game, hands) = (AtomicU64::new(0), AtomicU64::new(0));
     let work = || {
         let mut tally = Tally::default();
         while hands.load(Ordering::Relaxed) < wanted {
-            let index = world.fetch_add(1, Ordering::Relaxed);
+            let index = next_game.fetch_add(1, Ordering::Relaxed);
             let mut game = Game::new(index);
             for _ in 0..3 {
-                let Some(hand) = game.hand(index.is_multiple_of(THOROUGH)) else { break };
+                let Some(hand) = game.play_hand(index.is_multiple_of(THOROUGH_INTERVAL)) else { break };
                 hands.fetch_add(1, Ordering::Relaxed);
-                tally = tally.and(hand);
+                tally = tally.merge(hand);
             }
         }
         tally
@@ -65,9 +65,12 @@ fn laws_hold_over_random_hands() {
     let threads = std::thread::available_parallelism().map_or(2, usize::from);
     let tally = std::thread::scope(|scope| {
         let workers: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
-        workers.into_iter().map(|worker| worker.join().expect("the laws hold")).fold(Tally::default(), Tally::and)
+        workers.into_iter().map(|worker| worker.join().expect("the laws hold")).fold(Tally::default(), Tally::merge)
     });
     println!("{tally:?}");
     assert!(tally.hands >= wanted);
-    assert!(wanted < HANDS || tally.rarest() >= 100, "something occurred too rarely to prove anything: {tally:?}");
+    assert!(
+        wanted < FULL_RUN_HANDS || tally.lowest_count() >= 100,
+        "something occurred too rarely to prove anything: {tally:?}"
+    );
 }

@@ -8,7 +8,7 @@ use razz_dealer::engine::{
     Stakes, View, Viewer, decide,
 };
 use razz_dealer::lab::players::{self, Bots, Dice};
-use support::world::{chips, player};
+use support::random_tables::{chips, player};
 
 fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
     let dealt_in = |seat: Seat| razz_dealer::engine::DealtIn {
@@ -36,22 +36,25 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
 /// All eight players are all-in from the ante, so every hand is dealt to the last card. `RAZZ_DEALT_HANDS` sets the
 /// number of hands, which is a million in `tests/run --long`.
 #[test]
-fn r3_no_card_comes_twice_in_many_hands_of_eight() {
+fn r3_eight_player_hands_never_repeat_a_card() {
     let hands = support::sample::size("RAZZ_DEALT_HANDS", 2_000, 100_000);
     let threads = std::thread::available_parallelism().map_or(2, usize::from) as u64;
     let deal = Command::Deal(opening(8, 1, Preset::Wsop));
-    let some =
-        |from: u64| (from..hands).step_by(usize::try_from(threads).expect("few")).for_each(|n| dealt_once(&deal, n));
+    let check_hands = |from: u64| {
+        (from..hands)
+            .step_by(usize::try_from(threads).expect("few"))
+            .for_each(|n| assert_no_card_dealt_twice(&deal, n));
+    };
     std::thread::scope(|scope| {
         (0..threads).for_each(|from| {
-            scope.spawn(move || some(from));
+            scope.spawn(move || check_hands(from));
         });
     });
 }
 
 /// Asserts that the 48 cards up to sixth street and the common card (R27) are all distinct and come from distinct deck
 /// positions.
-fn dealt_once(deal: &Command, number: u64) {
+fn assert_no_card_dealt_twice(deal: &Command, number: u64) {
     let deck = players::deck(3, number);
     let (mut places, mut cards) = (0u64, CardSet::EMPTY);
     let mut place = |position: u8| {
@@ -86,7 +89,7 @@ fn dealt_once(deal: &Command, number: u64) {
 }
 
 /// Plays a hand with seeded bots, each of which sees only its own view. Returns the number of actions and the events.
-fn played(bots: &mut Bots, deck: &Deck) -> (u32, Vec<Event>) {
+fn play_with_bots(bots: &mut Bots, deck: &Deck) -> (u32, Vec<Event>) {
     let mut hand = Hand::default();
     let mut command = Command::Deal(opening(6, 2000, Preset::Pokerstars));
     let (mut acts, mut log) = (0, Vec::new());
@@ -105,13 +108,13 @@ fn played(bots: &mut Bots, deck: &Deck) -> (u32, Vec<Event>) {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn seeded_players_play_lively_and_the_same_for_the_same_seed() {
+fn seeded_bots_are_deterministic_and_use_varied_actions() {
     let (mut bots, mut twins) = (Bots::new(7), Bots::new(7));
     let (mut acts, mut shown, mut raises, mut folds) = (0, 0, 0, 0);
     for number in 0..500 {
         let deck = players::deck(7, number);
-        let (more, log) = played(&mut bots, &deck);
-        assert_eq!(log, played(&mut twins, &deck).1);
+        let (more, log) = play_with_bots(&mut bots, &deck);
+        assert_eq!(log, play_with_bots(&mut twins, &deck).1);
         acts += more;
         shown += u32::from(log.iter().any(|event| matches!(event, Event::HandShown { .. })));
         raises += u32::from(log.iter().any(|event| matches!(event, Event::Raised { .. })));
@@ -124,7 +127,7 @@ fn seeded_players_play_lively_and_the_same_for_the_same_seed() {
 
 /// A seed must always give the same game, so that old runs can be reproduced.
 #[test]
-fn a_seed_gives_these_cards_and_these_draws() {
+fn seeded_decks_and_dice_match_pinned_values() {
     let first: Vec<String> = players::deck(1, 1).order()[..8].iter().map(Card::to_string).collect();
     assert_eq!(first.join(" "), "Td 6h 9c 2s 5c 9s 6d Ac");
     assert_ne!(players::deck(1, 1), players::deck(1, 2));
@@ -137,7 +140,7 @@ fn a_seed_gives_these_cards_and_these_draws() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn decks_are_even() {
+fn top_card_of_seeded_decks_is_uniform() {
     let mut tops = [0u32; Card::COUNT];
     (0..52_000).for_each(|number| tops[usize::from(players::deck(5, number).order()[0].index())] += 1);
     // Expect each card 1,000 times, within six standard deviations of 31.

@@ -5,12 +5,12 @@ use std::collections::VecDeque;
 
 use razz_dealer::engine::{Action, Award, Card, Chips, Deck, Event, HouseRules, Offer, Opening, Seat, Stakes};
 
-use super::super::low::{Key, best, value};
+use super::super::low::{OracleValue, best_value, oracle_value};
 use super::super::pots;
 
 /// The next step that the reference expects in a hand.
 #[derive(PartialEq, Debug)]
-pub enum Next {
+pub enum NextStep {
     /// The dealer must produce exactly this event.
     Dealer(Event),
     /// The player in this seat must choose one of these offers.
@@ -25,7 +25,7 @@ pub enum Next {
 
 /// A player's state in the reference implementation.
 #[expect(clippy::struct_excessive_bools, reason = "the rules name each of these facts separately")]
-pub struct Chair {
+pub struct PlayerState {
     pub seat: Seat,
     pub brought: i64,
     pub stack: i64,
@@ -35,18 +35,18 @@ pub struct Chair {
     pub down: Vec<u8>,
     pub up: Vec<Card>,
     /// The deck positions reserved for this player after a cut (R47).
-    pile: Vec<u8>,
+    reserved_positions: Vec<u8>,
     pub offered: bool,
     pub shown: bool,
     pub mucked: bool,
 }
 
-impl Chair {
-    pub const fn able(&self) -> bool {
+impl PlayerState {
+    pub const fn can_act(&self) -> bool {
         !self.folded && self.stack > 0
     }
 
-    pub const fn all_in(&self) -> bool {
+    pub const fn is_all_in(&self) -> bool {
         !self.folded && self.stack == 0
     }
 
@@ -59,7 +59,7 @@ impl Chair {
 
 /// A player's action in the current round. `to` is the player's total in the round, or 0 if no chips moved.
 #[derive(Clone, Copy)]
-pub struct Act {
+pub struct RoundAction {
     pub seat: Seat,
     pub action: Action,
     pub to: i64,
@@ -84,16 +84,16 @@ pub struct Reference {
     pub stakes: Stakes,
     pub rules: HouseRules,
     settles_at_once: bool,
-    pub chairs: Vec<Chair>,
+    pub players: Vec<PlayerState>,
     phase: Phase,
     /// The current street: 0 during the antes, then 3 to 7.
     pub street: u8,
     /// The seats still to be dealt a card on this street. `None` means the common card.
-    plan: VecDeque<Option<Seat>>,
+    pending_cards: VecDeque<Option<Seat>>,
     /// The actions of this round, in order.
-    pub acts: Vec<Act>,
+    pub acts: Vec<RoundAction>,
     /// The number of players who could act when the round began.
-    pub able_at_start: usize,
+    pub active_at_start: usize,
     position: u8,
     /// The seats that have pledged but not yet cut.
     pub awaited: Vec<Seat>,
@@ -103,7 +103,7 @@ pub struct Reference {
     pub opener: Option<Seat>,
     pub awards: Vec<Award>,
     /// The value of each player's complete hand, computed on first use.
-    values: Vec<Key>,
+    values: Vec<OracleValue>,
 }
 
 /// Converts chips to a plain number.
@@ -117,7 +117,7 @@ fn chips(units: i64) -> Chips {
 
 impl Reference {
     pub fn new(opening: &Opening) -> Reference {
-        let chair = |(seat, brought): (Seat, i64)| Chair {
+        let player = |(seat, brought): (Seat, i64)| PlayerState {
             seat,
             brought,
             stack: brought,
@@ -126,7 +126,7 @@ impl Reference {
             folded: false,
             down: Vec::new(),
             up: Vec::new(),
-            pile: Vec::new(),
+            reserved_positions: Vec::new(),
             offered: false,
             shown: false,
             mucked: false,
@@ -137,13 +137,13 @@ impl Reference {
             stakes: opening.settings.stakes,
             rules: opening.settings.rules,
             settles_at_once: opening.settings.settle_after_ms == 0,
-            chairs: opening.dealt_in.iter().map(|dealt| chair((dealt.seat, units(dealt.stack)))).collect(),
+            players: opening.dealt_in.iter().map(|dealt| player((dealt.seat, units(dealt.stack)))).collect(),
             phase: if awaited.is_empty() { Phase::Antes } else { Phase::Cut },
             awaited,
             street: 0,
-            plan: VecDeque::new(),
+            pending_cards: VecDeque::new(),
             acts: Vec::new(),
-            able_at_start: 0,
+            active_at_start: 0,
             position: 0,
             common: None,
             aggressions: Vec::new(),
@@ -153,63 +153,63 @@ impl Reference {
         }
     }
 
-    pub fn chair(&self, seat: Seat) -> &Chair {
-        self.chairs.iter().find(|chair| chair.seat == seat).expect("dealt in")
+    pub fn player(&self, seat: Seat) -> &PlayerState {
+        self.players.iter().find(|player| player.seat == seat).expect("dealt in")
     }
 
-    fn chair_mut(&mut self, seat: Seat) -> &mut Chair {
-        self.chairs.iter_mut().find(|chair| chair.seat == seat).expect("dealt in")
+    fn player_mut(&mut self, seat: Seat) -> &mut PlayerState {
+        self.players.iter_mut().find(|player| player.seat == seat).expect("dealt in")
     }
 
-    pub fn live(&self) -> impl Iterator<Item = &Chair> {
-        self.chairs.iter().filter(|chair| !chair.folded)
+    pub fn live_players(&self) -> impl Iterator<Item = &PlayerState> {
+        self.players.iter().filter(|player| !player.folded)
     }
 
-    pub fn able(&self) -> usize {
-        self.chairs.iter().filter(|chair| chair.able()).count()
+    pub fn active_count(&self) -> usize {
+        self.players.iter().filter(|player| player.can_act()).count()
     }
 
     /// Updates the state with an event.
-    pub fn take(&mut self, event: &Event) {
+    pub fn apply(&mut self, event: &Event) {
         match event {
             Event::CutMade { seat, .. } => self.awaited.retain(|other| other != seat),
             Event::DeckCut { positions } => {
-                for (chair, &position) in (0..self.chairs.len()).cycle().zip(positions.order()) {
-                    self.chairs[chair].pile.insert(0, position);
+                for (player, &position) in (0..self.players.len()).cycle().zip(positions.order()) {
+                    self.players[player].reserved_positions.insert(0, position);
                 }
                 self.phase = Phase::Antes;
             }
-            Event::AntePosted { seat, amount } => self.chair_mut(*seat).wager_to(units(*amount)),
+            Event::AntePosted { seat, amount } => self.player_mut(*seat).wager_to(units(*amount)),
             Event::ExcessReturned { seat, amount } => {
-                let chair = self.chair_mut(*seat);
-                let kept = chair.wager - units(*amount);
-                chair.wager_to(kept);
+                let player = self.player_mut(*seat);
+                let kept = player.wager - units(*amount);
+                player.wager_to(kept);
             }
             Event::CardDealt { seat, position, card } => {
-                self.plan.pop_front();
+                self.pending_cards.pop_front();
                 self.position += 1;
-                self.chair_mut(*seat).pile.pop();
-                let up = (self.street, self.chair(*seat).down.len()) == (3, 2) || (4..=6).contains(&self.street);
+                self.player_mut(*seat).reserved_positions.pop();
+                let up = (self.street, self.player(*seat).down.len()) == (3, 2) || (4..=6).contains(&self.street);
                 match card {
-                    Some(card) if up => self.chair_mut(*seat).up.push(*card),
-                    _ => self.chair_mut(*seat).down.push(*position),
+                    Some(card) if up => self.player_mut(*seat).up.push(*card),
+                    _ => self.player_mut(*seat).down.push(*position),
                 }
             }
             Event::CommonCardDealt { card, .. } => {
-                self.plan.pop_front();
+                self.pending_cards.pop_front();
                 self.position += 1;
                 self.common = Some(*card);
             }
-            Event::Folded { seat } => self.act(*seat, Action::Fold, 0),
-            Event::Checked { seat } => self.act(*seat, Action::Check, 0),
-            Event::Called { seat, to, .. } => self.act(*seat, Action::Call, units(*to)),
-            Event::BroughtIn { seat, to, .. } => self.act(*seat, Action::BringIn, units(*to)),
-            Event::Completed { seat, to, .. } => self.act(*seat, Action::Complete, units(*to)),
-            Event::BetMade { seat, to, .. } => self.act(*seat, Action::Bet, units(*to)),
-            Event::Raised { seat, to, .. } => self.act(*seat, Action::Raise, units(*to)),
-            Event::ShowOffered { seat } => self.chair_mut(*seat).offered = true,
-            Event::HandShown { seat, .. } => self.chair_mut(*seat).shown = true,
-            Event::HandMucked { seat } => self.chair_mut(*seat).mucked = true,
+            Event::Folded { seat } => self.record_action(*seat, Action::Fold, 0),
+            Event::Checked { seat } => self.record_action(*seat, Action::Check, 0),
+            Event::Called { seat, to, .. } => self.record_action(*seat, Action::Call, units(*to)),
+            Event::BroughtIn { seat, to, .. } => self.record_action(*seat, Action::BringIn, units(*to)),
+            Event::Completed { seat, to, .. } => self.record_action(*seat, Action::Complete, units(*to)),
+            Event::BetMade { seat, to, .. } => self.record_action(*seat, Action::Bet, units(*to)),
+            Event::Raised { seat, to, .. } => self.record_action(*seat, Action::Raise, units(*to)),
+            Event::ShowOffered { seat } => self.player_mut(*seat).offered = true,
+            Event::HandShown { seat, .. } => self.player_mut(*seat).shown = true,
+            Event::HandMucked { seat } => self.player_mut(*seat).mucked = true,
             Event::PotAwarded(award) => self.awards.push(award.clone()),
             Event::HandSettled { .. } | Event::HandVoided { .. } => self.phase = Phase::Over,
             Event::HandOpened(_)
@@ -219,12 +219,12 @@ impl Reference {
         }
     }
 
-    fn act(&mut self, seat: Seat, action: Action, to: i64) {
-        self.acts.push(Act { seat, action, to });
+    fn record_action(&mut self, seat: Seat, action: Action, to: i64) {
+        self.acts.push(RoundAction { seat, action, to });
         match action {
-            Action::Fold => self.chair_mut(seat).folded = true,
+            Action::Fold => self.player_mut(seat).folded = true,
             Action::Check => {}
-            _ => self.chair_mut(seat).wager_to(to),
+            _ => self.player_mut(seat).wager_to(to),
         }
         match action {
             Action::BringIn => self.opener = Some(seat),
@@ -234,24 +234,24 @@ impl Reference {
     }
 
     /// Returns the next expected step, given `deck`, and advances past any completed phases.
-    pub fn next(&mut self, deck: &Deck) -> Next {
+    pub fn next(&mut self, deck: &Deck) -> NextStep {
         loop {
             let next = match self.phase {
-                Phase::Cut => Some(Next::Cuts(self.awaited.clone())),
+                Phase::Cut => Some(NextStep::Cuts(self.awaited.clone())),
                 Phase::Antes => self.next_ante(),
                 Phase::Refund => self.next_refund(),
                 Phase::Deal => self.next_card(deck),
-                Phase::Bet => self.turn().map(|seat| Next::Player(seat, self.offers(seat))),
+                Phase::Bet => self.seat_to_act().map(|seat| NextStep::Player(seat, self.offers(seat))),
                 Phase::Tabling | Phase::Show => self.next_show(deck),
                 Phase::Award => self.next_award(deck),
-                Phase::PlayedOut if self.settles_at_once => Some(Next::Dealer(self.settlement())),
-                Phase::PlayedOut => Some(Next::PlayedOut),
-                Phase::Over => Some(Next::Over),
+                Phase::PlayedOut if self.settles_at_once => Some(NextStep::Dealer(self.settlement())),
+                Phase::PlayedOut => Some(NextStep::PlayedOut),
+                Phase::Over => Some(NextStep::Over),
             };
             if let Some(next) = next {
                 return next;
             }
-            self.phase = self.phase_after();
+            self.phase = self.next_phase();
             match self.phase {
                 Phase::Deal => self.begin_street(),
                 Phase::Bet => self.begin_round(),
@@ -260,7 +260,7 @@ impl Reference {
         }
     }
 
-    fn phase_after(&self) -> Phase {
+    fn next_phase(&self) -> Phase {
         match self.phase {
             Phase::Cut => Phase::Antes,
             Phase::Antes | Phase::Bet => Phase::Refund,
@@ -274,12 +274,12 @@ impl Reference {
     }
 
     fn phase_after_betting(&self) -> Phase {
-        if self.live().count() == 1 {
+        if self.live_players().count() == 1 {
             // R23: the last live player wins without a showdown.
             Phase::Award
         } else if self.street == 7 {
             Phase::Show
-        } else if self.street > 0 && self.able() < 2 && self.all_lie_open() {
+        } else if self.street > 0 && self.active_count() < 2 && self.must_show_all_hands() {
             // R41: the live hands are shown before the remaining cards are dealt.
             Phase::Tabling
         } else {
@@ -288,47 +288,48 @@ impl Reference {
     }
 
     /// Whether all live hands must be shown because a live player is all-in (R41).
-    pub fn all_lie_open(&self) -> bool {
-        self.rules.open_all_in_hands && self.live().any(Chair::all_in)
+    pub fn must_show_all_hands(&self) -> bool {
+        self.rules.open_all_in_hands && self.live_players().any(PlayerState::is_all_in)
     }
 
     /// Returns the next ante to be posted, in seat order (R6, R8).
-    fn next_ante(&self) -> Option<Next> {
+    fn next_ante(&self) -> Option<NextStep> {
         let ante = units(self.stakes.ante());
-        let chair = self.chairs.iter().find(|chair| chair.put_in == 0).filter(|_| ante > 0)?;
-        Some(Next::Dealer(Event::AntePosted { seat: chair.seat, amount: chips(ante.min(chair.stack)) }))
+        let player = self.players.iter().find(|player| player.put_in == 0).filter(|_| ante > 0)?;
+        Some(NextStep::Dealer(Event::AntePosted { seat: player.seat, amount: chips(ante.min(player.stack)) }))
     }
 
     /// Returns the refund of an unmatched ante or wager, if one is due (R8, R21).
-    fn next_refund(&self) -> Option<Next> {
-        let wagers: Vec<(Seat, i64)> = self.chairs.iter().map(|chair| (chair.seat, chair.wager)).collect();
-        let (seat, amount) = pots::excess(&wagers)?;
-        Some(Next::Dealer(Event::ExcessReturned { seat, amount: chips(amount) }))
+    fn next_refund(&self) -> Option<NextStep> {
+        let wagers: Vec<(Seat, i64)> = self.players.iter().map(|player| (player.seat, player.wager)).collect();
+        let (seat, amount) = pots::unmatched_wager(&wagers)?;
+        Some(NextStep::Dealer(Event::ExcessReturned { seat, amount: chips(amount) }))
     }
 
     /// Advances to the next street and queues its cards (R9, R24, R27).
     fn begin_street(&mut self) {
         self.street = if self.street == 0 { 3 } else { self.street + 1 };
-        let live: Vec<Option<Seat>> = self.live().map(|chair| Some(chair.seat)).collect();
+        let live: Vec<Option<Seat>> = self.live_players().map(|player| Some(player.seat)).collect();
         let undealt = Card::COUNT - usize::from(self.position);
-        self.plan = match self.street {
+        self.pending_cards = match self.street {
             3 => live.repeat(3).into(),
             7 if undealt < live.len() => VecDeque::from([None]),
             _ => live.into(),
         };
     }
 
-    fn next_card(&self, deck: &Deck) -> Option<Next> {
-        let to = *self.plan.front()?;
-        let position = to.and_then(|seat| self.chair(seat).pile.last().copied()).unwrap_or(self.position);
+    fn next_card(&self, deck: &Deck) -> Option<NextStep> {
+        let to = *self.pending_cards.front()?;
+        let position =
+            to.and_then(|seat| self.player(seat).reserved_positions.last().copied()).unwrap_or(self.position);
         let card = deck.card(position)?;
-        Some(Next::Dealer(match to {
+        Some(NextStep::Dealer(match to {
             None => Event::CommonCardDealt { position, card },
             Some(seat) => {
-                let chair = self.chair(seat);
+                let player = self.player(seat);
                 let open = match self.street {
-                    3 => chair.down.len() == 2,
-                    7 => chair.shown,
+                    3 => player.down.len() == 2,
+                    7 => player.shown,
                     _ => true,
                 };
                 Event::CardDealt { seat, position, card: open.then_some(card) }
@@ -338,44 +339,45 @@ impl Reference {
 
     fn begin_round(&mut self) {
         self.acts.clear();
-        self.chairs.iter_mut().for_each(|chair| chair.wager = 0);
-        self.able_at_start = self.able();
+        self.players.iter_mut().for_each(|player| player.wager = 0);
+        self.active_at_start = self.active_count();
     }
 
     /// Iterates clockwise over all players, starting after `from` and ending with it.
-    pub fn clockwise(&self, from: Seat) -> impl Iterator<Item = &Chair> {
-        let after = self.chairs.iter().filter(move |chair| chair.seat > from);
-        after.chain(self.chairs.iter().filter(move |chair| chair.seat <= from))
+    pub fn clockwise(&self, from: Seat) -> impl Iterator<Item = &PlayerState> {
+        let after = self.players.iter().filter(move |player| player.seat > from);
+        after.chain(self.players.iter().filter(move |player| player.seat <= from))
     }
 
     /// Returns the live seat with the lowest board. Ties go to the lowest seat (R25, R26).
-    pub fn lowest_board(&self) -> Seat {
-        self.live().min_by_key(|chair| value(&chair.up)).expect("somebody is in").seat
+    pub fn lowest_board_seat(&self) -> Seat {
+        self.live_players().min_by_key(|player| oracle_value(&player.up)).expect("somebody is in").seat
     }
 
     /// Returns all cards of a seat, including the common card. Down cards are looked up in `deck`.
     pub fn cards(&self, seat: Seat, deck: &Deck) -> Vec<Card> {
-        let chair = self.chair(seat);
-        let down = chair.down.iter().map(|&position| deck.card(position).expect("dealt"));
-        chair.up.iter().copied().chain(down).chain(self.common).collect()
+        let player = self.player(seat);
+        let down = player.down.iter().map(|&position| deck.card(position).expect("dealt"));
+        player.up.iter().copied().chain(down).chain(self.common).collect()
     }
 
     /// Returns the value of a seat's complete hand. The first call caches the values of all seats, so it must come
     /// after the last card is dealt.
-    pub fn whole(&mut self, seat: Seat, deck: &Deck) -> Key {
+    pub fn hand_value(&mut self, seat: Seat, deck: &Deck) -> OracleValue {
         if self.values.is_empty() {
-            self.values = self.chairs.iter().map(|chair| best(&self.cards(chair.seat, deck))).collect();
+            self.values = self.players.iter().map(|player| best_value(&self.cards(player.seat, deck))).collect();
         }
-        let place = self.chairs.iter().position(|chair| chair.seat == seat).expect("dealt in");
+        let place = self.players.iter().position(|player| player.seat == seat).expect("dealt in");
         self.values[place].clone()
     }
 
     /// Returns the settlement event that results from the awards so far.
     pub fn settlement(&self) -> Event {
         let won = |seat: Seat| self.awards.iter().flat_map(|award| &award.shares).filter(move |share| share.0 == seat);
-        let end =
-            |chair: &Chair| (chair.seat, chips(chair.stack + won(chair.seat).map(|share| units(share.1)).sum::<i64>()));
+        let end = |player: &PlayerState| {
+            (player.seat, chips(player.stack + won(player.seat).map(|share| units(share.1)).sum::<i64>()))
+        };
         let rake = self.awards.iter().map(|award| units(award.rake)).sum();
-        Event::HandSettled { stacks: self.chairs.iter().map(end).collect(), rake: chips(rake) }
+        Event::HandSettled { stacks: self.players.iter().map(end).collect(), rake: chips(rake) }
     }
 }

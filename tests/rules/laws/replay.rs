@@ -5,23 +5,23 @@ use std::sync::Arc;
 
 use razz_dealer::engine::{Chips, Currency, Event, Hand, Opening, PlayerName, Pledge, Table, TableEvent};
 use razz_dealer::lab::players::Dice;
-use support::world::NOW;
+use support::random_tables::NOW;
 
-use super::reference::{Next, Reference};
-use super::walk::{Play, event_of};
+use super::game::{HandRun, event_for_offer};
+use super::reference::{NextStep, Reference};
 
 /// Checks that a copy of the table can adopt the finished hand in one step, followed by the table events from during
 /// the hand. The copy must end up equal to the original table, including its chips.
-pub fn a_whole_hand_is_taken_over(play: &Play, table: &Table) {
+pub fn assert_table_adopts_hand(play: &HandRun, table: &Table) {
     let mut replayed = play.before.clone();
     replayed.take_hand(table.hand().clone()).expect("what was played");
-    for event in &play.meanwhile {
+    for event in &play.table_events {
         replayed.apply(event, NOW).expect("what happened");
     }
     assert_eq!(format!("{replayed:?}"), format!("{table:?}"));
     assert!(replayed.take_hand(table.hand().clone()).is_err(), "the same hand twice");
     let Some(Event::HandOpened(opening)) = play.log.first() else { panic!("a log without an opening") };
-    for changed in other_openings(opening) {
+    for changed in invalid_openings(opening) {
         let refused = play.before.clone().apply_to_hand(&Event::HandOpened(Arc::new(changed.clone())));
         assert!(refused.is_err(), "{changed:?} was accepted");
     }
@@ -33,7 +33,7 @@ pub fn a_whole_hand_is_taken_over(play: &Play, table: &Table) {
 }
 
 /// Returns altered copies of `opening` that the table could not have produced.
-fn other_openings(opening: &Opening) -> Vec<Opening> {
+fn invalid_openings(opening: &Opening) -> Vec<Opening> {
     let changes: [fn(&mut Opening); 11] = [
         |opening| opening.number += 1,
         |opening| opening.number -= 1,
@@ -60,7 +60,7 @@ fn other_openings(opening: &Opening) -> Vec<Opening> {
 
 /// After each event of the log, tries random events from the same log, some of them slightly altered. The hand may
 /// accept one only if it could come next.
-pub fn forgeries_are_refused(play: &Play, dice: &mut Dice) {
+pub fn assert_forged_events_rejected(play: &HandRun, dice: &mut Dice) {
     let Some(Event::HandOpened(opening)) = play.log.first() else { panic!("a log without an opening") };
     let mut hand = Hand::default();
     let mut reference = Reference::new(opening);
@@ -68,20 +68,23 @@ pub fn forgeries_are_refused(play: &Play, dice: &mut Dice) {
         hand.apply(event).expect("what was played");
         let next = reference.next(&play.deck);
         if index > 0 {
-            reference.take(event);
+            reference.apply(event);
         }
         let next = if index > 0 { reference.next(&play.deck) } else { next };
         for _ in 0..6 {
             let place = usize::try_from(dice.below(play.log.len() as u64)).expect("an index");
-            let forged = changed(&play.log[place], dice);
-            let taken = hand.clone().apply(&forged).is_ok();
-            assert!(!taken || may_come(&forged, &next, &reference, play), "{forged:?} was accepted; {next:?} is due");
+            let forged = mutate_event(&play.log[place], dice);
+            let accepted = hand.clone().apply(&forged).is_ok();
+            assert!(
+                !accepted || can_come_next(&forged, &next, &reference, play),
+                "{forged:?} was accepted; {next:?} is due"
+            );
         }
     }
 }
 
 /// Returns a copy of `event`, sometimes with an amount that is off by one or with `all_in` inverted.
-fn changed(event: &Event, dice: &mut Dice) -> Event {
+fn mutate_event(event: &Event, dice: &mut Dice) -> Event {
     let mut event = event.clone();
     let other = dice.below(3);
     let off = |amount: &mut Chips| match other {
@@ -112,19 +115,19 @@ fn changed(event: &Event, dice: &mut Dice) -> Event {
 }
 
 /// Whether `event` can come next, as far as a hand can know without the deck.
-fn may_come(event: &Event, next: &Next, reference: &Reference, play: &Play) -> bool {
+fn can_come_next(event: &Event, next: &NextStep, reference: &Reference, play: &HandRun) -> bool {
     match (event, next) {
-        (_, Next::Over) => false,
+        (_, NextStep::Over) => false,
         (Event::HandVoided { .. }, _) => true,
         // Whether a hand must be shown depends on its down cards, which are not known here.
-        (Event::ShowOffered { seat }, Next::Dealer(Event::HandShown { seat: due, .. }))
-        | (Event::TimedOut { seat, .. }, Next::Player(due, _)) => seat == due,
-        (Event::CutMade { seat, .. }, Next::Cuts(awaited)) => awaited.contains(seat),
-        (_, Next::Cuts(_)) => matches!(event, Event::DeckCut { .. }),
-        (_, Next::Dealer(due)) => event == due,
-        (_, Next::Player(seat, offers)) => {
-            offers.iter().any(|&offer| event_of(*seat, offer, reference, &play.deck) == *event)
+        (Event::ShowOffered { seat }, NextStep::Dealer(Event::HandShown { seat: due, .. }))
+        | (Event::TimedOut { seat, .. }, NextStep::Player(due, _)) => seat == due,
+        (Event::CutMade { seat, .. }, NextStep::Cuts(awaited)) => awaited.contains(seat),
+        (_, NextStep::Cuts(_)) => matches!(event, Event::DeckCut { .. }),
+        (_, NextStep::Dealer(due)) => event == due,
+        (_, NextStep::Player(seat, offers)) => {
+            offers.iter().any(|&offer| event_for_offer(*seat, offer, reference, &play.deck) == *event)
         }
-        (_, Next::PlayedOut) => reference.settlement() == *event,
+        (_, NextStep::PlayedOut) => reference.settlement() == *event,
     }
 }

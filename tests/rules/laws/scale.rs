@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use razz_dealer::engine::{Chips, Command, DealtIn, Event, Hand, HouseRules, Opening, Settings, Stakes, decide};
 
-use super::walk::Play;
+use super::game::HandRun;
 
 /// Replays the commands with all amounts multiplied, so that nearly `Chips::MAX` is in play. Rake and split pots
 /// involve rounding, so awards are compared only by pot size and winners.
-pub fn the_unit_decides_nothing(play: &Play) {
+pub fn assert_scale_invariant(play: &HandRun) {
     let Some(Event::HandOpened(opening)) = play.log.first() else { panic!("a log without an opening") };
     let brought: Chips = opening.dealt_in.iter().map(|dealt| dealt.stack).sum();
     // The scaled big bet must also fit in `Chips`, even if it exceeds all stacks together.
     let most = brought.max(opening.settings.stakes.big_bet());
     let unit = Chips::MAX.count_of(most);
-    let large = Command::Deal(Arc::new(enlarged(opening, unit)));
+    let large = Command::Deal(Arc::new(scale_opening(opening, unit)));
     let mut hand = Hand::default();
     for (command, begin) in &play.commands {
         let command = match command {
@@ -34,7 +34,7 @@ pub fn the_unit_decides_nothing(play: &Play) {
                     assert_eq!((large.pot, large.amount), (small.pot, small.amount.times(unit)));
                     assert!(large.shares.iter().map(|share| share.0).eq(small.shares.iter().map(|share| share.0)));
                 }
-                _ => assert_eq!(*event, times(small, unit)),
+                _ => assert_eq!(*event, scale_event(small, unit)),
             }
             hand.apply(event).expect("what was decided");
         }
@@ -42,7 +42,7 @@ pub fn the_unit_decides_nothing(play: &Play) {
     assert!(!hand.is_open());
 }
 
-fn enlarged(opening: &Opening, unit: i64) -> Opening {
+fn scale_opening(opening: &Opening, unit: i64) -> Opening {
     let Settings { stakes, rules, .. } = opening.settings;
     let [ante, bring_in, small_bet] =
         [stakes.ante(), stakes.bring_in(), stakes.small_bet()].map(|amount| amount.times(unit));
@@ -56,7 +56,7 @@ fn enlarged(opening: &Opening, unit: i64) -> Opening {
 }
 
 /// Returns `event` with every amount multiplied by `unit`.
-fn times(event: &Event, unit: i64) -> Event {
+fn scale_event(event: &Event, unit: i64) -> Event {
     let mut event = event.clone();
     match &mut event {
         Event::AntePosted { amount, .. } | Event::ExcessReturned { amount, .. } => *amount = amount.times(unit),

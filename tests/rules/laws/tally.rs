@@ -2,7 +2,7 @@
 
 use razz_dealer::engine::Event;
 
-use super::walk::Play;
+use super::game::HandRun;
 
 /// The number of times that each situation occurred.
 #[derive(Clone, Copy, Default, Debug)]
@@ -34,7 +34,7 @@ pub struct Tally {
 
 impl Tally {
     /// Counts the situations in one hand.
-    pub fn of(play: &Play, decisions: i64) -> Tally {
+    pub fn from_hand(play: &HandRun, decisions: i64) -> Tally {
         let count = |of: fn(&Event) -> bool| u64::from(play.log.iter().any(of));
         let awards = &play.reference.awards;
         let split = |least: usize| {
@@ -89,7 +89,7 @@ impl Tally {
     }
 
     /// Combines two tallies.
-    pub fn and(self, other: Tally) -> Tally {
+    pub fn merge(self, other: Tally) -> Tally {
         Tally {
             hands: self.hands + other.hands,
             decisions: self.decisions + other.decisions,
@@ -118,7 +118,7 @@ impl Tally {
     }
 
     /// Returns the lowest count among the situations that a full run must cover.
-    pub fn rarest(&self) -> u64 {
+    pub fn lowest_count(&self) -> u64 {
         let all = [
             self.showdowns,
             self.tabled,

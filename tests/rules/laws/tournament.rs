@@ -8,16 +8,16 @@ use razz_dealer::engine::{
 };
 use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::{Seq, TableId, transfer_in};
-use support::world::{self, NOW, chips, player};
+use support::random_tables::{self, NOW, chips, player};
 
+use super::game::{Game, HandRun};
 use super::reference::units;
-use super::walk::{Game, Play};
 
 const MILLISECOND: i64 = 1000;
 
 /// Returns a game's currency. Of every seven games, one uses play money and one is a tournament.
-fn currency(world: u64) -> &'static str {
-    match world % 7 {
+fn game_currency(game_index: u64) -> &'static str {
+    match game_index % 7 {
         1 => "play",
         3 => "cup",
         _ => "",
@@ -25,11 +25,11 @@ fn currency(world: u64) -> &'static str {
 }
 
 /// Creates a random table with the game's currency, and with a schedule if the game is a tournament.
-pub fn table(dice: &mut Dice, world: u64) -> Table {
-    let table = world::table(dice);
+pub fn random_table(dice: &mut Dice, game_index: u64) -> Table {
+    let table = random_tables::table(dice);
     let mut state = table.state().clone();
-    state.settings.currency = Currency::new(currency(world)).expect("a currency");
-    if currency(world) == "cup" {
+    state.settings.currency = Currency::new(game_currency(game_index)).expect("a currency");
+    if game_currency(game_index) == "cup" {
         state.settings.hand.rules.rake = None;
         state.settings.tournament = Some(schedule(dice));
     }
@@ -41,7 +41,7 @@ pub fn table(dice: &mut Dice, world: u64) -> Table {
 pub fn schedule(dice: &mut Dice) -> Arc<Tournament> {
     let count = 1 + dice.below(6);
     let level = |number| {
-        let stakes = world::settings(dice).stakes;
+        let stakes = random_tables::settings(dice).stakes;
         let stakes = Stakes::new(stakes.ante().max(chips(1)), stakes.bring_in(), stakes.small_bet()).expect("stakes");
         let length_ms = 1 + u32::from(dice.chance(50));
         Level { stakes: (number == count || dice.chance(70)).then_some(stakes), length_ms }
@@ -66,28 +66,28 @@ fn next_level(tournament: &Tournament, now: Micros) -> (Micros, u32, Stakes) {
 }
 
 impl Game {
-    fn schedule(&self) -> Option<Arc<Tournament>> {
+    fn tournament(&self) -> Option<Arc<Tournament>> {
         self.table.state().settings.tournament.clone()
     }
 
     /// Whether the dealer must act for this seat immediately (R42). These tables have no clock, so no player misses a
     /// turn.
     pub(super) fn is_away(&self, seat: Seat) -> bool {
-        self.schedule().is_some() && self.table.state().seats[seat].as_ref().is_some_and(|it| it.sitting_out)
+        self.tournament().is_some() && self.table.state().seats[seat].as_ref().is_some_and(|it| it.sitting_out)
     }
 
-    pub(super) fn carry_out(&mut self, command: &TableCommand) -> Option<TableEvent> {
+    pub(super) fn change_table(&mut self, command: &TableCommand) -> Option<TableEvent> {
         let event = self.table.decide(command, NOW).expect("accepted")?;
         self.table.apply(&event, NOW).expect("what was decided");
         Some(event)
     }
 
     /// At a tournament table, sits some players out and advances the time, skipping to the end of any break.
-    pub(super) fn await_deal(&mut self, deck: &Deck, bond: DeckBond) {
-        let Some(tournament) = self.schedule() else { return };
+    pub(super) fn advance_to_deal(&mut self, deck: &Deck, bond: DeckBond) {
+        let Some(tournament) = self.tournament() else { return };
         for seat in Seat::all() {
-            if self.held[seat] > 0 && self.dice.chance(25) {
-                self.carry_out(&TableCommand::SetSittingOut { player: player(seat), sitting_out: true });
+            if self.expected_chips[seat] > 0 && self.dice.chance(25) {
+                self.change_table(&TableCommand::SetSittingOut { player: player(seat), sitting_out: true });
             }
         }
         let passed = i64::try_from(self.dice.below(4)).expect("small") * MILLISECOND;
@@ -102,46 +102,46 @@ impl Game {
 
     /// Checks the currency of a new hand, who is dealt in (R42), and its level (R43).
     pub(super) fn assert_opening(&self, opening: &Opening) {
-        assert_eq!(opening.currency.as_str(), currency(self.index));
-        let Some(tournament) = self.schedule() else { return assert_eq!(opening.level, None) };
-        let with_chips = Seat::all().filter(|seat| self.held[*seat] > 0);
+        assert_eq!(opening.currency.as_str(), game_currency(self.index));
+        let Some(tournament) = self.tournament() else { return assert_eq!(opening.level, None) };
+        let with_chips = Seat::all().filter(|seat| self.expected_chips[*seat] > 0);
         assert!(with_chips.eq(opening.dealt_in.iter().map(|dealt| dealt.seat)), "R42: {opening:?}");
         let (_, number, stakes) = next_level(&tournament, self.now);
         assert_eq!((opening.level, opening.settings.stakes), (Some(number), stakes), "R43 at {:?}", self.now);
     }
 
     /// Occasionally moves a player to another table, as a platform would (R45). The open hand must not be affected.
-    pub(super) fn move_somebody(&mut self, play: &mut Play) {
-        if self.schedule().is_none() || !self.table.hand().is_open() || !self.dice.chance(30) {
+    pub(super) fn maybe_move_player(&mut self, play: &mut HandRun) {
+        if self.tournament().is_none() || !self.table.hand().is_open() || !self.dice.chance(30) {
             return;
         }
-        let seats: Vec<Seat> = play.reference.chairs.iter().map(|chair| chair.seat).collect();
+        let seats: Vec<Seat> = play.reference.players.iter().map(|chair| chair.seat).collect();
         let seat = self.dice.pick(&seats).expect("players");
-        let event = self.carry_out(&TableCommand::LeaveAfterPlay { player: player(seat) });
+        let event = self.change_table(&TableCommand::LeaveAfterPlay { player: player(seat) });
         assert_eq!(event, Some(TableEvent::LeavesAfterPlay { seat, removed: false }));
         assert_eq!(self.table.decide(&TableCommand::FreeSeat { seat }, NOW), Ok(None), "the hand is not over");
-        play.meanwhile.extend(event);
+        play.table_events.extend(event);
     }
 
     /// Checks that after a hand, the dealer frees exactly the seats of players who were eliminated (R44) or moved
     /// (R45).
-    pub(super) fn free_seats(&mut self, play: &Play) {
-        let (hand, is_tournament) = (self.table.hand().number(), self.schedule().is_some());
+    pub(super) fn free_seats(&mut self, play: &HandRun) {
+        let (hand, is_tournament) = (self.table.hand().number(), self.tournament().is_some());
         for seat in Seat::all() {
             let Some(occupant) = self.table.state().seats[seat].clone() else { continue };
-            let cause = if is_tournament && self.held[seat] == 0 {
+            let cause = if is_tournament && self.expected_chips[seat] == 0 {
                 assert!(self.table.ready_to_deal(hand + 1).is_err(), "R44: seat {seat} is not free yet");
-                let stack = chips(play.reference.chair(seat).brought.unsigned_abs());
+                let stack = chips(play.reference.player(seat).brought.unsigned_abs());
                 Some(LeaveCause::Eliminated { hand, stack })
             } else {
                 occupant.leaving.then_some(LeaveCause::Asked)
             };
-            let chips = chips(self.held[seat].unsigned_abs());
+            let chips = chips(self.expected_chips[seat].unsigned_abs());
             let left = cause.map(|cause| TableEvent::SeatLeft { seat, player: occupant.player, chips, cause });
-            assert_eq!(self.carry_out(&TableCommand::FreeSeat { seat }), left);
+            assert_eq!(self.change_table(&TableCommand::FreeSeat { seat }), left);
             if let Some(event) = left {
-                self.assert_transfer(&event, &player(seat).to_string(), self.held[seat]);
-                (self.held[seat], self.pledges[seat]) = (0, None);
+                self.assert_transfer(&event, &player(seat).to_string(), self.expected_chips[seat]);
+                (self.expected_chips[seat], self.pledges[seat]) = (0, None);
             }
         }
         assert!(!is_tournament || units(self.table.chips().rake) == 0, "R45: there is no rake");
@@ -150,7 +150,7 @@ impl Game {
     /// Asserts that `event` changes exactly one wallet by `gain`: the wallet of `owner`, in the table's currency.
     pub(super) fn assert_transfer(&self, event: &TableEvent, owner: &str, gain: i64) {
         let moved = transfer_in(&self.table.state().settings.currency, TableId([1; 16]), Seq(1), event);
-        let key = format!("{owner} {}", currency(self.index)).trim_end().to_owned();
+        let key = format!("{owner} {}", game_currency(self.index)).trim_end().to_owned();
         assert_eq!(moved.map(|moved| (moved.wallet().to_string(), moved.gain())), (gain != 0).then_some((key, gain)));
     }
 }

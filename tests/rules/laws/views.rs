@@ -5,14 +5,14 @@ use razz_dealer::engine::{
     Card, Deck, Event, Hand, Low, MuckedHands, Outcome, PlayerId, Seat, SeatView, View, Viewer, decide, low_in_words,
 };
 use razz_dealer::lab::players::Dice;
-use support::world::player;
+use support::random_tables::player;
 
-use super::reference::Chair;
-use super::walk::Play;
+use super::game::HandRun;
+use super::reference::PlayerState;
 
 /// Checks that every view shows exactly the cards that its viewer may see. If `thorough` is set, also searches each
 /// view's debug text for hidden cards.
-pub fn show_what_they_may(hand: &Hand, play: &Play, thorough: bool) {
+pub fn assert_card_visibility(hand: &Hand, play: &HandRun, thorough: bool) {
     let stranger = PlayerId::new("stranger").expect("an id");
     let public = View::of(hand, &Viewer::Public, Some(&play.deck));
     let mut viewers = vec![(Viewer::Public, None), (Viewer::Player(stranger), None)];
@@ -20,13 +20,13 @@ pub fn show_what_they_may(hand: &Hand, play: &Play, thorough: bool) {
     for (viewer, own) in viewers {
         let view = View::of(hand, &viewer, Some(&play.deck));
         let mut hidden: Vec<Card> = play.deck.order().to_vec();
-        for (seen, chair) in view.seats.iter().zip(&play.reference.chairs) {
-            let down = down_cards(chair, &play.deck);
-            let wanted = if may_see(chair, own, hand, play) { down } else { Vec::new() };
-            assert_eq!(seen.down, wanted, "seat {} for {viewer:?} after {:?}", chair.seat, play.log);
-            assert_eq!(seen.down_count, chair.down.len());
-            assert_eq!((seen.seat, &seen.board), (chair.seat, &chair.up));
-            assert_eq!(seen.best_hand, best_hand(seen, view.common), "seat {} for {viewer:?}", chair.seat);
+        for (seen, state) in view.seats.iter().zip(&play.reference.players) {
+            let down = down_cards(state, &play.deck);
+            let wanted = if may_see(state, own, hand, play) { down } else { Vec::new() };
+            assert_eq!(seen.down, wanted, "seat {} for {viewer:?} after {:?}", state.seat, play.log);
+            assert_eq!(seen.down_count, state.down.len());
+            assert_eq!((seen.seat, &seen.board), (state.seat, &state.up));
+            assert_eq!(seen.best_hand, best_hand(seen, view.common), "seat {} for {viewer:?}", state.seat);
             hidden.retain(|card| !seen.down.contains(card) && !seen.board.contains(card) && view.common != Some(*card));
         }
         let is_open = view.seats.iter().zip(&public.seats).all(|(seen, open)| seen.down == open.down);
@@ -37,12 +37,12 @@ pub fn show_what_they_may(hand: &Hand, play: &Play, thorough: bool) {
         if thorough {
             let text = format!("{view:?}");
             let words: Vec<&str> = text.split(|letter: char| !letter.is_alphanumeric()).collect();
-            let slipped = hidden.iter().find(|card| words.contains(&card.to_string().as_str()));
-            assert_eq!(slipped, None, "for {viewer:?}: {text}");
+            let leaked = hidden.iter().find(|card| words.contains(&card.to_string().as_str()));
+            assert_eq!(leaked, None, "for {viewer:?}: {text}");
         }
         // A view built without the deck contains only the down cards that were shown.
         let without = View::of(hand, &viewer, None);
-        let open = |seat: Seat| play.reference.chair(seat).shown;
+        let open = |seat: Seat| play.reference.player(seat).shown;
         assert!(without.seats.iter().all(|seen| seen.down.is_empty() || open(seen.seat)));
     }
 }
@@ -53,28 +53,28 @@ fn best_hand(seen: &SeatView, common: Option<Card>) -> Option<String> {
     (cards.len() >= 5).then(|| low_in_words(Low::of(cards.into_iter().collect())))
 }
 
-fn down_cards(chair: &Chair, deck: &Deck) -> Vec<Card> {
-    chair.down.iter().map(|&position| deck.card(position).expect("dealt")).collect()
+fn down_cards(state: &PlayerState, deck: &Deck) -> Vec<Card> {
+    state.down.iter().map(|&position| deck.card(position).expect("dealt")).collect()
 }
 
 /// Whether a viewer may see the down cards of a player (R32). `own` is the viewer's seat in the hand. Everybody sees
 /// shown hands. Players always see their own cards. Once the hand is played out, its players see mucked hands too, if
 /// the house rules allow it. Where decks are opened, everybody sees everything after the settlement.
-fn may_see(chair: &Chair, own: Option<Seat>, hand: &Hand, play: &Play) -> bool {
+fn may_see(state: &PlayerState, own: Option<Seat>, hand: &Hand, play: &HandRun) -> bool {
     let voided = matches!(play.log.last(), Some(Event::HandVoided { .. }));
     let history = play.reference.rules.mucked_hands == MuckedHands::PlayersOfTheHand;
-    let mucked = hand.is_played_out() && !voided && chair.mucked;
-    chair.shown || is_opened(hand) || own.is_some_and(|own| own == chair.seat || mucked && history)
+    let mucked = hand.is_played_out() && !voided && state.mucked;
+    state.shown || is_deck_opened(hand) || own.is_some_and(|own| own == state.seat || mucked && history)
 }
 
-fn is_opened(hand: &Hand) -> bool {
+fn is_deck_opened(hand: &Hand) -> bool {
     hand.opening().settings.open_decks && hand.outcome() == Some(&Outcome::Settled)
 }
 
 /// Shuffles all cards that were not dealt face up, and replays the commands. Every event before the first reveal must
 /// be the same, which implies that every offer is too.
-pub fn hidden_cards_decide_nothing(play: &Play, dice: &mut Dice) {
-    let mut hidden: Vec<usize> = (0..Card::COUNT).filter(|&place| !is_open(&play.log, place)).collect();
+pub fn assert_hidden_cards_have_no_effect(play: &HandRun, dice: &mut Dice) {
+    let mut hidden: Vec<usize> = (0..Card::COUNT).filter(|&place| !is_dealt_face_up(&play.log, place)).collect();
     let mut order = *play.deck.order();
     let before: Vec<Card> = hidden.iter().map(|&place| order[place]).collect();
     dice.shuffle(&mut hidden);
@@ -99,7 +99,7 @@ pub fn hidden_cards_decide_nothing(play: &Play, dice: &mut Dice) {
             hand.apply(event).expect("what was decided");
         }
     }
-    if is_opened(&hand) {
+    if is_deck_opened(&hand) {
         return;
     }
     // The public view does not depend on the hidden cards either.
@@ -107,7 +107,7 @@ pub fn hidden_cards_decide_nothing(play: &Play, dice: &mut Dice) {
     assert_eq!(shown[0], shown[1]);
 }
 
-fn is_open(log: &[Event], place: usize) -> bool {
+fn is_dealt_face_up(log: &[Event], place: usize) -> bool {
     log.iter().any(|event| match event {
         Event::CardDealt { position, card: Some(_), .. } | Event::CommonCardDealt { position, .. } => {
             usize::from(*position) == place

@@ -1,10 +1,10 @@
 //! Tests that the deal can be proved (promise 4). The commitment follows `docs/audit/proof-formats.md`, every genuine
 //! proof verifies, a tampered proof is rejected with a named error, and an independent Python verifier agrees on each.
 
-mod both;
-mod file;
-mod published;
-mod spelled;
+mod json_syntax;
+mod proof_file;
+mod public_data;
+mod python_verifier;
 mod tamper;
 
 use std::collections::BTreeSet;
@@ -17,11 +17,11 @@ use razz_dealer::fairness::{Commitment, HandRef, ProofError, Root, SaltsKey, See
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use file::{Bound, exactly, hex};
+use proof_file::{CommittedDeck, decode_hex_array, hex};
 
-const OF: HandRef = HandRef([7; 16]);
+const HAND_REF: HandRef = HandRef([7; 16]);
 
-fn clients() -> PathBuf {
+fn clients_dir() -> PathBuf {
     support::root().join("tests/clients")
 }
 
@@ -30,24 +30,24 @@ fn specification() -> String {
 }
 
 fn vectors() -> Value {
-    let text = fs::read_to_string(clients().join("vectors.json")).expect("the vectors");
+    let text = fs::read_to_string(clients_dir().join("vectors.json")).expect("the vectors");
     serde_json::from_str(&text).expect("JSON")
 }
 
-fn list<'a>(value: &'a Value, name: &str) -> &'a [Value] {
+fn array_field<'a>(value: &'a Value, name: &str) -> &'a [Value] {
     value[name].as_array().expect("a list")
 }
 
-fn text<'a>(value: &'a Value, name: &str) -> &'a str {
+fn str_field<'a>(value: &'a Value, name: &str) -> &'a str {
     value[name].as_str().expect("a text")
 }
 
 /// Returns the verdict on `proof` as one word: `PROVED`, `UNREADABLE` or the name of an error.
-fn word(proof: &Value) -> &'static str {
-    word_of(&proof.to_string())
+fn proof_verdict(proof: &Value) -> &'static str {
+    file_verdict(&proof.to_string())
 }
 
-fn word_of(file: &str) -> &'static str {
+fn file_verdict(file: &str) -> &'static str {
     match judge(file, None) {
         Ok(Verdict::Proved(_)) => "PROVED",
         Ok(Verdict::Refused(error)) => error.name(),
@@ -55,87 +55,89 @@ fn word_of(file: &str) -> &'static str {
     }
 }
 
-fn bound(hand: &Value) -> Bound {
-    let of = HandRef(Uuid::parse_str(text(hand, "hand_id")).expect("an id").into_bytes());
+fn deck_from_vector(hand: &Value) -> CommittedDeck {
+    let hand_ref = HandRef(Uuid::parse_str(str_field(hand, "hand_id")).expect("an id").into_bytes());
     if hand.get("seed").is_none() {
-        let cards: Vec<Card> =
-            list(hand, "order").iter().map(|card| card.as_str().expect("a text").parse().expect("a card")).collect();
+        let cards: Vec<Card> = array_field(hand, "order")
+            .iter()
+            .map(|card| card.as_str().expect("a text").parse().expect("a card"))
+            .collect();
         let deck = Deck::new(cards.try_into().expect("52 cards")).expect("a deck");
-        return Bound::scripted(of, deck, SaltsKey::new(exactly(text(hand, "salts_key"))));
+        return CommittedDeck::scripted(hand_ref, deck, SaltsKey::new(decode_hex_array(str_field(hand, "salts_key"))));
     }
-    Bound::drawn(of, Seed::new(exactly(text(hand, "seed"))))
+    CommittedDeck::from_seed(hand_ref, Seed::new(decode_hex_array(str_field(hand, "seed"))))
 }
 
 /// The vectors were computed by a Python program that shares no code with this crate.
 #[test]
-fn every_value_of_the_vectors_is_frozen() {
+fn commitments_match_test_vectors() {
     let vectors = vectors();
-    let hands = list(&vectors, "hands");
+    let hands = array_field(&vectors, "hands");
     for hand in hands {
-        let (name, made) = (text(hand, "name"), bound(hand));
-        let order = made.deck.order().map(|card| card.to_string());
+        let (name, committed) = (str_field(hand, "name"), deck_from_vector(hand));
+        let order = committed.deck.order().map(|card| card.to_string());
         assert_eq!(json!(order.to_vec()), hand["order"], "{name}");
-        assert_eq!(hex(made.key.bytes()), text(hand, "salts_key"), "{name}");
-        let salt = |position| hex(&made.commitment.reveal(position).expect("a position").salt);
+        assert_eq!(hex(committed.key.bytes()), str_field(hand, "salts_key"), "{name}");
+        let salt = |position| hex(&committed.commitment.reveal(position).expect("a position").salt);
         assert_eq!(json!((0..52).map(salt).collect::<Vec<_>>()), hand["salts"], "{name}");
-        let leaves: Vec<String> = made.commitment.leaves().iter().map(|leaf| hex(leaf)).collect();
+        let leaves: Vec<String> = committed.commitment.leaves().iter().map(|leaf| hex(leaf)).collect();
         assert_eq!(json!(leaves), hand["leaves"], "{name}");
-        assert_eq!(made.commitment.root().to_string(), text(hand, "root"), "{name}");
+        assert_eq!(committed.commitment.root().to_string(), str_field(hand, "root"), "{name}");
     }
     let scripted = hands.iter().filter(|hand| hand.get("seed").is_none());
     assert_eq!((hands.len(), scripted.count()), (3, 1), "each kind is among them");
 }
 
 #[test]
-fn every_proof_of_the_vectors_is_made_here_too() {
+fn generated_proofs_match_test_vectors() {
     let vectors = vectors();
-    let hands: Vec<Bound> = list(&vectors, "hands").iter().map(bound).collect();
-    let mut made = 0;
-    for vector in list(&vectors, "proofs").iter().filter(|vector| vector["expect"] == "PROVED") {
+    let hands: Vec<CommittedDeck> = array_field(&vectors, "hands").iter().map(deck_from_vector).collect();
+    let mut rebuilt = 0;
+    for vector in array_field(&vectors, "proofs").iter().filter(|vector| vector["expect"] == "PROVED") {
         let proof = &vector["proof"];
-        let of_root = |hand: &&Bound| hand.commitment.root().to_string() == text(proof, "root");
+        let of_root = |hand: &&CommittedDeck| hand.commitment.root().to_string() == str_field(proof, "root");
         // Skip the proofs of a deck with a duplicate card, because this crate cannot commit to such a deck.
         let Some(hand) = hands.iter().find(of_root) else { continue };
         let position = |value: &Value| u8::try_from(value["position"].as_u64().expect("a position")).expect("small");
-        let same = match text(proof, "kind") {
-            "card" => hand.card(position(proof)),
-            "hand" => hand.hand(&list(proof, "cards").iter().map(position).collect::<Vec<_>>()),
-            _ => hand.opened(),
+        let same = match str_field(proof, "kind") {
+            "card" => hand.card_proof(position(proof)),
+            "hand" => hand.hand_proof(&array_field(proof, "cards").iter().map(position).collect::<Vec<_>>()),
+            _ => hand.deck_proof(),
         };
         assert_eq!(&same, proof, "{}", vector["name"]);
-        made += 1;
+        rebuilt += 1;
     }
-    assert_eq!(made, 20);
+    assert_eq!(rebuilt, 20);
 }
 
 #[test]
-fn every_vector_is_judged_by_its_name() {
-    let (vectors, mut met) = (vectors(), BTreeSet::new());
-    for vector in list(&vectors, "proofs") {
-        assert_eq!(word(&vector["proof"]), text(vector, "expect"), "{}", vector["name"]);
-        met.insert(text(vector, "expect"));
+fn proof_vectors_get_expected_verdicts_and_cover_spec() {
+    let (vectors, mut seen) = (vectors(), BTreeSet::new());
+    for vector in array_field(&vectors, "proofs") {
+        assert_eq!(proof_verdict(&vector["proof"]), str_field(vector, "expect"), "{}", vector["name"]);
+        seen.insert(str_field(vector, "expect"));
     }
     let spec = specification();
     // Skip the section on sealed cards, which has separate verdict names and vectors.
     let (_, spec) = spec.split_once("## Write your own verifier").expect("the specification");
     let (begin, rest) = spec.split_once("### Cards sealed to a player").expect("the section");
     let spec = begin.to_owned() + rest.split_once("\n### ").map_or("", |(_, rest)| rest);
-    let told = spec.split('`').filter(|word| word.contains('_') && *word == word.to_uppercase());
-    let mut told: BTreeSet<&str> = told.filter(|word| *word != "DECK_ROOT").collect();
-    told.insert("PROVED");
-    told.insert("UNREADABLE");
-    assert_eq!(met, told, "each name of the specification is in a vector, and no other");
+    let documented = spec.split('`').filter(|word| word.contains('_') && *word == word.to_uppercase());
+    let mut documented: BTreeSet<&str> = documented.filter(|word| *word != "DECK_ROOT").collect();
+    documented.insert("PROVED");
+    documented.insert("UNREADABLE");
+    assert_eq!(seen, documented, "each name of the specification is in a vector, and no other");
     // There is one verdict for each kind of error, plus `PROVED` and `UNREADABLE`.
-    assert_eq!(met.len(), 11 + 2);
+    assert_eq!(seen.len(), 11 + 2);
 }
 
 #[test]
-fn every_bit_of_a_proof_counts() {
-    let hand = Bound::drawn(OF, Seed::new([4; 32]));
+fn card_proof_with_any_flipped_bit_is_rejected() {
+    let hand = CommittedDeck::from_seed(HAND_REF, Seed::new([4; 32]));
     let root = hand.commitment.root();
     for position in 0..52 {
         let proof = hand.commitment.card_proof(position).expect("a position");
-        assert_eq!(proof.verify(OF, root), Ok(()));
+        assert_eq!(proof.verify(HAND_REF, root), Ok(()));
         assert_eq!(Some(proof.revealed.card), hand.deck.card(position));
     }
     let proof = hand.commitment.card_proof(37).expect("a position");
@@ -147,33 +149,33 @@ fn every_bit_of_a_proof_counts() {
     let is_refused = |outcome| matches!(outcome, Err(ProofError::RootMismatch { .. }));
     for bit in 0..256 {
         let other = Root(flipped(&root.0, bit).try_into().expect("32 bytes"));
-        assert_eq!(proof.verify(OF, other), Err(ProofError::RootMismatch { computed: root, root: other }));
+        assert_eq!(proof.verify(HAND_REF, other), Err(ProofError::RootMismatch { computed: root, root: other }));
         for level in 0..proof.path.len() {
             let mut changed = proof;
             changed.path[level] = flipped(&proof.path[level], bit).try_into().expect("32 bytes");
-            assert!(is_refused(changed.verify(OF, root)), "bit {bit} of node {level}");
+            assert!(is_refused(changed.verify(HAND_REF, root)), "bit {bit} of node {level}");
         }
     }
     for bit in 0..128 {
         let mut changed = proof;
         changed.revealed.salt = flipped(&proof.revealed.salt, bit).try_into().expect("16 bytes");
-        assert!(is_refused(changed.verify(OF, root)), "bit {bit} of the salt");
-        let of = HandRef(flipped(&OF.0, bit).try_into().expect("16 bytes"));
-        assert!(is_refused(proof.verify(of, root)), "bit {bit} of the hand");
+        assert!(is_refused(changed.verify(HAND_REF, root)), "bit {bit} of the salt");
+        let hand_ref = HandRef(flipped(&HAND_REF.0, bit).try_into().expect("16 bytes"));
+        assert!(is_refused(proof.verify(hand_ref, root)), "bit {bit} of the hand");
     }
     for other in (0..52).filter(|&other| other != 37) {
         let mut changed = proof;
         changed.revealed.position = other;
-        assert!(is_refused(changed.verify(OF, root)), "position {other}");
+        assert!(is_refused(changed.verify(HAND_REF, root)), "position {other}");
         let mut changed = proof;
         changed.revealed.card = hand.deck.card(other).expect("a card");
-        assert!(is_refused(changed.verify(OF, root)), "the card of {other}");
+        assert!(is_refused(changed.verify(HAND_REF, root)), "the card of {other}");
     }
 }
 
 #[test]
-fn what_cannot_be_proved_is_not_made() {
-    let commitment = Bound::drawn(OF, Seed::new([6; 32])).commitment;
+fn proof_for_invalid_positions_cannot_be_created() {
+    let commitment = CommittedDeck::from_seed(HAND_REF, Seed::new([6; 32])).commitment;
     assert_eq!(commitment.card_proof(52), Err(ProofError::PositionBeyond { position: 52 }));
     let refused: [(&[u8], ProofError); 4] = [
         (&[], ProofError::NoCards),
@@ -193,22 +195,22 @@ fn what_cannot_be_proved_is_not_made() {
 /// A leaf depends on both the hand and the salts. An attacker without the salt therefore cannot guess the card by
 /// trial, and a proof for one hand is not valid for another.
 #[test]
-fn no_leaf_is_met_twice() {
+fn leaves_differ_across_hands_and_salts() {
     let deck = order(&Seed::new([1; 32]));
     let other_hand = HandRef([8; 16]);
     let (key, other_key) = (SaltsKey::new([1; 32]), SaltsKey::new([2; 32]));
-    let (mut met, mut salts) = (BTreeSet::new(), BTreeSet::new());
-    for (of, key) in [(OF, &key), (other_hand, &key), (OF, &other_key)] {
-        let commitment = Commitment::new(of, &deck, key);
-        met.extend(commitment.leaves()[..52].to_vec());
+    let (mut seen, mut salts) = (BTreeSet::new(), BTreeSet::new());
+    for (hand_ref, key) in [(HAND_REF, &key), (other_hand, &key), (HAND_REF, &other_key)] {
+        let commitment = Commitment::new(hand_ref, &deck, key);
+        seen.extend(commitment.leaves()[..52].to_vec());
         salts.extend((0..52).map(|position| commitment.reveal(position).expect("a position").salt));
     }
-    assert_eq!((met.len(), salts.len()), (3 * 52, 2 * 52));
+    assert_eq!((seen.len(), salts.len()), (3 * 52, 2 * 52));
 }
 
 /// Checks domain separation of hashes and keys: each tag or label is used once, and none is a prefix of another.
 #[test]
-fn every_tag_has_one_use() {
+fn hash_tags_are_unique_and_prefix_free() {
     let mut tags = labels_in(&support::root().join("src"));
     tags.sort();
     assert!(tags.len() >= 10, "{tags:?}");
@@ -223,8 +225,8 @@ fn every_tag_has_one_use() {
 }
 
 #[test]
-fn nothing_hidden_is_printed() {
-    let hand = Bound::drawn(OF, Seed::new([3; 32]));
+fn debug_output_and_errors_hide_cards_and_salts() {
+    let hand = CommittedDeck::from_seed(HAND_REF, Seed::new([3; 32]));
     let root = hand.commitment.root();
     assert_eq!(format!("{:?}", hand.key), "SaltsKey(hidden)");
     assert_eq!(format!("{:?}", hand.commitment), format!("Commitment(root {root}, hidden)"));
@@ -236,7 +238,7 @@ fn nothing_hidden_is_printed() {
     assert_eq!(printed.matches("hidden").count(), 52);
     assert!(!printed.contains("salt") && !printed.contains("card:"), "{printed}");
     // The error for a rejected proof does not reveal a card either.
-    let mut changed = hand.opened();
+    let mut changed = hand.deck_proof();
     changed["order"].as_array_mut().expect("a list").swap(0, 51);
     let Ok(Verdict::Refused(error)) = judge(&changed.to_string(), None) else { panic!("it must be refused") };
     assert_eq!(error.to_string(), "the seed gives another order: the first difference is at position 0");

@@ -6,12 +6,12 @@ mod tiny_stakes;
 use Step::{Add, Leave, Lose, Sit, Stakes, Table};
 use prost::{Message, encoding};
 use razz_dealer::engine::Micros;
-use razz_dealer::lab::room::Manner;
+use razz_dealer::lab::room::NewcomerStrategy;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::reports::facts::Facts;
-use razz_dealer::reports::quick_losses::{Finder, QuickLoss};
+use razz_dealer::reports::quick_losses::{QuickLoss, QuickLossFinder};
 use razz_dealer::store::reports::SeatChange;
-use rooms::{listed, newcomer};
+use rooms::{count_flagged, newcomer};
 
 /// One step in a scenario for the player Ann.
 #[derive(Clone, Copy)]
@@ -27,7 +27,7 @@ enum Step {
     Lose(usize, i64, &'static str),
 }
 
-fn facts(small_bet: i64, chips: i64, other: &str) -> Facts {
+fn heads_up_facts(small_bet: i64, chips: i64, other: &str) -> Facts {
     let mut bytes = Vec::new();
     encoding::string::encode(1, &format!("ann {other}"), &mut bytes);
     encoding::int64::encode_packed(2, &[0, 0], &mut bytes);
@@ -37,24 +37,26 @@ fn facts(small_bet: i64, chips: i64, other: &str) -> Facts {
     Facts::decode(&bytes[..]).expect("facts")
 }
 
-fn find(steps: &[Step]) -> Vec<QuickLoss> {
-    find_numbered((0..).zip(steps.iter().copied()))
+fn find_losses(steps: &[Step]) -> Vec<QuickLoss> {
+    find_losses_numbered((0..).zip(steps.iter().copied()))
 }
 
 /// Finds the quick losses in numbered steps. A step's number is used as its timestamp and as every byte of its hand
 /// IDs.
-fn find_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<QuickLoss> {
-    let (mut finder, mut table, mut small_bet) = (Finder::default(), TableId([0; 16]), 10);
+fn find_losses_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<QuickLoss> {
+    let (mut finder, mut table, mut small_bet) = (QuickLossFinder::default(), TableId([0; 16]), 10);
     for (index, step) in steps {
         let at = Micros(index.into());
         match step {
-            Sit(chips) => finder.seat(at, table, "ann", SeatChange::Taken, chips),
-            Add(chips) => finder.seat(at, table, "ann", SeatChange::ChipsAdded, chips),
-            Leave => finder.seat(at, table, "ann", SeatChange::Left, 0),
+            Sit(chips) => finder.add_seat_change(at, table, "ann", SeatChange::Taken, chips),
+            Add(chips) => finder.add_seat_change(at, table, "ann", SeatChange::ChipsAdded, chips),
+            Leave => finder.add_seat_change(at, table, "ann", SeatChange::Left, 0),
             Table(number) => table = TableId([number; 16]),
             Stakes(chips) => small_bet = chips,
             Lose(hands, chips, to) => {
-                (0..hands).for_each(|_| finder.hand(at, table, HandId([index; 16]), &facts(small_bet, chips, to)));
+                (0..hands).for_each(|_| {
+                    finder.add_hand(at, table, HandId([index; 16]), &heads_up_facts(small_bet, chips, to));
+                });
             }
         }
     }
@@ -62,7 +64,7 @@ fn find_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<QuickLoss> 
 }
 
 #[test]
-fn each_limit_of_the_rule_is_exact() {
+fn quick_loss_thresholds_are_exact() {
     const DUMP: Step = Lose(20, 25, "b");
     let (b, c, d) = (Lose(7, 50, "b"), Lose(5, 50, "c"), Lose(4, 50, "d"));
     let cases: &[(&str, &[Step], &str)] = &[
@@ -97,29 +99,29 @@ fn each_limit_of_the_rule_is_exact() {
         ("once", &[Sit(500), DUMP, Lose(80, 0, "b"), Sit(700), Lose(20, 30, "c")], "600 of 700 in 20 to c"),
     ];
     for (name, steps, expected) in cases {
-        let words = |QuickLoss { loss, receivers, .. }: &QuickLoss| {
+        let describe = |QuickLoss { loss, receivers, .. }: &QuickLoss| {
             format!("{} of {} in {} to {}", loss.chips, loss.bought_in, loss.hands, receivers.join(" "))
         };
-        assert_eq!(find(steps).iter().map(words).collect::<Vec<_>>().join(", "), *expected, "{name}");
+        assert_eq!(find_losses(steps).iter().map(describe).collect::<Vec<_>>().join(", "), *expected, "{name}");
     }
 }
 
 #[test]
-fn the_examples_are_the_largest_losses_in_chips() {
+fn quick_loss_examples_are_largest_losses_in_chips() {
     let steps = [Sit(9), Lose(40, 25, "b"), Lose(2, 40, "b"), Sit(9), Stakes(1), Lose(1, 5, "b"), Lose(1, 26, "b")];
-    assert_eq!(find(&steps)[0].loss.examples, [2, 2, 6, 1, 1].map(|step| HandId([step; 16])));
+    assert_eq!(find_losses(&steps)[0].loss.examples, [2, 2, 6, 1, 1].map(|step| HandId([step; 16])));
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn most_simulated_dumps_are_listed_and_few_novices() {
+fn most_simulated_dumps_but_few_novices_are_flagged() {
     for (manner, expected) in [
-        (Manner::DumpByFolding, 16..=20),
-        (Manner::DumpByCalling, 16..=20),
-        (Manner::Novice, 0..=1),
-        (Manner::Chaser(8), 2..=14),
+        (NewcomerStrategy::DumpByFolding, 16..=20),
+        (NewcomerStrategy::DumpByCalling, 16..=20),
+        (NewcomerStrategy::Novice, 0..=1),
+        (NewcomerStrategy::Chaser(8), 2..=14),
     ] {
-        let count = listed(&newcomer(manner, 2), 0..20);
+        let count = count_flagged(&newcomer(manner, 2), 0..20);
         assert!(expected.contains(&count), "{manner:?}: {count}");
     }
 }

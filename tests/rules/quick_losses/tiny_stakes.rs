@@ -5,24 +5,24 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 use super::Step::{self, Add, Leave, Lose, Sit, Stakes, Table};
-use super::find_numbered;
+use super::find_losses_numbered;
 
 /// The lowest small bet in high-stakes play. A loss flagged at these stakes is larger than any loss at tiny stakes.
-const LARGE: i64 = 2000;
+const HIGH_STAKES: i64 = 2000;
 
 fn pick<T: Copy>(values: &[T], random: &mut ChaCha8Rng) -> T {
     *values.choose(random).expect("a value")
 }
 
 /// Generates a session at table 0 that is close to the rule's thresholds. Each item is a small bet and a step.
-fn large_play(random: &mut ChaCha8Rng) -> Vec<(i64, Step)> {
-    let stakes = pick(&[[LARGE; 2], [LARGE, 2 * LARGE], [LARGE, 10 * LARGE]], random);
-    let mut steps = vec![(LARGE, Sit(LARGE * random.random_range(100..250)))];
+fn high_stakes_session(random: &mut ChaCha8Rng) -> Vec<(i64, Step)> {
+    let stakes = pick(&[[HIGH_STAKES; 2], [HIGH_STAKES, 2 * HIGH_STAKES], [HIGH_STAKES, 10 * HIGH_STAKES]], random);
+    let mut steps = vec![(HIGH_STAKES, Sit(HIGH_STAKES * random.random_range(100..250)))];
     for _ in 0..random.random_range(15..45) {
         let (small_bet, to) = (pick(&stakes, random), pick(&["b", "b", "b", "b", "c", "d", "e"], random));
         let step = match random.random_range(0..30) {
-            0 => Sit(100 * LARGE),
-            1 => Add(20 * LARGE),
+            0 => Sit(100 * HIGH_STAKES),
+            1 => Add(20 * HIGH_STAKES),
             2 => Lose(45, 0, to),
             _ => Lose(1, small_bet * random.random_range(-2..10), to),
         };
@@ -32,8 +32,8 @@ fn large_play(random: &mut ChaCha8Rng) -> Vec<(i64, Step)> {
 }
 
 /// Generates wins or losses at tiny stakes, either at the same table or at another table with any buy-in.
-fn tiny_play(random: &mut ChaCha8Rng) -> [Step; 4] {
-    let (table, small_bet) = (random.random_range(0..3), pick(&[2, 20, LARGE / 10 - 1], random));
+fn tiny_stakes_steps(random: &mut ChaCha8Rng) -> [Step; 4] {
+    let (table, small_bet) = (random.random_range(0..3), pick(&[2, 20, HIGH_STAKES / 10 - 1], random));
     let (hands, to) = (pick(&[0, 1, 3, 20, 150], random), pick(&["b", "stranger"], random));
     let (play, chips) = (Lose(hands, small_bet * random.random_range(-5..=5), to), pick(&[50, 5_000_000], random));
     let first = if table == 0 { play } else { pick(&[Sit(chips), Sit(chips), Add(chips), Leave], random) };
@@ -42,25 +42,25 @@ fn tiny_play(random: &mut ChaCha8Rng) -> [Step; 4] {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn play_at_tiny_stakes_changes_no_verdict_on_a_large_loss() {
+fn tiny_stakes_do_not_affect_large_loss_verdict() {
     let mut listed = 0;
     for seed in 0..300 {
         let random = &mut ChaCha8Rng::seed_from_u64(seed);
         let (mut alone, mut mixed) = (Vec::new(), Vec::new());
-        for (number, (small_bet, step)) in (1..).zip(large_play(random)) {
+        for (number, (small_bet, step)) in (1..).zip(high_stakes_session(random)) {
             while random.random_bool(0.25) {
-                mixed.extend(tiny_play(random).map(|tiny| (number - 1, tiny)));
+                mixed.extend(tiny_stakes_steps(random).map(|tiny| (number - 1, tiny)));
             }
             let steps = [Table(0), Stakes(small_bet), step].map(|large| (number, large));
             alone.extend(steps);
             mixed.extend(steps);
         }
-        mixed.extend(tiny_play(random).map(|tiny| (u8::MAX, tiny)));
-        let (expected, mut found) = (find_numbered(alone), find_numbered(mixed));
+        mixed.extend(tiny_stakes_steps(random).map(|tiny| (u8::MAX, tiny)));
+        let (expected, mut found) = (find_losses_numbered(alone), find_losses_numbered(mixed));
         listed += expected.len();
         if expected.is_empty() {
             // The play at tiny stakes may be flagged on its own, so ignore small losses.
-            found.retain(|found| found.loss.chips >= i128::from(50 * LARGE));
+            found.retain(|found| found.loss.chips >= i128::from(50 * HIGH_STAKES));
         }
         assert_eq!(found, expected, "seed {seed}");
     }
@@ -68,11 +68,11 @@ fn play_at_tiny_stakes_changes_no_verdict_on_a_large_loss() {
 }
 
 #[test]
-fn the_share_is_that_of_the_chips() {
+fn receivers_share_of_loss_is_measured_in_chips() {
     let dump = [Sit(200_000), Stakes(2000), Lose(20, 10_000, "partner")];
     for (small_bet, each, chips, share) in [(2, 22, 200_000, 1.0), (200, 1000, 250_000, 0.8)] {
         let other = [Table(1), Sit(50 * each), Stakes(small_bet), Lose(50, each, "stranger")];
-        let found = super::find(&[&dump[..], &other].concat()).remove(0);
+        let found = super::find_losses(&[&dump[..], &other].concat()).remove(0);
         assert_eq!((found.receivers, found.loss.chips), (vec!["partner".to_owned()], chips));
         assert!((found.loss.share - share).abs() < 1e-9, "{}", found.loss.share);
     }

@@ -7,27 +7,27 @@ use razz_dealer::ledger::HandId;
 use razz_dealer::record::{HandRecord, Hash, Sealed, Seq, Stream, TableRecord, Tip, WalletRecord, chain};
 use razz_dealer::replay::{PlayedHand, PlayedTable, PlayedWallet, Wrong};
 
-use super::lives::{Life, TABLE, player, sealed};
-use super::{golden, lives};
+use super::random_play::{TABLE, TableHistory, player, seal_stream};
+use super::{golden, random_play};
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
 }
 
 #[test]
-fn stored_bytes_and_hashes_never_change() {
+fn golden_records_keep_their_bytes_and_hashes() {
     for (record, stream, frozen) in golden::all() {
         let first = Sealed::next(&stream, Tip::default(), record.encode());
         assert_eq!(hex(&first.bytes), frozen.bytes);
         assert_eq!((first.seq, hex(&first.hash.0).as_str()), (Seq(1), frozen.hashes[0]));
         let later = Sealed::next(&stream, Tip { seq: Seq(257), hash: Hash([0x11; 32]) }, record.encode());
         assert_eq!((later.seq, hex(&later.hash.0).as_str()), (Seq(258), frozen.hashes[1]));
-        assert_eq!(record.read(&first.bytes), Ok(record));
+        assert_eq!(record.decode_same_kind(&first.bytes), Ok(record));
     }
 }
 
 #[test]
-fn the_hash_hangs_on_every_byte_and_on_the_place() {
+fn chain_hash_depends_on_every_input() {
     let (previous, seq, bytes) = (Hash([7; 32]), Seq(300), golden::action().encode());
     // The three IDs have the same bytes, so only the kind of stream differs.
     let hand = Stream::Hand(HandId([b'x'; 16]));
@@ -59,18 +59,18 @@ fn the_hash_hangs_on_every_byte_and_on_the_place() {
 }
 
 /// Replays a whole stream, and returns an error for the first invalid record.
-fn replay(life: &Life, stream: &Stream, records: &[Sealed]) -> Result<(), Wrong> {
+fn replay_stream(history: &TableHistory, stream: &Stream, records: &[Sealed]) -> Result<(), Wrong> {
     match stream {
         Stream::Hand(id) => PlayedHand::replay(*id, records).map(|_| ()),
         Stream::Table(id) => {
             let (mut table, _) = PlayedTable::begin(*id, &records[0])?;
-            let mut hands = life.hands.iter().peekable();
+            let mut hands = history.hands.iter().peekable();
             for record in &records[1..] {
                 // Apply the hand, if any, that was dealt at the table's current tip.
                 let begins =
                     |(_, hand): &&(HandId, Vec<HandRecord>)| hand[0].start.expect("a start").table_tip == table.tip;
                 if let Some((id, hand)) = hands.next_if(begins) {
-                    let hand = sealed(&Stream::Hand(*id), hand.iter().map(HandRecord::encode));
+                    let hand = seal_stream(&Stream::Hand(*id), hand.iter().map(HandRecord::encode));
                     table.take_hand(&PlayedHand::replay(*id, &hand).expect("a hand"))?;
                 }
                 table.take(record)?;
@@ -85,9 +85,9 @@ fn replay(life: &Life, stream: &Stream, records: &[Sealed]) -> Result<(), Wrong>
 }
 
 #[test]
-fn a_record_follows_only_from_those_before_it() {
-    let life = Life::whole(6);
-    let (hand, records) = &life.hands[1];
+fn replay_detects_changed_removed_moved_and_added_records() {
+    let history = TableHistory::generate(6);
+    let (hand, records) = &history.hands[1];
     let streams = [
         (
             Stream::Hand(*hand),
@@ -97,39 +97,40 @@ fn a_record_follows_only_from_those_before_it() {
         (
             Stream::Table(TABLE),
             Stream::Table(razz_dealer::ledger::TableId([1; 16])),
-            life.records.iter().map(TableRecord::encode).collect(),
+            history.records.iter().map(TableRecord::encode).collect(),
         ),
         (
             Stream::Wallet(player("lucja-7")),
             Stream::Wallet(player("lucja-8")),
-            lives::wallet().iter().map(WalletRecord::encode).collect(),
+            random_play::wallet_history().iter().map(WalletRecord::encode).collect(),
         ),
     ];
     for (stream, other, records) in streams {
-        let whole = sealed(&stream, records);
-        assert_eq!(replay(&life, &stream, &whole), Ok(()));
-        let wrong =
-            |stream: &Stream, records: &[Sealed]| replay(&life, stream, records).expect_err("it is found").seq.0;
-        assert_eq!(wrong(&other, &whole), 1, "in the place of {stream}");
+        let whole = seal_stream(&stream, records);
+        assert_eq!(replay_stream(&history, &stream, &whole), Ok(()));
+        let first_invalid_seq = |stream: &Stream, records: &[Sealed]| {
+            replay_stream(&history, stream, records).expect_err("it is found").seq.0
+        };
+        assert_eq!(first_invalid_seq(&other, &whole), 1, "in the place of {stream}");
         for place in 0..whole.len() - 1 {
             let seq = place as u64 + 1;
             let mut changed = whole.clone();
             changed[place].bytes[10] ^= 1;
-            assert_eq!(wrong(&stream, &changed), seq, "changed in {stream}");
+            assert_eq!(first_invalid_seq(&stream, &changed), seq, "changed in {stream}");
             // A forger can recompute the changed record's hash, but then the next record's hash does not match.
             let mut changed = whole.clone();
             let before = place.checked_sub(1).map_or(Tip::default(), |before| whole[before].tip());
             changed[place] = Sealed::next(&stream, before, whole[place + 1].bytes.clone());
-            assert!([seq, seq + 1].contains(&wrong(&stream, &changed)), "forged in {stream}");
+            assert!([seq, seq + 1].contains(&first_invalid_seq(&stream, &changed)), "forged in {stream}");
             let mut removed = whole.clone();
             removed.remove(place);
-            assert_eq!(wrong(&stream, &removed), seq + 1, "removed from {stream}");
+            assert_eq!(first_invalid_seq(&stream, &removed), seq + 1, "removed from {stream}");
             let mut moved = whole.clone();
             moved.swap(place, place + 1);
-            assert_eq!(wrong(&stream, &moved), seq + 1, "moved in {stream}");
+            assert_eq!(first_invalid_seq(&stream, &moved), seq + 1, "moved in {stream}");
             let mut added = whole.clone();
             added.insert(place, whole[place].clone());
-            assert_eq!(wrong(&stream, &added), seq, "added to {stream}");
+            assert_eq!(first_invalid_seq(&stream, &added), seq, "added to {stream}");
         }
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use razz_dealer::engine::{Cut, Event, Pledge, Positions, TableEvent};
 use razz_dealer::record::{HandRecord, Proof, TableRecord};
 
-use super::lives::seat;
+use super::random_play::seat;
 use super::{Record, golden};
 
 const OPENING: &str = "\
@@ -36,7 +36,7 @@ fn pledge() -> Pledge {
     Pledge::new([0x33; 32])
 }
 
-fn opening() -> Record {
+fn opening_with_pledge() -> Record {
     let mut record = golden::opening();
     let Event::HandOpened(opening) = &mut record.events[0] else { panic!("no opening") };
     let opening = Arc::make_mut(opening);
@@ -54,7 +54,7 @@ fn deck_cut() -> Event {
     Event::DeckCut { positions: Positions::new(order) }
 }
 
-fn hand(events: Vec<Event>) -> Record {
+fn hand_record(events: Vec<Event>) -> Record {
     Record::Hand(HandRecord { events, proof: Proof::default(), ..golden::action() })
 }
 
@@ -64,29 +64,31 @@ fn with_cut_time() -> TableRecord {
     record
 }
 
-fn pledged(mut record: TableRecord) -> Record {
+fn with_pledge(mut record: TableRecord) -> Record {
     record.event = TableEvent::CutPledged { seat: seat(1), pledge: pledge() };
     record.state.seats[seat(1)].as_mut().expect("a player").cut_pledge = Some((pledge(), 7));
     Record::Table(Box::new(record))
 }
 
 /// Returns variants of the golden records, each with one addition from format 5.
-pub fn of_format_5() -> Vec<Record> {
+pub fn format_5_records() -> Vec<Record> {
     vec![
-        opening(),
-        hand(vec![cut_made(None)]),
-        hand(vec![cut_made(Some(pledge()))]),
-        hand(vec![deck_cut()]),
+        opening_with_pledge(),
+        hand_record(vec![cut_made(None)]),
+        hand_record(vec![cut_made(Some(pledge()))]),
+        hand_record(vec![deck_cut()]),
         Record::Table(Box::new(with_cut_time())),
-        pledged(golden::departure()),
+        with_pledge(golden::departure()),
     ]
 }
 
 #[test]
-fn the_bytes_of_a_cut_never_change() {
-    let last_cut = hand(vec![cut_made(Some(pledge())), deck_cut()]);
-    for (record, frozen) in [(opening(), OPENING), (last_cut, LAST_CUT), (pledged(with_cut_time()), PLEDGE)] {
+fn cut_records_match_golden_bytes() {
+    let last_cut = hand_record(vec![cut_made(Some(pledge())), deck_cut()]);
+    for (record, frozen) in
+        [(opening_with_pledge(), OPENING), (last_cut, LAST_CUT), (with_pledge(with_cut_time()), PLEDGE)]
+    {
         assert_eq!(hex::encode(record.encode()), frozen);
-        assert_eq!(record.read(&record.encode()), Ok(record));
+        assert_eq!(record.decode_same_kind(&record.encode()), Ok(record));
     }
 }

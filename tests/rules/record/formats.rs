@@ -11,14 +11,14 @@ use razz_dealer::ledger::{Transfer, TransferKind};
 use razz_dealer::pb::record as pb;
 use razz_dealer::record::TableRecord;
 
-use super::lives::{chips, player, seat};
+use super::random_play::{chips, player, seat};
 use super::{Record, golden};
 
-fn cup() -> Currency {
+fn cup_currency() -> Currency {
     Currency::new("cup_7-a").expect("a currency")
 }
 
-fn name() -> PlayerName {
+fn player_name() -> PlayerName {
     PlayerName::new("Jürgen 山田").expect("a name")
 }
 
@@ -34,7 +34,7 @@ fn with_clocks() -> [Record; 3] {
     [(true, Stops::default()), (false, resumed), (false, Stops { pause_time: Some(Micros(0)), ..resumed })].map(
         |(is_on, stops)| {
             let schedule = Arc::unwrap_or_clone(tournament()).with_clock(is_on, stops);
-            table(|record| record.state.settings.tournament = Some(Arc::new(schedule)))
+            edited_table(|record| record.state.settings.tournament = Some(Arc::new(schedule)))
         },
     )
 }
@@ -42,110 +42,120 @@ fn with_clocks() -> [Record; 3] {
 fn with_guests() -> [Record; 4] {
     let (player_id, chips) = (player("alice"), chips(9));
     [
-        table(|record| record.state.settings.self_service = true),
-        table(|record| record.state.settings.guests = Some([].into())),
-        table(|record| record.state.settings.guests = Some([player("bob"), player("ann")].into())),
-        event(TableEvent::SeatTaken { seat: seat(1), player: player_id, chips, name: None, sitting_out: true }),
+        edited_table(|record| record.state.settings.self_service = true),
+        edited_table(|record| record.state.settings.guests = Some([].into())),
+        edited_table(|record| record.state.settings.guests = Some([player("bob"), player("ann")].into())),
+        table_event_record(TableEvent::SeatTaken {
+            seat: seat(1),
+            player: player_id,
+            chips,
+            name: None,
+            sitting_out: true,
+        }),
     ]
 }
 
-fn opening(edit: fn(&mut Opening)) -> Record {
+fn edited_opening(edit: fn(&mut Opening)) -> Record {
     let mut record = golden::opening();
     let Event::HandOpened(opening) = &mut record.events[0] else { panic!("no opening") };
     edit(Arc::make_mut(opening));
     Record::Hand(record)
 }
 
-fn table(edit: impl FnOnce(&mut TableRecord)) -> Record {
+fn edited_table(edit: impl FnOnce(&mut TableRecord)) -> Record {
     let mut record = golden::departure();
     edit(&mut record);
     Record::Table(Box::new(record))
 }
 
-fn occupant(edit: fn(&mut Occupant)) -> Record {
-    table(|record| edit(record.state.seats[seat(1)].as_mut().expect("a player")))
+fn edited_occupant(edit: fn(&mut Occupant)) -> Record {
+    edited_table(|record| edit(record.state.seats[seat(1)].as_mut().expect("a player")))
 }
 
-fn event(event: TableEvent) -> Record {
-    table(|record| record.event = event)
+fn table_event_record(event: TableEvent) -> Record {
+    edited_table(|record| record.event = event)
 }
 
-fn left(cause: LeaveCause) -> Record {
-    event(TableEvent::SeatLeft { seat: seat(3), player: player("bob"), chips: chips(0), cause })
+fn seat_left_record(cause: LeaveCause) -> Record {
+    table_event_record(TableEvent::SeatLeft { seat: seat(3), player: player("bob"), chips: chips(0), cause })
 }
 
-fn transfer(edit: fn(&mut Transfer)) -> Record {
+fn edited_transfer(edit: fn(&mut Transfer)) -> Record {
     let mut record = golden::buy_in();
     edit(&mut record.transfer);
     Record::Wallet(record)
 }
 
 /// Returns variants of the golden records, each with one addition from format 4.
-pub fn of_format_4() -> Vec<Record> {
+pub fn format_4_records() -> Vec<Record> {
     vec![
-        opening(|opening| opening.currency = cup()),
-        opening(|opening| opening.level = Some(1)),
-        opening(|opening| opening.dealt_in[1].name = Some(name())),
-        table(|record| record.state.settings.currency = cup()),
-        table(|record| record.state.settings.tournament = Some(tournament())),
-        table(|record| record.state.settings.sit_out_limit_ms = 1),
-        table(|record| record.state.closing = true),
-        table(|record| {
-            record.state.seats[seat(1)].as_mut().expect("a player").name = Some(name());
-            let (player, name) = (player("alice"), Some(name()));
+        edited_opening(|opening| opening.currency = cup_currency()),
+        edited_opening(|opening| opening.level = Some(1)),
+        edited_opening(|opening| opening.dealt_in[1].name = Some(player_name())),
+        edited_table(|record| record.state.settings.currency = cup_currency()),
+        edited_table(|record| record.state.settings.tournament = Some(tournament())),
+        edited_table(|record| record.state.settings.sit_out_limit_ms = 1),
+        edited_table(|record| record.state.closing = true),
+        edited_table(|record| {
+            record.state.seats[seat(1)].as_mut().expect("a player").name = Some(player_name());
+            let (player, name) = (player("alice"), Some(player_name()));
             record.event = TableEvent::SeatTaken { seat: seat(1), player, chips: chips(9), name, sitting_out: false };
         }),
-        occupant(|occupant| occupant.name = Some(name())),
-        occupant(|occupant| (occupant.leaving, occupant.plays_on) = (true, true)),
+        edited_occupant(|occupant| occupant.name = Some(player_name())),
+        edited_occupant(|occupant| (occupant.leaving, occupant.plays_on) = (true, true)),
         // A timestamp of 0 still counts as set.
-        occupant(|occupant| occupant.sat_out_at = Some(Micros(0))),
-        occupant(|occupant| occupant.ran_out_at = Some(Micros(0))),
-        event(TableEvent::LeavesAfterPlay { seat: seat(1), removed: false }),
-        event(TableEvent::LeavesAfterPlay { seat: seat(1), removed: true }),
-        event(TableEvent::RanOutOfChips { seat: seat(1) }),
-        event(TableEvent::ClosesAfterHand),
-        left(LeaveCause::Idle),
-        left(LeaveCause::Closed),
-        left(LeaveCause::Eliminated { hand: 7, stack: chips(20) }),
-        transfer(|transfer| transfer.currency = cup()),
-        transfer(|transfer| (transfer.kind, transfer.reference) = (TransferKind::Deposit, Some("hand 7".into()))),
+        edited_occupant(|occupant| occupant.sat_out_at = Some(Micros(0))),
+        edited_occupant(|occupant| occupant.ran_out_at = Some(Micros(0))),
+        table_event_record(TableEvent::LeavesAfterPlay { seat: seat(1), removed: false }),
+        table_event_record(TableEvent::LeavesAfterPlay { seat: seat(1), removed: true }),
+        table_event_record(TableEvent::RanOutOfChips { seat: seat(1) }),
+        table_event_record(TableEvent::ClosesAfterHand),
+        seat_left_record(LeaveCause::Idle),
+        seat_left_record(LeaveCause::Closed),
+        seat_left_record(LeaveCause::Eliminated { hand: 7, stack: chips(20) }),
+        edited_transfer(|transfer| transfer.currency = cup_currency()),
+        edited_transfer(|transfer| {
+            (transfer.kind, transfer.reference) = (TransferKind::Deposit, Some("hand 7".into()));
+        }),
     ]
 }
 
 /// Returns a record's format number. Every kind of record begins with it, as a one-byte value in field 1.
-fn format(bytes: &[u8]) -> u8 {
+fn format_number(bytes: &[u8]) -> u8 {
     assert_eq!(bytes[0], 8);
     bytes[1]
 }
 
 #[test]
-fn each_addition_is_written_in_its_format_and_refused_in_an_older_one() {
+fn new_fields_raise_format_and_fail_in_older_formats() {
     let newest =
-        super::cut::of_format_5().into_iter().chain(with_clocks()).chain(with_guests()).map(|record| (5, record));
-    for (number, record) in of_format_4().into_iter().map(|record| (4, record)).chain(newest) {
+        super::cut::format_5_records().into_iter().chain(with_clocks()).chain(with_guests()).map(|record| (5, record));
+    for (number, record) in format_4_records().into_iter().map(|record| (4, record)).chain(newest) {
         let mut bytes = record.encode();
-        assert_eq!((format(&bytes), record.read(&bytes).as_ref()), (number, Ok(&record)));
+        assert_eq!((format_number(&bytes), record.decode_same_kind(&bytes).as_ref()), (number, Ok(&record)));
         for older in 1..number {
             bytes[1] = older;
-            assert!(record.read(&bytes).is_err(), "{record:?} is read in format {older}");
+            assert!(record.decode_same_kind(&bytes).is_err(), "{record:?} is read in format {older}");
         }
     }
 }
 
 #[test]
-fn a_record_without_additions_is_never_in_their_formats() {
-    for record in (0..10).flat_map(super::life).chain(super::wallet()).chain(super::golden()) {
+fn record_without_new_fields_keeps_older_format() {
+    for record in
+        (0..10).flat_map(super::random_table_records).chain(super::wallet_records()).chain(super::golden_records())
+    {
         let mut bytes = record.encode();
-        assert!(format(&bytes) < 4, "{record:?}");
+        assert!(format_number(&bytes) < 4, "{record:?}");
         for newer in [4, 5] {
             bytes[1] = newer;
-            assert!(record.read(&bytes).is_err(), "{record:?} has a second encoding");
+            assert!(record.decode_same_kind(&bytes).is_err(), "{record:?} has a second encoding");
         }
     }
 }
 
 #[test]
-fn an_addition_out_of_its_range_is_named() {
+fn error_names_out_of_range_field_of_newer_format() {
     fn settings(state: &mut pb::TableState) -> &mut pb::TableSettings {
         state.settings.as_mut().expect("settings")
     }
@@ -153,12 +163,12 @@ fn an_addition_out_of_its_range_is_named() {
         &mut settings(state).tournament.as_mut().expect("a schedule").levels
     }
     let refused = |edit: fn(&mut pb::TableState)| {
-        let bytes = table(|record| record.state.settings.tournament = Some(tournament())).encode();
+        let bytes = edited_table(|record| record.state.settings.tournament = Some(tournament())).encode();
         let mut message = pb::TableRecord::decode(bytes.as_slice()).expect("a record");
         edit(message.state.as_mut().expect("a state"));
         TableRecord::decode(&message.encode_to_vec()).expect_err("a field is wrong").to_string()
     };
-    for (said, field) in [
+    for (error, field) in [
         (refused(|state| settings(state).currency = "Cup".into()), "settings.currency"),
         (
             refused(|state| settings(state).tournament.as_mut().expect("a schedule").paused_ms = 1),
@@ -171,6 +181,6 @@ fn an_addition_out_of_its_range_is_named() {
         // A wallet key used as a seat's player ID would move chips across currencies.
         (refused(|state| state.occupants[0].player_id = "ann cup".into()), "occupants.player_id"),
     ] {
-        assert!(said.contains(&format!("{field} must be")), "said {said:?}, not {field:?}");
+        assert!(error.contains(&format!("{field} must be")), "said {error:?}, not {field:?}");
     }
 }

@@ -14,10 +14,10 @@ use razz_dealer::record::{
 };
 
 use super::Record;
-use super::lives::{TABLE, chips, player, seat};
+use super::random_play::{TABLE, chips, player, seat};
 
 /// The expected encoding and hashes of a golden record, which must never change.
-pub struct Frozen {
+pub struct ExpectedEncoding {
     /// The bytes to store.
     pub bytes: &'static str,
     /// The record's hash as the first of its stream, and as record 258 after a hash of 32 bytes of 0x11.
@@ -25,7 +25,7 @@ pub struct Frozen {
 }
 
 /// The first record of a hand.
-const OPENING: Frozen = Frozen {
+const OPENING: ExpectedEncoding = ExpectedEncoding {
     bytes: "0801123c088080f9c0c1c48203120a706c6174666f726d2d311a03722d312220000102030405060708090a0b0c0d0e0f1011\
         12131415161718191a1b1c1d1e1f1a9d0182019901080710011a340a06080a10011802122408021001180120042802300338\
         024001480250025a0c080110141a04080210032001600518b0ea012001222e08011205616c69636518f40322200909090909\
@@ -40,7 +40,7 @@ const OPENING: Frozen = Frozen {
 };
 
 /// A hand record that ends the play of the hand.
-const ACTION: Frozen = Frozen {
+const ACTION: ExpectedEncoding = ExpectedEncoding {
     bytes: "0801123c088080f9c0c1c48203120a706c6174666f726d2d311a03722d312220000102030405060708090a0b0c0d0e0f1011\
         12131415161718191a1b1c1d1e1f1a080a060803101118311a04120208011a08220608021064180122105a5a5a5a5a5a5a5a\
         5a5a5a5a5a5a5a5a2a4001010101010101010101010101010101010101010101010101010101010101010202020202020202\
@@ -53,7 +53,7 @@ const ACTION: Frozen = Frozen {
 };
 
 /// A table record in which a player leaves.
-const DEPARTURE: Frozen = Frozen {
+const DEPARTURE: ExpectedEncoding = ExpectedEncoding {
     bytes: "0801123c088080f9c0c1c48203120a706c6174666f726d2d311a03722d312220000102030405060708090a0b0c0d0e0f1011\
         12131415161718191a1b1c1d1e1f1a0c2a0a08031203626f6218f40322ad010a4c0a095ac3bc7269636820311006186420e8\
         0728c0ee6d32340a06080a10011802122408021001180120042802300338024001480250025a0c080110141a040802100320\
@@ -67,7 +67,7 @@ const DEPARTURE: Frozen = Frozen {
 };
 
 /// A wallet record of a buy-in.
-const BUY_IN: Frozen = Frozen {
+const BUY_IN: ExpectedEncoding = ExpectedEncoding {
     bytes: "0801124b08fbffffffffffffffff0112066465616c65721a03722d312220000102030405060708090a0b0c0d0e0f10111213\
         1415161718191a1b1c1d1e1f2a0f30302d306166372d623761642d30311a250a076c75636a612d3710f4032a170a10018f00\
         01020370048005060708090a0b10820218032080809aa6eaafe301",
@@ -80,7 +80,7 @@ const BUY_IN: Frozen = Frozen {
 pub const HAND: HandId = HandId([0x01, 0x97, 0, 1, 2, 3, 0x70, 4, 0x80, 5, 6, 7, 8, 9, 10, 12]);
 
 /// Returns all golden records, each with its stream and its expected bytes and hashes.
-pub fn all() -> [(Record, Stream, Frozen); 4] {
+pub fn all() -> [(Record, Stream, ExpectedEncoding); 4] {
     [
         (Record::Hand(opening()), Stream::Hand(HAND), OPENING),
         (Record::Hand(action()), Stream::Hand(HAND), ACTION),

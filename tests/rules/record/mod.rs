@@ -3,10 +3,10 @@
 
 mod chain;
 mod cut;
+mod decode_errors;
 mod formats;
 pub mod golden;
-mod lives;
-mod refusals;
+mod random_play;
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use razz_dealer::ledger::TransferKind;
 use razz_dealer::pb::record as pb;
 use razz_dealer::record::{HandRecord, OpenDeck, Proof, RecordError, TableRecord, WalletRecord};
 
-use lives::{Dice, Life, chips, player, seat, settings};
+use random_play::{Dice, TableHistory, chips, player, random_table_settings, seat};
 
 /// A record of any kind.
 #[derive(Clone, PartialEq, Debug)]
@@ -36,7 +36,7 @@ impl Record {
     }
 
     /// Decodes `bytes` as a record of the same kind as `self`.
-    fn read(&self, bytes: &[u8]) -> Result<Record, RecordError> {
+    fn decode_same_kind(&self, bytes: &[u8]) -> Result<Record, RecordError> {
         match self {
             Record::Hand(_) => HandRecord::decode(bytes).map(Record::Hand),
             Record::Table(_) => TableRecord::decode(bytes).map(Box::new).map(Record::Table),
@@ -46,23 +46,23 @@ impl Record {
 }
 
 /// Returns all records of one random table and of its hands, from creation to closing.
-fn life(seed: u64) -> Vec<Record> {
-    let life = Life::whole(seed);
+fn random_table_records(seed: u64) -> Vec<Record> {
+    let life = TableHistory::generate(seed);
     let hands = life.hands.into_iter().flat_map(|(_, records)| records);
     life.records.into_iter().map(Box::new).map(Record::Table).chain(hands.map(Record::Hand)).collect()
 }
 
-fn wallet() -> impl Iterator<Item = Record> {
-    lives::wallet().into_iter().map(Record::Wallet)
+fn wallet_records() -> impl Iterator<Item = Record> {
+    random_play::wallet_history().into_iter().map(Record::Wallet)
 }
 
-fn golden() -> impl Iterator<Item = Record> {
+fn golden_records() -> impl Iterator<Item = Record> {
     golden::all().into_iter().map(|(record, ..)| record)
 }
 
 /// Returns the proto names of the record's events. The match has no wildcard, so a new event fails to compile until it
 /// is named here, and fails the test until a record contains it.
-fn names(record: &Record) -> Vec<&'static str> {
+fn event_names(record: &Record) -> Vec<&'static str> {
     match record {
         Record::Hand(record) => record.events.iter().map(Event::name).collect(),
         Record::Table(record) => vec![record.event.name()],
@@ -77,10 +77,10 @@ fn names(record: &Record) -> Vec<&'static str> {
 }
 
 /// The number of kinds of hand events, table events and transfers.
-const EVENTS: usize = 23 + 17 + 5;
+const EVENT_KINDS: usize = 23 + 17 + 5;
 
 /// Returns the kind of each event or transfer, as it appears in the encoded protobuf message.
-fn written(record: &Record) -> Vec<String> {
+fn encoded_kinds(record: &Record) -> Vec<String> {
     let bytes = record.encode();
     match record {
         Record::Hand(_) => {
@@ -100,11 +100,16 @@ fn written(record: &Record) -> Vec<String> {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn every_event_is_read_back_as_it_was_written() {
+fn every_event_kind_round_trips_through_encoding() {
     let mut seen = BTreeSet::new();
-    for record in (0..200).flat_map(life).chain(wallet()).chain(formats::of_format_4()).chain(cut::of_format_5()) {
-        assert_eq!(record.read(&record.encode()).as_ref(), Ok(&record));
-        let (names, written) = (names(&record), written(&record));
+    for record in (0..200)
+        .flat_map(random_table_records)
+        .chain(wallet_records())
+        .chain(formats::format_4_records())
+        .chain(cut::format_5_records())
+    {
+        assert_eq!(record.decode_same_kind(&record.encode()).as_ref(), Ok(&record));
+        let (names, written) = (event_names(&record), encoded_kinds(&record));
         assert_eq!(names.len(), written.len());
         for (name, kind) in names.into_iter().zip(written) {
             // Check the encoded name too. A round trip would not notice two events that are swapped in both the encoder
@@ -113,20 +118,20 @@ fn every_event_is_read_back_as_it_was_written() {
             seen.insert(name);
         }
     }
-    assert_eq!(seen.len(), EVENTS, "only these came: {seen:?}");
+    assert_eq!(seen.len(), EVENT_KINDS, "only these came: {seen:?}");
 }
 
 #[test]
-fn a_down_card_leaves_no_trace_in_the_bytes() {
+fn record_bytes_do_not_depend_on_down_cards() {
     let deck = Dice(9).deck();
     // The two decks differ only in that two players' down cards are swapped.
     let mut order = *deck.order();
     order.swap(0, 3);
     let bytes = [deck, Deck::new(order).expect("each card once")].map(|deck| {
-        let mut life = Life::new(settings(&mut Dice(1)));
+        let mut life = TableHistory::new(random_table_settings(&mut Dice(1)));
         for number in [2, 6] {
             let (seat, player) = (Some(seat(number)), player(&number.to_string()));
-            life.change(&TableCommand::TakeSeat { seat, player, chips: chips(50) });
+            life.apply_command(&TableCommand::TakeSeat { seat, player, chips: chips(50) });
         }
         life.deal(&deck, DeckOrigin::Scripted);
         life.hands[0].1[0].encode()
@@ -136,16 +141,18 @@ fn a_down_card_leaves_no_trace_in_the_bytes() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn changed_bytes_are_never_taken_for_the_same_record() {
-    let additions = formats::of_format_4().into_iter().chain(cut::of_format_5());
-    for record in golden().chain(wallet()).chain(additions).chain(life(3).into_iter().step_by(7)) {
+fn changed_bytes_never_decode_to_same_record() {
+    let additions = formats::format_4_records().into_iter().chain(cut::format_5_records());
+    for record in
+        golden_records().chain(wallet_records()).chain(additions).chain(random_table_records(3).into_iter().step_by(7))
+    {
         let bytes = record.encode();
         for place in 0..bytes.len() {
-            assert_ne!(record.read(&bytes[..place]).as_ref(), Ok(&record), "cut at {place}");
+            assert_ne!(record.decode_same_kind(&bytes[..place]).as_ref(), Ok(&record), "cut at {place}");
             for bit in 0..8 {
                 let mut changed = bytes.clone();
                 changed[place] ^= 1 << bit;
-                assert_ne!(record.read(&changed).as_ref(), Ok(&record), "bit {bit} of byte {place}");
+                assert_ne!(record.decode_same_kind(&changed).as_ref(), Ok(&record), "bit {bit} of byte {place}");
             }
         }
     }
@@ -155,13 +162,17 @@ fn changed_bytes_are_never_taken_for_the_same_record() {
 /// the same bytes.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn records_with_changed_bytes_are_read_without_a_panic() {
+fn mutated_records_are_rejected_or_round_trip() {
     let script = OpenDeck::Script { order: Dice(3).deck().order().to_vec(), salts_key: [4; 32] };
     let action = golden::action();
     let scripted = HandRecord { proof: Proof { deck: Some(script), ..action.proof.clone() }, ..action };
-    let records = (0..6).flat_map(life).chain(wallet()).chain(golden()).chain([Record::Hand(scripted)]);
+    let records = (0..6)
+        .flat_map(random_table_records)
+        .chain(wallet_records())
+        .chain(golden_records())
+        .chain([Record::Hand(scripted)]);
     let (dice, mut read) = (&mut Dice(7), [0; 3]);
-    for record in records.chain(cut::of_format_5()) {
+    for record in records.chain(cut::format_5_records()) {
         let bytes = record.encode();
         for _ in 0..300 {
             let mut changed = bytes.clone();
@@ -174,7 +185,7 @@ fn records_with_changed_bytes_are_read_without_a_panic() {
                     _ => changed.truncate(changed.len().max(at + 2) - 1),
                 }
             }
-            if let Ok(other) = record.read(&changed) {
+            if let Ok(other) = record.decode_same_kind(&changed) {
                 assert_eq!(other.encode(), changed);
                 read[match record {
                     Record::Hand(_) => 0,
@@ -188,18 +199,18 @@ fn records_with_changed_bytes_are_read_without_a_panic() {
 }
 
 #[test]
-fn random_bytes_are_refused_without_a_panic() {
+fn random_record_bytes_are_rejected_without_panic() {
     let dice = &mut Dice(42);
-    for record in golden() {
+    for record in golden_records() {
         let bytes = record.encode();
         for _ in 0..25_000 {
             let length = dice.below(80);
             let noise: Vec<u8> = (0..length).map(|_| dice.roll().to_le_bytes()[0]).collect();
             // Prefix the format number, so that some of the noise gets past the first check.
-            assert!(record.read(&[&[8, 1], noise.as_slice()].concat()).is_err());
+            assert!(record.decode_same_kind(&[&[8, 1], noise.as_slice()].concat()).is_err());
             let from = dice.below(bytes.len());
             let mixed = [&bytes[..from], noise.as_slice()].concat();
-            if let Ok(other) = record.read(&mixed) {
+            if let Ok(other) = record.decode_same_kind(&mixed) {
                 assert_eq!(other.encode(), mixed);
             }
         }

@@ -3,31 +3,31 @@
 use razz_dealer::lab::players::Dice;
 use razz_dealer::lab::shuffles::{Cards, cards, numbered_seed};
 
-use super::{SHUFFLES, fair, names_of_findings, report, unshuffled};
+use super::{SHUFFLES, fair_shuffle, finding_names, run_report, unshuffled};
 
 /// Checks that a biased shuffle fails the report, and that every test named in `by` rejects it.
-fn rejected(deal: impl Fn(u64) -> Cards + Sync, by: &[&str]) {
-    let report = report(SHUFFLES, deal);
-    let found = names_of_findings(&report);
+fn assert_rejected(deal: impl Fn(u64) -> Cards + Sync, by: &[&str]) {
+    let report = run_report(SHUFFLES, deal);
+    let found = finding_names(&report);
     assert!(!report.passes(), "{by:?}");
     assert!(by.iter().all(|name| found.contains(name)), "{by:?} should be among {found:?}");
 }
 
-/// Like [`rejected`], for a shuffle whose bias shows only between hands. The tests of single hands must pass.
-fn rejected_from_hand_to_hand(deal: impl Fn(u64) -> Cards + Sync, by: &[&str]) {
-    let report = report(SHUFFLES, deal);
-    let found = names_of_findings(&report);
+/// Like [`assert_rejected`], for a shuffle whose bias shows only between hands. The tests of single hands must pass.
+fn assert_rejected_across_hands(deal: impl Fn(u64) -> Cards + Sync, by: &[&str]) {
+    let report = run_report(SHUFFLES, deal);
+    let found = finding_names(&report);
     assert!(by.iter().all(|name| found.contains(name)), "{by:?} should be among {found:?}");
     assert!(!found.contains(&"position by card") && !found.contains(&"adjacent pairs"), "{found:?}");
 }
 
-const POSITION: &str = "position by card";
+const POSITION_TEST: &str = "position by card";
 
 /// Swaps every position with any of the 52 positions. A correct shuffle chooses only among the positions that are not
 /// final yet.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_naive_swap() {
+fn naive_swap_shuffle_is_rejected() {
     let naive = |hand| {
         let (mut cards, mut dice) = (unshuffled(), Dice::new(1, hand));
         for place in 0..52 {
@@ -35,13 +35,13 @@ fn a_naive_swap() {
         }
         cards
     };
-    rejected(naive, &[POSITION, "adjacent pairs"]);
+    assert_rejected(naive, &[POSITION_TEST, "adjacent pairs"]);
 }
 
 /// Takes a random byte modulo the number of positions, which makes low numbers more likely than high ones.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_draw_by_modulo_of_a_byte() {
+fn shuffle_with_modulo_bias_is_rejected() {
     let modulo = |hand| {
         let (mut cards, mut dice) = (unshuffled(), Dice::new(2, hand));
         for place in (1..52u64).rev() {
@@ -50,25 +50,25 @@ fn a_draw_by_modulo_of_a_byte() {
         }
         cards
     };
-    rejected(modulo, &[POSITION, "cards at position 52"]);
+    assert_rejected(modulo, &[POSITION_TEST, "cards at position 52"]);
 }
 
 /// The shuffle is fair except for the last card, which never moves.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_last_card_that_never_moves() {
+fn shuffle_with_fixed_last_card_is_rejected() {
     let stuck = |hand| {
         let mut cards = unshuffled();
         Dice::new(3, hand).shuffle(&mut cards[..51]);
         cards
     };
-    rejected(stuck, &[POSITION, "cards at position 52", "first card against the same hand's last"]);
+    assert_rejected(stuck, &[POSITION_TEST, "cards at position 52", "first card against the same hand's last"]);
 }
 
 /// Sattolo's algorithm is Fisher-Yates with an index that is off by one, so no card ever keeps its position.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_fisher_yates_that_is_off_by_one() {
+fn off_by_one_fisher_yates_is_rejected() {
     let sattolo = |hand| {
         let (mut cards, mut dice) = (unshuffled(), Dice::new(4, hand));
         for place in (1..52u64).rev() {
@@ -77,35 +77,35 @@ fn a_fisher_yates_that_is_off_by_one() {
         }
         cards
     };
-    rejected(sattolo, &[POSITION]);
+    assert_rejected(sattolo, &[POSITION_TEST]);
 }
 
 /// Uses the service's real shuffle, but the last of every thousand hands reuses the seed of the previous hand.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_seed_used_for_two_hands_running() {
+fn seed_reuse_in_consecutive_hands_is_detected() {
     let reused = |hand| cards(&numbered_seed(5, if hand % 1000 == 999 { hand - 1 } else { hand }));
-    rejected_from_hand_to_hand(reused, &["identical hands", "cards in the same position as before"]);
+    assert_rejected_across_hands(reused, &["identical hands", "cards in the same position as before"]);
 }
 
 /// In the first case, every thousandth hand reuses a seed after 50,000 hands. In the second, all seeds repeat every
 /// thousand hands.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_seed_that_comes_again_later() {
+fn seed_reuse_in_distant_hands_is_detected() {
     let reused = |hand: u64| cards(&numbered_seed(6, if hand.is_multiple_of(1000) { hand % 50_000 } else { hand }));
-    let reused = report(SHUFFLES, reused);
-    assert_eq!(names_of_findings(&reused), ["identical hands"], "no other test can find it");
+    let reused = run_report(SHUFFLES, reused);
+    assert_eq!(finding_names(&reused), ["identical hands"], "no other test can find it");
     assert!(!reused.passes());
-    rejected(|hand| cards(&numbered_seed(6, hand % 1000)), &[POSITION, "identical hands"]);
+    assert_rejected(|hand| cards(&numbered_seed(6, hand % 1000)), &[POSITION_TEST, "identical hands"]);
 }
 
 /// Moves a card away from a neighbour of the same rank.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn pairs_pulled_apart() {
+fn shuffle_that_separates_pairs_is_rejected() {
     let apart = |hand| {
-        let mut cards = fair(7, hand);
+        let mut cards = fair_shuffle(7, hand);
         for at in 1..51 {
             if cards[at] / 4 == cards[at - 1] / 4 {
                 cards.swap(at, at + 1);
@@ -113,88 +113,88 @@ fn pairs_pulled_apart() {
         }
         cards
     };
-    rejected(apart, &["pairs and triplets in five", "adjacent pairs"]);
+    assert_rejected(apart, &["pairs and triplets in five", "adjacent pairs"]);
 }
 
 /// Sorts two random neighbours in each hand, so neighbours are in order a little too often.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn neighbours_put_in_order() {
+fn shuffle_that_sorts_adjacent_cards_is_rejected() {
     let ordered = |hand| {
-        let (mut cards, mut dice) = (fair(8, hand), Dice::new(9, hand));
+        let (mut cards, mut dice) = (fair_shuffle(8, hand), Dice::new(9, hand));
         let at = usize::try_from(dice.below(51)).expect("small");
         cards[at..at + 2].sort_unstable();
         cards
     };
-    rejected(ordered, &["permutations of five", "adjacent pairs"]);
+    assert_rejected(ordered, &["permutations of five", "adjacent pairs"]);
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn the_lower_of_two_hands_first() {
+fn sorted_pairs_of_hands_fail_runs_tests() {
     let sorted = |hand: u64| {
-        let mut two = [fair(10, hand & !1), fair(10, hand | 1)];
+        let mut two = [fair_shuffle(10, hand & !1), fair_shuffle(10, hand | 1)];
         two.sort_unstable();
         two[usize::from(hand % 2 == 1)]
     };
-    rejected_from_hand_to_hand(sorted, &["number of runs", "lengths of rising runs", "lengths of falling runs"]);
+    assert_rejected_across_hands(sorted, &["number of runs", "lengths of rising runs", "lengths of falling runs"]);
 }
 
 /// The first card is often close to the first card of the previous hand.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_first_card_that_lingers() {
+fn serially_correlated_first_card_is_detected() {
     let lingering = |hand: u64| {
-        let two = [fair(11, hand & !1), fair(11, hand | 1)];
+        let two = [fair_shuffle(11, hand & !1), fair_shuffle(11, hand | 1)];
         let far = two[0][0].abs_diff(two[1][0]) > 26;
         // If the two first cards are far apart, mirror the second hand. That hand is still fair, but its first card is
         // closer.
         if hand % 2 == 1 && far { two[1].map(|card| 51 - card) } else { two[usize::from(hand % 2 == 1)] }
     };
-    rejected(lingering, &["first card, serial correlation", "first card against the next hand's first"]);
+    assert_rejected(lingering, &["first card, serial correlation", "first card against the next hand's first"]);
 }
 
 /// An odd-numbered hand never begins with the last card of the previous hand.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_hand_that_remembers_the_last_card() {
+fn dependence_on_previous_last_card_is_detected() {
     let remembering = |hand: u64| {
-        let mut cards = fair(12, hand);
-        let before = fair(12, hand.saturating_sub(1));
+        let mut cards = fair_shuffle(12, hand);
+        let before = fair_shuffle(12, hand.saturating_sub(1));
         if hand % 2 == 1 && cards[0] == before[51] {
             cards.swap(0, 1);
         }
         cards
     };
-    rejected_from_hand_to_hand(remembering, &["last card against the next hand's first"]);
+    assert_rejected_across_hands(remembering, &["last card against the next hand's first"]);
 }
 
 /// Every fourth hand begins with a club, and no other hand does. Clubs have the expected frequency, but the gaps
 /// between them are all equal.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn clubs_that_come_regularly() {
+fn clubs_at_regular_intervals_fail_gap_test() {
     let regular = |hand: u64| {
-        let mut cards = fair(13, hand);
+        let mut cards = fair_shuffle(13, hand);
         let at = cards.iter().position(|card| (card % 4 == 0) == hand.is_multiple_of(4)).expect("there are both");
         cards.swap(0, at);
         cards
     };
-    rejected(regular, &["first card, gaps between clubs"]);
+    assert_rejected(regular, &["first card, gaps between clubs"]);
 }
 
 /// In the first case, the first card cycles through all 52 cards. In the second, one card never comes first, so the
 /// coupon collector never completes a set.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn first_cards_that_take_turns() {
+fn cycling_first_card_fails_coupon_collector_test() {
     let first = |hand, first: u8| {
-        let mut cards = fair(14, hand);
+        let mut cards = fair_shuffle(14, hand);
         let at = cards.iter().position(|&card| card == first).expect("all are there");
         cards.swap(0, at);
         cards
     };
     let turn = |hand: u64, of: u64| u8::try_from(hand % of).expect("small");
-    rejected(|hand| first(hand, turn(hand, 52)), &["first card, coupon collector"]);
-    rejected(|hand| first(hand, turn(hand, 51)), &["first card, coupon collector"]);
+    assert_rejected(|hand| first(hand, turn(hand, 52)), &["first card, coupon collector"]);
+    assert_rejected(|hand| first(hand, turn(hand, 51)), &["first card, coupon collector"]);
 }

@@ -5,44 +5,47 @@ use razz_dealer::cli::rng_report::report_code;
 use razz_dealer::lab::shuffles::{Law, cards, numbered_seed, svg};
 use razz_dealer::world::World;
 
-use super::{report, unshuffled};
-use crate::run;
+use super::{run_report, unshuffled};
+use crate::run_cli;
 
 const SHUFFLES: &str = "100000";
 
 /// Whether two numbers are equal, except for the last digit, which parsing JSON can lose.
-fn is(told: &serde_json::Value, number: f64) -> bool {
-    told.as_f64().is_some_and(|told| (told - number).abs() <= 1e-14 * number.abs())
+fn is_close(value: &serde_json::Value, number: f64) -> bool {
+    value.as_f64().is_some_and(|value| (value - number).abs() <= 1e-14 * number.abs())
 }
 
 /// The command must produce the same report as this test, regardless of how the work is split across cores.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_report_from_a_number_can_be_repeated() {
+fn seeded_rng_report_is_reproducible() {
     let folder = tempfile::tempdir().expect("a folder");
     let picture = folder.path().join("picture.svg").display().to_string();
-    let ended = run(&["rng-report", "--shuffles", SHUFFLES, "--seed", "7", "--json", "--picture", &picture]);
+    let ended = run_cli(&["rng-report", "--shuffles", SHUFFLES, "--seed", "7", "--json", "--picture", &picture]);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
-    let told: serde_json::Value = serde_json::from_str(&ended.out).expect("one object");
-    let report = report(100_000, |hand| cards(&numbered_seed(7, hand)));
-    let tests = told["tests"].as_array().expect("tests");
+    let json: serde_json::Value = serde_json::from_str(&ended.out).expect("one object");
+    let report = run_report(100_000, |hand| cards(&numbered_seed(7, hand)));
+    let tests = json["tests"].as_array().expect("tests");
     assert_eq!(tests.len(), report.outcomes.len());
     for (test, outcome) in tests.iter().zip(&report.outcomes) {
         assert_eq!(test["name"], outcome.name);
-        assert!(is(&test["p"], outcome.p) && is(&test["statistic"], outcome.statistic), "{test} {outcome:?}");
+        assert!(
+            is_close(&test["p"], outcome.p) && is_close(&test["statistic"], outcome.statistic),
+            "{test} {outcome:?}"
+        );
         let degrees = if let Law::ChiSquare(degrees) = outcome.law { Some(degrees) } else { None };
         assert_eq!(test["degrees_of_freedom"], serde_json::json!(degrees));
     }
-    assert!(is(&told["kolmogorov_smirnov"]["p"], report.kolmogorov_smirnov.p), "{told}");
-    assert_eq!((&told["passed"], &told["shuffles"]), (&true.into(), &100_000.into()));
+    assert!(is_close(&json["kolmogorov_smirnov"]["p"], report.kolmogorov_smirnov.p), "{json}");
+    assert_eq!((&json["passed"], &json["shuffles"]), (&true.into(), &100_000.into()));
     assert_eq!(std::fs::read_to_string(&picture).expect("a picture"), svg(&report));
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn without_a_number_every_report_is_another() {
-    let told = |args: &[&str]| run(&[&["rng-report", "--shuffles", SHUFFLES], args].concat());
-    let (first, second) = (told(&[]), told(&["--os"]));
+fn unseeded_rng_reports_differ() {
+    let run_command = |args: &[&str]| run_cli(&[&["rng-report", "--shuffles", SHUFFLES], args].concat());
+    let (first, second) = (run_command(&[]), run_command(&["--os"]));
     for ended in [&first, &second] {
         // One run in 10,000 fails by chance, so check only that the text and the exit code agree.
         let passed = ended.out.starts_with("PASSED: ");
@@ -57,26 +60,26 @@ fn without_a_number_every_report_is_another() {
 /// The first line is the verdict. With `--picture`, the output also explains how to read the picture.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn the_report_begins_with_its_verdict() {
+fn rng_report_begins_with_verdict() {
     let folder = tempfile::tempdir().expect("a folder");
     let picture = folder.path().join("picture.svg").display().to_string();
-    let passed = run(&["rng-report", "--shuffles", SHUFFLES, "--seed", "7", "--picture", &picture]).out;
+    let passed = run_cli(&["rng-report", "--shuffles", SHUFFLES, "--seed", "7", "--picture", &picture]).out;
     assert!(passed.starts_with("PASSED: ") && passed.contains(&format!("{picture}: a fair shuffle looks")), "{passed}");
-    let failed = report(100_000, |_| unshuffled()).text("from nowhere");
+    let failed = run_report(100_000, |_| unshuffled()).text("from nowhere");
     assert!(failed.starts_with("FAILED: ") && failed.lines().nth(1).is_some_and(|line| line.starts_with("FINDING: ")));
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn the_exit_code_tells_a_finding() {
-    assert_eq!(report_code(&report(100_000, |hand| cards(&numbered_seed(1, hand)))), 0);
-    assert_eq!(report_code(&report(100_000, |_| unshuffled())), 1);
+fn exit_code_distinguishes_pass_finding_and_error() {
+    assert_eq!(report_code(&run_report(100_000, |hand| cards(&numbered_seed(1, hand)))), 0);
+    assert_eq!(report_code(&run_report(100_000, |_| unshuffled())), 1);
     let failed = World::without_entropy().random::<1>().expect_err("it fails");
     assert_eq!(exit_code(&failed.into()), 3);
 }
 
 #[test]
-fn what_cannot_be_done_is_refused_before_anything_is_shuffled() {
+fn rng_report_rejects_invalid_arguments_before_shuffling() {
     let folder = tempfile::tempdir().expect("a folder");
     let nowhere = folder.path().join("no-such-folder").join("picture.svg").display().to_string();
     for (args, code) in [
@@ -86,7 +89,7 @@ fn what_cannot_be_done_is_refused_before_anything_is_shuffled() {
         (&["--picture", "picture.png"], 2),
         (&["--picture", &nowhere], 2),
     ] {
-        let ended = run(&[&["rng-report"], args].concat());
+        let ended = run_cli(&[&["rng-report"], args].concat());
         assert_eq!((ended.code, ended.out.as_str()), (Some(code), ""), "{args:?}: {}", ended.err);
     }
 }

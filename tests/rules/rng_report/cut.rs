@@ -4,14 +4,14 @@
 use razz_dealer::engine::{Cut, Seat};
 use razz_dealer::lab::players::Dice;
 
-use super::{names_of_findings, report};
+use super::{finding_names, run_report};
 use crate::cut::CutHand;
 
 const HANDS: u64 = 100_000;
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_sorted_deck_passes_with_one_honest_cutter_and_fails_without() {
+fn sorted_deck_passes_only_with_honest_cutter() {
     let seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
     // The antes put all seats all-in, so the last cut deals 49 cards.
     let (mut waiting, honest) = (CutHand::open(&seats, 1, true), seats[3]);
@@ -25,13 +25,13 @@ fn a_sorted_deck_passes_with_one_honest_cutter_and_fails_without() {
         // The report needs all 52 cards, so add the undealt ones. In a sorted deck, a card's position equals its index.
         std::array::from_fn(|place| hand.dealt.get(place).map_or(order[place], |(_, card)| card.index()))
     };
-    let with = report(HANDS, |hand| {
+    let with = run_report(HANDS, |hand| {
         let mut dice = Dice::new(46, hand);
         deal(Cut(std::array::from_fn(|_| dice.below(256).to_le_bytes()[0])))
     });
-    assert!(with.passes(), "{:?}: {:?}", names_of_findings(&with), with.kolmogorov_smirnov);
+    assert!(with.passes(), "{:?}: {:?}", finding_names(&with), with.kolmogorov_smirnov);
 
     let chosen = deal(Cut([0; 32]));
-    let without = report(HANDS, |_| chosen);
-    assert!(!without.passes() && names_of_findings(&without).contains(&"position by card"));
+    let without = run_report(HANDS, |_| chosen);
+    assert!(!without.passes() && finding_names(&without).contains(&"position by card"));
 }

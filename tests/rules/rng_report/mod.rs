@@ -2,11 +2,11 @@
 //! (promise 4).
 
 mod biased;
-mod chance;
 mod command;
 mod cut;
-mod laws;
+mod distributions;
 mod picture;
+mod statistics;
 
 use std::convert::Infallible;
 
@@ -18,7 +18,7 @@ use razz_dealer::world::{NoEntropy, World};
 const SHUFFLES: u64 = 200_000;
 
 /// Runs the statistical tests on a shuffle that never returns an error.
-fn report(shuffles: u64, deal: impl Fn(u64) -> Cards + Sync) -> Report {
+fn run_report(shuffles: u64, deal: impl Fn(u64) -> Cards + Sync) -> Report {
     let Ok(report) = examine(shuffles, |hand| Ok::<_, Infallible>(deal(hand)), |_| ());
     report
 }
@@ -29,7 +29,7 @@ fn unshuffled() -> Cards {
 }
 
 /// A fair shuffle that shares no code with the service's shuffle, and is faster.
-fn fair(seed: u64, hand: u64) -> Cards {
+fn fair_shuffle(seed: u64, hand: u64) -> Cards {
     let mut cards = unshuffled();
     Dice::new(seed, hand).shuffle(&mut cards);
     cards
@@ -40,15 +40,15 @@ fn statistic(report: &Report, name: &str) -> f64 {
     found.unwrap_or_else(|| panic!("no test is named {name}")).statistic
 }
 
-fn names_of_findings(report: &Report) -> Vec<&str> {
+fn finding_names(report: &Report) -> Vec<&str> {
     report.findings().map(|finding| finding.name.as_str()).collect()
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn the_shuffle_passes() {
-    let report = report(SHUFFLES, |hand| cards(&numbered_seed(1, hand)));
-    assert!(report.passes(), "{:?}: {:?}", names_of_findings(&report), report.kolmogorov_smirnov);
+fn real_shuffle_passes_all_statistical_tests() {
+    let report = run_report(SHUFFLES, |hand| cards(&numbered_seed(1, hand)));
+    assert!(report.passes(), "{:?}: {:?}", finding_names(&report), report.kolmogorov_smirnov);
     assert_eq!((report.outcomes.len(), report.kolmogorov_smirnov.count), (67, 66));
     assert!(report.positions.chunks(52).all(|cards| cards.iter().sum::<u64>() == SHUFFLES), "each hand is counted");
 }
@@ -57,23 +57,23 @@ fn the_shuffle_passes() {
 /// the work is split across cores.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn every_hand_is_shuffled_once() {
-    let (asked, counted) = (std::sync::Mutex::new(vec![0u8; 150_001]), std::sync::atomic::AtomicU64::new(0));
+fn report_shuffles_each_hand_exactly_once() {
+    let (calls, counted) = (std::sync::Mutex::new(vec![0u8; 150_001]), std::sync::atomic::AtomicU64::new(0));
     let deal = |hand: u64| {
-        asked.lock().expect("whole")[usize::try_from(hand).expect("small")] += 1;
+        calls.lock().expect("whole")[usize::try_from(hand).expect("small")] += 1;
         Ok::<_, Infallible>(unshuffled())
     };
     let Ok(_) = examine(150_001, deal, |hands| {
         counted.fetch_add(hands, std::sync::atomic::Ordering::Relaxed);
     });
-    assert!(asked.into_inner().expect("whole").iter().all(|&times| times == 1));
+    assert!(calls.into_inner().expect("whole").iter().all(|&times| times == 1));
     assert_eq!(counted.into_inner(), 150_001);
 }
 
 #[test]
-fn without_entropy_there_is_no_report() {
+fn report_fails_without_entropy() {
     let world = World::without_entropy();
-    let deal = |hand| world.random::<32>().map(|_| fair(1, hand));
+    let deal = |hand| world.random::<32>().map(|_| fair_shuffle(1, hand));
     let why: NoEntropy = examine(SHUFFLES, deal, |_| ()).expect_err("it fails");
     assert_eq!(why, world.random::<1>().expect_err("it fails"));
 }
@@ -81,13 +81,13 @@ fn without_entropy_there_is_no_report() {
 /// Tries values just inside and just outside both limits. A p-value fails if it is too close to 0 or to 1.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_finding_is_what_the_limits_say() {
-    let report = report(100_000, |hand| fair(2, hand));
+fn p_values_beyond_limits_fail_report() {
+    let report = run_report(100_000, |hand| fair_shuffle(2, hand));
     let with = |p: f64, evenness: f64| {
         let mut changed = report.clone();
         changed.outcomes[5].p = p;
         changed.kolmogorov_smirnov.p = evenness;
-        (names_of_findings(&changed).len(), changed.passes())
+        (finding_names(&changed).len(), changed.passes())
     };
     let rare = LIMIT / 67.0 / 2.0;
     for (p, evenness, expected) in [

@@ -3,11 +3,11 @@
 use razz_dealer::lab::players::Dice;
 use razz_dealer::lab::shuffles::svg;
 
-use super::{report, unshuffled};
+use super::{run_report, unshuffled};
 
 /// Returns the names of all XML elements in `text`. Checks that they are closed in the right order and that attributes
 /// are quoted.
-fn elements(text: &str) -> Vec<String> {
+fn xml_element_names(text: &str) -> Vec<String> {
     let (mut open, mut all, mut rest) = (Vec::new(), Vec::new(), text);
     while let Some((before, tag)) = rest.split_once('<') {
         assert!(!before.contains(['>', '&']) && (!open.is_empty() || before.trim().is_empty()), "{before}");
@@ -37,14 +37,14 @@ fn elements(text: &str) -> Vec<String> {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn it_is_well_formed_and_shows_a_card_that_never_moves() {
-    let report = report(100_000, |hand| {
+fn svg_is_well_formed_and_highlights_fixed_card() {
+    let report = run_report(100_000, |hand| {
         let mut cards = unshuffled();
         Dice::new(1, hand).shuffle(&mut cards[..51]);
         cards
     });
     let picture = svg(&report);
-    let elements = elements(&picture);
+    let elements = xml_element_names(&picture);
     let count = |name: &str| elements.iter().filter(|element| *element == name).count();
     assert_eq!((elements[0].as_str(), count("svg"), count("title")), ("svg", 1, 1));
     // There is one rectangle for the background, one for each position and card, and 17 for the colour scale.

@@ -4,34 +4,34 @@ mod rooms;
 
 use prost::Message;
 use razz_dealer::engine::{Event, Hand, View, Viewer};
-use razz_dealer::lab::room::{Bond, Plan, Turn, player_id};
+use razz_dealer::lab::room::{Plan, Relationship, Turn, player_id};
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::suspicion::{Kind, Verdict};
 use rooms::{CHEATERS, examine, facts, room, score};
 
-fn club(bond: Bond) -> Plan {
+fn club_with_pair(bond: Relationship) -> Plan {
     Plan { seed: 100, players: 12, hands: 1500, pairs: vec![bond], shared_hands: 500, cheating: 1.0 }
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn eight_of_ten_blatant_pairs_of_each_kind_are_found() {
+fn detector_finds_eight_of_ten_blatant_pairs_per_kind() {
     let score = score([room(101, 1000, 1.0)]);
     assert!(score.found.iter().all(|&found| found >= 8) && score.honest <= 1, "{score:?}");
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn an_honest_room_has_at_most_one_flag() {
+fn honest_room_has_at_most_one_flagged_pair() {
     let verdict = examine(facts(&room(102, 1000, 0.0)));
     assert!(verdict.tested_pairs > 500 && verdict.pairs.len() <= 1, "{verdict:?}");
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_suspicion_has_its_numbers_and_hands() {
+fn suspicion_includes_statistics_and_example_hands() {
     for (bond, kind) in CHEATERS {
-        let hands: Vec<Facts> = facts(&club(bond)).collect();
+        let hands: Vec<Facts> = facts(&club_with_pair(bond)).collect();
         let verdict = examine(hands.clone());
         assert_eq!(verdict, examine(hands.clone()));
         let [pair] = &verdict.pairs[..] else { panic!("{verdict:?}") };
@@ -60,10 +60,11 @@ fn a_suspicion_has_its_numbers_and_hands() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn play_at_tiny_stakes_hides_no_dump() {
+fn tiny_stakes_do_not_hide_chip_dumping() {
     let at = |plan: Plan, small_bet| facts(&plan).filter(|hand| hand.small_bet == small_bet).collect::<Vec<_>>();
-    let dump = at(club(Bond::DumpByFolding), 1000);
-    let (honest, cheap) = (at(club(Bond::Friends), 20), at(club(Bond::DumpByFolding), 20));
+    let dump = at(club_with_pair(Relationship::DumpByFolding), 1000);
+    let (honest, cheap) =
+        (at(club_with_pair(Relationship::Friends), 20), at(club_with_pair(Relationship::DumpByFolding), 20));
     let swapped = |one: usize, other: usize| {
         let [one, other] = [one, other].map(player_id);
         cheap.iter().cloned().map(move |mut hand| {
@@ -91,25 +92,25 @@ fn play_at_tiny_stakes_hides_no_dump() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn checks_after_a_time_out_are_no_soft_play() {
-    let verdict = examine(club(Bond::SoftPlay).play().map(|(hand, events)| {
+fn checks_after_timeout_are_not_soft_play() {
+    let verdict = examine(club_with_pair(Relationship::SoftPlay).play().map(|(hand, events)| {
         let absent = |event| match event {
             Event::Checked { seat } if hand.player_id(seat).is_some_and(|id| id.as_str() == player_id(0)) => {
                 vec![Event::TimedOut { seat, away: true }, event]
             }
             _ => vec![event],
         };
-        Facts::of(&hand, &events.into_iter().flat_map(absent).collect::<Vec<_>>())
+        Facts::from_hand(&hand, &events.into_iter().flat_map(absent).collect::<Vec<_>>())
     }));
     assert!(verdict.tested_pairs > 0 && verdict.pairs.is_empty(), "{verdict:?}");
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn damaged_facts_do_not_stop_the_report() {
+fn detector_tolerates_damaged_hand_facts() {
     assert_eq!(examine([Facts::default()]), Verdict::default());
-    let mut hands: Vec<Facts> = facts(&club(Bond::SoftPlay)).collect();
-    for hand in facts(&club(Bond::Friends)).step_by(300) {
+    let mut hands: Vec<Facts> = facts(&club_with_pair(Relationship::SoftPlay)).collect();
+    for hand in facts(&club_with_pair(Relationship::Friends)).step_by(300) {
         let bytes = hand.encode_to_vec();
         for bit in 0..8 * bytes.len() {
             let mut bytes = bytes.clone();
@@ -131,13 +132,13 @@ fn damaged_facts_do_not_stop_the_report() {
 }
 
 #[test]
-fn a_simulated_player_needs_only_a_view() {
-    for (_, events) in club(Bond::Friends).play().step_by(30) {
+fn simulated_turn_is_same_from_view_and_hand() {
+    for (_, events) in club_with_pair(Relationship::Friends).play().step_by(30) {
         let mut hand = Hand::default();
         for event in &events {
             hand.apply(event).expect("a real event");
             let cards = hand.legal().seat.map(|seat| hand.open_cards(seat)).unwrap_or_default();
-            assert_eq!(Turn::of_view(&View::of(&hand, &Viewer::Public, None)), Turn::of_hand(&hand, cards));
+            assert_eq!(Turn::from_view(&View::of(&hand, &Viewer::Public, None)), Turn::from_hand(&hand, cards));
         }
     }
 }

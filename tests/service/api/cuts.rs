@@ -4,67 +4,72 @@ use prost_types::Duration;
 use razz_dealer::engine::{Action, Cut};
 use razz_dealer::fairness::pledge_of;
 use razz_dealer::pb;
-use support::house::Ground;
 use support::requests::{
-    AN_HOUR, OTHER, TABLE, act, close_table, create, deal, fresh, player, settings, settle, update, void,
+    ONE_HOUR, TABLE, UNKNOWN_ID, act, close_table, create, deal, fresh_id, player, settings, settle, update, void,
 };
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::calls::{change, check_all, read, refusal, wrong};
+use super::calls::{change, check_all, invalid_field, read, refusal};
 
-support::on_both! {
-    a_bad_cut_is_refused_and_the_hand_still_waits,
+support::on_both_stores! {
+    invalid_cut_is_rejected_and_hand_keeps_waiting,
 }
 
 pub fn cut_time(millis: i32) -> pb::TableSettings {
     let cut_time = Some(Duration { seconds: (millis / 1000).into(), nanos: millis % 1000 * 1_000_000 });
-    pb::TableSettings { cut_time, time_to_act: AN_HOUR, ..settings(pb::RulesPreset::Pokerstars) }
+    pb::TableSettings { cut_time, time_to_act: ONE_HOUR, ..settings(pb::RulesPreset::Pokerstars) }
 }
 
 /// Returns the secret cut that player `number` uses in the given hand.
-fn secret(number: i32, hand: i32) -> Cut {
+fn secret_cut(number: i32, hand: i32) -> Cut {
     Cut([u8::try_from(8 * hand + number).expect("few hands"); 32])
 }
 
 pub fn pledge(number: i32, hand: i32) -> pb::PledgeCutRequest {
-    let pledge = pledge_of(&secret(number, hand)).bytes().to_vec();
-    pb::PledgeCutRequest { table_id: TABLE.to_owned(), player_id: player(number), pledge, request_id: fresh() }
+    let pledge = pledge_of(&secret_cut(number, hand)).bytes().to_vec();
+    pb::PledgeCutRequest { table_id: TABLE.to_owned(), player_id: player(number), pledge, request_id: fresh_id() }
 }
 
 pub fn cut(number: i32, hand: &pb::Hand) -> pb::CutRequest {
     pb::CutRequest {
         hand_id: hand.hand_id.clone(),
         player_id: player(number),
-        cut: secret(number, hand.hand_number).0.to_vec(),
+        cut: secret_cut(number, hand.hand_number).0.to_vec(),
         next_pledge: pledge(number, hand.hand_number + 1).pledge,
-        request_id: fresh(),
+        request_id: fresh_id(),
     }
 }
 
-fn switch_on() -> pb::UpdateTableRequest {
+fn enable_cuts() -> pb::UpdateTableRequest {
     update(cut_time(10_000), &["cut_time", "time_to_act", "seat_count"])
 }
 
 #[tokio::test]
-async fn cut_time_needs_a_clock_and_at_most_seven_seats() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
-    let new = |settings| change!(tables.create_table(create(OTHER, settings)));
-    let seven = || wrong("settings.seat_count", "from 2 to 7 seats, or no value for 7: with cut_time");
+async fn cut_time_requires_clock_and_at_most_seven_seats() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    let new = |settings| change!(tables.create_table(create(UNKNOWN_ID, settings)));
+    let seven = || invalid_field("settings.seat_count", "from 2 to 7 seats, or no value for 7: with cut_time");
     let mut rows = vec![
         (new(pb::TableSettings { seat_count: 8, ..cut_time(1000) }), seven()),
         (change!(tables.update_table(update(cut_time(1000), &["cut_time", "time_to_act"]))), seven()),
-        (new(pb::TableSettings { time_to_act: None, ..cut_time(1000) }), wrong("settings.cut_time", "time_to_act")),
+        (
+            new(pb::TableSettings { time_to_act: None, ..cut_time(1000) }),
+            invalid_field("settings.cut_time", "time_to_act"),
+        ),
         (change!(fairness.pledge_cut(pledge(1, 1))), refusal!("CUT_NOT_AWAITED", "set cut_time")),
     ];
-    rows.extend([-1000, 99, 10_001].map(|millis| (new(cut_time(millis)), wrong("settings.cut_time", "0.1 to 10"))));
+    rows.extend(
+        [-1000, 99, 10_001].map(|millis| (new(cut_time(millis)), invalid_field("settings.cut_time", "0.1 to 10"))),
+    );
     check_all(&mut s, rows).await;
-    s.client.tables.update_table(switch_on()).await.expect("updated");
+    s.client.tables.update_table(enable_cuts()).await.expect("updated");
     let shown = s.table().await.settings.expect("settings");
     assert_eq!((shown.seat_count, shown.cut_time), (7, cut_time(10_000).cut_time));
     let short = pb::PledgeCutRequest { pledge: vec![1; 31], ..pledge(1, 1) };
     let rows = vec![
         (change!(tables.update_table(update(pb::TableSettings { seat_count: 8, ..shown }, &["seat_count"]))), seven()),
-        (change!(fairness.pledge_cut(short)), wrong("pledge", "32 bytes, not 31")),
+        (change!(fairness.pledge_cut(short)), invalid_field("pledge", "32 bytes, not 31")),
         (change!(fairness.pledge_cut(pledge(4, 1))), refusal!("NOT_SEATED")),
     ];
     check_all(&mut s, rows).await;
@@ -76,10 +81,10 @@ async fn cut_time_needs_a_clock_and_at_most_seven_seats() {
     s.stop().await;
 }
 
-async fn a_bad_cut_is_refused_and_the_hand_still_waits(ground: &Ground) {
-    let mut s = Scene::over(ground.store().await).await;
+async fn invalid_cut_is_rejected_and_hand_keeps_waiting(db: &TestDb) {
+    let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Pokerstars, true).await;
-    s.client.tables.update_table(switch_on()).await.expect("updated");
+    s.client.tables.update_table(enable_cuts()).await.expect("updated");
     let replaced = pledge(1, 9);
     // The last request is a late retry of the first, and must not restore the replaced pledge.
     for request in [replaced.clone(), pledge(1, 1), pledge(2, 1), replaced] {
@@ -98,18 +103,18 @@ async fn a_bad_cut_is_refused_and_the_hand_still_waits(ground: &Ground) {
         s.client.fairness.cut(first.clone()).await.expect("the cut, and its retry");
     }
     wait.awaited.pop();
-    let waiting = s.latest().await;
+    let waiting = s.latest_hand().await;
     assert_eq!((waiting.seq, waiting.cut.as_ref()), (2, Some(&wait)));
-    let listed = support::command::run(&["recover", "--dry-run", "--database", &ground.dealer_url()]);
+    let listed = support::command::run(&["recover", "--dry-run", "--database", &db.dealer_url()]);
     assert!(listed.out.contains("hand 1: waits for a cut from seat 1\n"), "{}{}", listed.out, listed.err);
     let with = |bytes: Vec<u8>| change!(fairness.cut(pb::CutRequest { cut: bytes, ..cut(1, &hand) }));
     let bad_next = pb::CutRequest { next_pledge: vec![1], ..cut(1, &hand) };
     let reused = pb::CutRequest { next_pledge: Vec::new(), ..first.clone() };
     let rows = vec![
         (with(first.cut.clone()), refusal!("CUT_MISMATCH", "seat 1", "razz.pledge.v1")),
-        (with(vec![9; 31]), wrong("cut", "32 pledged bytes, not 31")),
-        (with(Vec::new()), wrong("cut", "not 0")),
-        (change!(fairness.cut(bad_next)), wrong("next_pledge", "32 bytes, not 1")),
+        (with(vec![9; 31]), invalid_field("cut", "32 pledged bytes, not 31")),
+        (with(Vec::new()), invalid_field("cut", "not 0")),
+        (change!(fairness.cut(bad_next)), invalid_field("next_pledge", "32 bytes, not 1")),
         (read!(fairness.cut(reused)), refusal!("REQUEST_ID_REUSED")),
         (change!(fairness.cut(cut(2, &hand))), refusal!("CUT_NOT_AWAITED", "seat 2 has already cut")),
         (change!(fairness.cut(cut(3, &hand))), refusal!("CUT_NOT_AWAITED", "seat 3 has no pledge")),
@@ -120,7 +125,7 @@ async fn a_bad_cut_is_refused_and_the_hand_still_waits(ground: &Ground) {
     ];
     check_all(&mut s, rows).await;
     s.client.fairness.cut(cut(1, &hand)).await.expect("the last cut");
-    let dealt = s.latest().await;
+    let dealt = s.latest_hand().await;
     assert_eq!((dealt.seq, dealt.street(), &dealt.cut, dealt.total_pot), (3, pb::Street::Third, &None, 3));
     s.play_out(dealt).await;
     s.top_up().await;
@@ -141,19 +146,20 @@ async fn a_bad_cut_is_refused_and_the_hand_still_waits(ground: &Ground) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn cut_time_waits_for_the_end_of_an_upgrade() {
-    let ground = Ground::server().await;
+async fn cut_time_is_rejected_until_upgrade_finishes() {
+    let db = TestDb::postgres().await;
     let from_release = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11";
-    support::database::run(&ground.url(), from_release).await;
-    let mut s = Scene::over(ground.store().await).await;
+    support::database::run(&db.url(), from_release).await;
+    let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Pokerstars, true).await;
-    let calls =
-        || [change!(tables.create_table(create(OTHER, cut_time(100)))), change!(tables.update_table(switch_on()))];
+    let calls = || {
+        [change!(tables.create_table(create(UNKNOWN_ID, cut_time(100)))), change!(tables.update_table(enable_cuts()))]
+    };
     check_all(&mut s, calls().map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "cut_time needs"))).into()).await;
-    let finish = || support::command::run(&["migrate", "--finish", "--database", &ground.url()]);
+    let finish = || support::command::run(&["migrate", "--finish", "--database", &db.url()]);
     assert_eq!(tokio::task::block_in_place(finish).code, Some(0));
     for call in calls() {
-        call.send(&s, &fresh()).await.expect(call.name);
+        call.send(&s, &fresh_id()).await.expect(call.name);
     }
     s.stop().await;
 }

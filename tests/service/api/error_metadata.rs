@@ -7,7 +7,7 @@ use razz_dealer::store::StoreError;
 use tonic::Status;
 
 #[test]
-fn clients_need_not_parse_the_message() {
+fn rare_errors_have_machine_readable_metadata() {
     let detached = || "a partition of 2027-01 is missing: attach or restore it".to_owned();
     let crowded = |crowd| DealerError::Crowded { crowd, limit: 1 };
     let cases = [

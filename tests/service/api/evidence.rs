@@ -8,27 +8,27 @@ use razz_dealer::pb;
 use razz_dealer::tlog::Log;
 use razz_dealer::world::World;
 use support::database::{run, tamper};
-use support::house::{Ground, key};
-use support::requests::{OTHER, TABLE, evidence, fresh, open_deck, void};
-use support::scene::{Scene, decks};
-use support::wait::InTime;
+use support::requests::{TABLE, UNKNOWN_ID, evidence, fresh_id, open_deck, void};
+use support::test_dealer::{TestDb, sealing_key};
+use support::test_server::{TestServer, seeded_decks};
+use support::wait::WithTimeout;
 
-use super::calls::{Answering, Call, Refusal, change, check_all, read, refusal, wrong};
-use crate::log::evidence::{opening, signer};
+use super::calls::{Call, CallFuture, Refusal, change, check_all, invalid_field, read, refusal};
+use crate::log::evidence::{open_deck_options, signer};
 
 /// Starts a test server whose dealer has no signing key for the log, and deals a hand. Returns the server and the
 /// hand's ID.
-async fn dealt(ground: &Ground) -> (Scene, String) {
-    let store = ground.store().await;
-    let dealer = Arc::new(Dealer::new(Arc::clone(&store), World::system(), key(1), decks(11)));
-    let mut s = Scene::serve(store, dealer, Incoming::from).await;
+async fn start_with_open_hand(db: &TestDb) -> (TestServer, String) {
+    let store = db.store().await;
+    let dealer = Arc::new(Dealer::new(Arc::clone(&store), World::system(), sealing_key(1), seeded_decks(11)));
+    let mut s = TestServer::serve(store, dealer, Incoming::from).await;
     s.seat_three(pb::RulesPreset::Pokerstars, false).await;
     let hand = s.deal().await.hand_id;
     (s, hand)
 }
 
 /// Starts the signed log as another dealer would, and signs all existing entries.
-async fn signed(s: &Scene) -> Log {
+async fn sign_log(s: &TestServer) -> Log {
     let log = Log::new(Arc::clone(&s.store), vec![signer()]);
     log.start().await.expect("started");
     log.catch_up().await.expect("signed");
@@ -37,55 +37,58 @@ async fn signed(s: &Scene) -> Log {
 
 /// Returns test cases for `GetEvidence` without and with `open_deck`. `check_all` compares the table's `seq`, which
 /// shows that a rejected call records no opening.
-fn both(hand: &str, refusal: impl Fn() -> Refusal) -> Vec<(Call, Refusal)> {
-    let with_deck = pb::GetEvidenceRequest { open_deck: Some(opening()), ..evidence(hand, "") };
+fn evidence_cases(hand: &str, refusal: impl Fn() -> Refusal) -> Vec<(Call, Refusal)> {
+    let with_deck = pb::GetEvidenceRequest { open_deck: Some(open_deck_options()), ..evidence(hand, "") };
     vec![(read!(log.get_evidence(evidence(hand, ""))), refusal()), (read!(log.get_evidence(with_deck)), refusal())]
 }
 
 /// Builds a `WatchLog` call that returns the first message of the feed.
-fn watch_log(resume_token: &'static str) -> Call {
+fn watch_log_call(resume_token: &'static str) -> Call {
     let send = move |mut client: razz_dealer::client::Client, _| {
         Box::pin(async move {
-            let ask = pb::WatchLogRequest { resume_token: resume_token.to_owned(), from_now: false };
-            Ok(format!("{:?}", client.log.watch_log(ask).await?.into_inner().message().in_time("a message").await?))
-        }) as Answering
+            let request = pb::WatchLogRequest { resume_token: resume_token.to_owned(), from_now: false };
+            Ok(format!(
+                "{:?}",
+                client.log.watch_log(request).await?.into_inner().message().with_timeout("a message").await?
+            ))
+        }) as CallFuture
     };
     Call { name: "watch_log", send: Box::new(send) }
 }
 
 #[tokio::test]
-async fn evidence_before_its_time() {
-    let ground = Ground::file();
-    let (mut s, hand) = dealt(&ground).await;
-    check_all(&mut s, both(&hand, || refusal!("HAND_IN_PROGRESS" { "handId": &hand }, "hand 1"))).await;
+async fn evidence_requires_finished_hand_and_intact_signed_log() {
+    let db = TestDb::sqlite();
+    let (mut s, hand) = start_with_open_hand(&db).await;
+    check_all(&mut s, evidence_cases(&hand, || refusal!("HAND_IN_PROGRESS" { "handId": &hand }, "hand 1"))).await;
     s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
     let not_signed = || refusal!("LOG_NOT_SIGNED", "tlog start");
-    let mut rows = both(&hand, not_signed);
+    let mut rows = evidence_cases(&hand, not_signed);
     rows.push((read!(log.get_checkpoint(pb::GetCheckpointRequest::default())), not_signed()));
     rows.push((read!(log.get_evidence(evidence(&hand, "cat"))), refusal!("NOT_IN_HAND")));
     check_all(&mut s, rows).await;
 
-    let log = signed(&s).await;
+    let log = sign_log(&s).await;
     let hand = s.deal().await.hand_id;
     s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
-    check_all(&mut s, both(&hand, || refusal!("NOT_LOGGED_YET", "try again"))).await;
+    check_all(&mut s, evidence_cases(&hand, || refusal!("NOT_LOGGED_YET", "try again"))).await;
     log.catch_up().await.expect("signed");
     s.client.log.get_evidence(evidence(&hand, "")).await.expect("evidence");
     s.stop().await;
 
-    tamper(ground.url().as_ref(), "DELETE FROM tlog_leaves WHERE n = 1").await;
-    let mut s = Scene::over(ground.store().await).await;
+    tamper(db.url().as_ref(), "DELETE FROM tlog_leaves WHERE n = 1").await;
+    let mut s = TestServer::with_store(db.store().await).await;
     let forked = || refusal!("LOG_FORKED", "leaf 1 is missing");
-    let mut rows = both(&hand, forked);
+    let mut rows = evidence_cases(&hand, forked);
     rows.push((read!(log.get_checkpoint(pb::GetCheckpointRequest { old_size: 1 })), forked()));
     check_all(&mut s, rows).await;
     s.stop().await;
 }
 
 #[tokio::test]
-async fn wrong_fields() {
-    let ground = Ground::file();
-    let (mut s, hand) = dealt(&ground).await;
+async fn log_and_audit_calls_reject_invalid_fields() {
+    let db = TestDb::sqlite();
+    let (mut s, hand) = start_with_open_hand(&db).await;
     let with = |options| pb::GetEvidenceRequest { open_deck: Some(options), ..evidence(&hand, "") };
     let records = || pb::GetHandRecordsRequest { hand_id: hand.clone(), ..Default::default() };
     let list = pb::ListDeckOpeningsRequest::default;
@@ -101,32 +104,35 @@ async fn wrong_fields() {
             read!(log.get_evidence(with(pb::OpenDeckOptions::default()))),
             Refusal { fields: missing, ..refusal!("FIELD_INVALID") },
         ),
-        (read!(log.get_checkpoint(pb::GetCheckpointRequest { old_size: -1 })), wrong("old_size", "")),
-        (read!(audits.list_table_changes(changes(OTHER, String::new()))), refusal!("TABLE_NOT_FOUND", OTHER)),
-        (read!(audits.list_table_changes(changes(TABLE, page_token()))), wrong("page_token", "next_page_token")),
-        (watch_log("x"), refusal!("RESUME_TOKEN_INVALID")),
+        (read!(log.get_checkpoint(pb::GetCheckpointRequest { old_size: -1 })), invalid_field("old_size", "")),
+        (read!(audits.list_table_changes(changes(UNKNOWN_ID, String::new()))), refusal!("TABLE_NOT_FOUND", UNKNOWN_ID)),
+        (
+            read!(audits.list_table_changes(changes(TABLE, page_token()))),
+            invalid_field("page_token", "next_page_token"),
+        ),
+        (watch_log_call("x"), refusal!("RESUME_TOKEN_INVALID")),
         (
             read!(audits.get_hand_records(pb::GetHandRecordsRequest { page_size: 1001, ..records() })),
-            wrong("page_size", "1 to 1000"),
+            invalid_field("page_size", "1 to 1000"),
         ),
         (
             read!(audits.get_hand_records(pb::GetHandRecordsRequest { page_token: page_token(), ..records() })),
-            wrong("page_token", "next_page_token"),
+            invalid_field("page_token", "next_page_token"),
         ),
         (
             read!(audits.list_deck_openings(pb::ListDeckOpeningsRequest { page_size: -1, ..list() })),
-            wrong("page_size", "1 to 1000"),
+            invalid_field("page_size", "1 to 1000"),
         ),
         (
             read!(
                 audits.list_deck_openings(pb::ListDeckOpeningsRequest { page_token: page_token(), ..of_table(TABLE) })
             ),
-            wrong("page_token", "next_page_token"),
+            invalid_field("page_token", "next_page_token"),
         ),
-        (read!(audits.list_deck_openings(of_table("7"))), wrong("table_id", "UUID")),
-        (read!(audits.list_deck_openings(of_hand("7"))), wrong("hand_id", "UUID")),
-        (read!(audits.list_deck_openings(of_table(OTHER))), refusal!("TABLE_NOT_FOUND", OTHER)),
-        (read!(audits.list_deck_openings(of_hand(OTHER))), refusal!("HAND_NOT_FOUND", OTHER)),
+        (read!(audits.list_deck_openings(of_table("7"))), invalid_field("table_id", "UUID")),
+        (read!(audits.list_deck_openings(of_hand("7"))), invalid_field("hand_id", "UUID")),
+        (read!(audits.list_deck_openings(of_table(UNKNOWN_ID))), refusal!("TABLE_NOT_FOUND", UNKNOWN_ID)),
+        (read!(audits.list_deck_openings(of_hand(UNKNOWN_ID))), refusal!("HAND_NOT_FOUND", UNKNOWN_ID)),
     ];
     check_all(&mut s, rows).await;
     s.stop().await;
@@ -134,13 +140,13 @@ async fn wrong_fields() {
 
 #[tokio::test]
 #[ignore = "needs Postgres: tests/run"]
-async fn quiet_openings_during_an_upgrade() {
-    let ground = Ground::server().await;
-    run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2").await;
-    let (mut s, hand) = dealt(&ground).await;
+async fn quiet_deck_opening_is_rejected_during_upgrade() {
+    let db = TestDb::postgres().await;
+    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2").await;
+    let (mut s, hand) = start_with_open_hand(&db).await;
     s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
-    signed(&s).await;
-    let quiet = Some(pb::OpenDeckOptions { quiet: true, request_id: fresh(), ..opening() });
+    sign_log(&s).await;
+    let quiet = Some(pb::OpenDeckOptions { quiet: true, request_id: fresh_id(), ..open_deck_options() });
     let too_early = || refusal!("UPGRADE_NOT_FINISHED", "a quiet opening needs", "migrate --finish");
     let rows = vec![
         (change!(audits.open_deck(pb::OpenDeckRequest { quiet: true, ..open_deck(&hand) })), too_early()),

@@ -1,29 +1,29 @@
 //! Tests that each hand history matches its hand for every viewer, and that the amounts in hand lists add up.
 
 use razz_dealer::pb::{self, GameEventType as Type};
-use support::requests::{OTHER, TABLE, create, player, settings, take_seat, void};
-use support::scene::{Scene, seat};
-use support::wait::InTime;
+use support::requests::{TABLE, UNKNOWN_ID, create, player, settings, take_seat, void};
+use support::test_server::{TestServer, seat};
+use support::wait::WithTimeout;
 
-use super::calls::{read, refusal, wrong};
-use super::money::raked;
+use super::calls::{invalid_field, read, refusal};
+use super::money::enable_rake;
 
-async fn history(s: &mut Scene, hand_id: &str, as_player: &str) -> pb::GetHandHistoryResponse {
+async fn get_history(s: &mut TestServer, hand_id: &str, as_player: &str) -> pb::GetHandHistoryResponse {
     let (hand_id, as_player) = (hand_id.to_owned(), as_player.to_owned());
-    let ask = pb::GetHandHistoryRequest { hand_id, as_player };
-    s.client.histories.get_hand_history(ask).await.expect("a history").into_inner()
+    let request = pb::GetHandHistoryRequest { hand_id, as_player };
+    s.client.histories.get_hand_history(request).await.expect("a history").into_inner()
 }
 
-fn time(time: Option<prost_types::Timestamp>) -> (i64, i32) {
+fn comparable_time(time: Option<prost_types::Timestamp>) -> (i64, i32) {
     let time = time.expect("a time");
     (time.seconds, time.nanos)
 }
 
 /// Asserts that `events` account for the cards and chips shown in `hand`.
-fn leads_to(events: &[pb::GameEvent], hand: &pb::Hand) {
+fn assert_events_match_hand(events: &[pb::GameEvent], hand: &pb::Hand) {
     assert_eq!(events[0].r#type(), Type::HandStarted);
-    assert!(events.is_sorted_by_key(|event| time(event.time)), "{events:#?}");
-    assert_eq!(time(events[0].time), time(hand.start_time));
+    assert!(events.is_sorted_by_key(|event| comparable_time(event.time)), "{events:#?}");
+    assert_eq!(comparable_time(events[0].time), comparable_time(hand.start_time));
     assert!(events.iter().all(|event| !event.text.is_empty() && event.r#type() != Type::Unspecified));
     for player in &hand.players {
         let own = || events.iter().filter(|event| event.seat == player.seat);
@@ -42,23 +42,26 @@ fn leads_to(events: &[pb::GameEvent], hand: &pb::Hand) {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn a_history_says_the_same_as_its_hand() {
+async fn history_matches_hand_for_every_viewer() {
     for rules in [pb::RulesPreset::Pokerstars, pb::RulesPreset::Club, pb::RulesPreset::Wsop] {
-        let mut s = Scene::seated(rules, true).await;
+        let mut s = TestServer::with_table(rules, true).await;
         for _ in 0..6 {
             let hand = s.deal().await;
-            leads_to(
-                &history(&mut s, &hand.hand_id, &player(1)).await.events,
+            assert_events_match_hand(
+                &get_history(&mut s, &hand.hand_id, &player(1)).await.events,
                 &s.hand(&hand.hand_id, &player(1)).await,
             );
-            let over = s.play_out(hand).await;
+            let finished = s.play_out(hand).await;
             for viewer in [String::new(), player(1), player(2), player(3), player(4)] {
-                let told = history(&mut s, &over.hand_id, &viewer).await;
-                let seen = s.hand(&over.hand_id, &viewer).await;
-                leads_to(&told.events, &seen);
-                let last = told.events.last().expect("an event");
-                assert_eq!((last.r#type(), time(last.time)), (Type::HandSettled, time(seen.end_time)));
-                assert_eq!((told.hand, told.rules.expect("rules").preset()), (Some(seen), rules));
+                let response = get_history(&mut s, &finished.hand_id, &viewer).await;
+                let seen = s.hand(&finished.hand_id, &viewer).await;
+                assert_events_match_hand(&response.events, &seen);
+                let last = response.events.last().expect("an event");
+                assert_eq!(
+                    (last.r#type(), comparable_time(last.time)),
+                    (Type::HandSettled, comparable_time(seen.end_time))
+                );
+                assert_eq!((response.hand, response.rules.expect("rules").preset()), (Some(seen), rules));
             }
             s.top_up().await;
         }
@@ -67,7 +70,7 @@ async fn a_history_says_the_same_as_its_hand() {
 }
 
 /// Lists all hands that match `filter`, fetching `page_size` hands per page.
-async fn hands(s: &mut Scene, filter: &pb::HandFilter, page_size: i32) -> Vec<pb::HandSummary> {
+async fn list_all_hands(s: &mut TestServer, filter: &pb::HandFilter, page_size: i32) -> Vec<pb::HandSummary> {
     let (mut page_token, mut all) = (String::new(), Vec::new());
     loop {
         let list = pb::ListHandsRequest { filter: Some(filter.clone()), page_size, page_token };
@@ -81,33 +84,36 @@ async fn hands(s: &mut Scene, filter: &pb::HandFilter, page_size: i32) -> Vec<pb
 }
 
 /// Asserts that a hand summary matches its hand, and that its amounts add up.
-fn sums_up(line: &pb::HandSummary, hand: &pb::Hand) {
-    assert_eq!((&line.hand_id, &line.table_id, line.hand_number), (&hand.hand_id, &hand.table_id, hand.hand_number));
-    assert_eq!((line.status, line.stakes), (hand.status, hand.stakes));
-    assert_eq!((line.start_time, line.end_time), (hand.start_time, hand.end_time));
-    let (pot, result) = match line.status() {
+fn assert_summary_matches_hand(summary: &pb::HandSummary, hand: &pb::Hand) {
+    assert_eq!(
+        (&summary.hand_id, &summary.table_id, summary.hand_number),
+        (&hand.hand_id, &hand.table_id, hand.hand_number)
+    );
+    assert_eq!((summary.status, summary.stakes), (hand.status, hand.stakes));
+    assert_eq!((summary.start_time, summary.end_time), (hand.start_time, hand.end_time));
+    let (pot, result) = match summary.status() {
         pb::HandStatus::Voided => (0, "The hand was voided: misdeal"),
         _ => (hand.total_pot, hand.result.as_str()),
     };
-    assert_eq!((line.total_pot, line.result.as_str(), line.rake), (pot, result, hand.rake));
-    let sum = |amount: fn(&pb::HandSummaryPlayer) -> i64| line.players.iter().map(amount).sum::<i64>();
-    let (paid_in, won, rake) = (sum(|it| it.paid_in), sum(|it| it.won), sum(|it| it.rake));
-    assert_eq!(rake, line.rake);
-    match line.status() {
+    assert_eq!((summary.total_pot, summary.result.as_str(), summary.rake), (pot, result, hand.rake));
+    let sum = |amount: fn(&pb::HandSummaryPlayer) -> i64| summary.players.iter().map(amount).sum::<i64>();
+    let (paid_in, won, rake) = (sum(|entry| entry.paid_in), sum(|entry| entry.won), sum(|entry| entry.rake));
+    assert_eq!(rake, summary.rake);
+    match summary.status() {
         pb::HandStatus::Voided => assert_eq!((paid_in, won, rake), (0, 0, 0)),
-        pb::HandStatus::Playing => assert_eq!((paid_in, won), (line.total_pot, 0)),
-        _ => assert_eq!((paid_in, won + rake), (line.total_pot, line.total_pot), "{line:#?}"),
+        pb::HandStatus::Playing => assert_eq!((paid_in, won), (summary.total_pot, 0)),
+        _ => assert_eq!((paid_in, won + rake), (summary.total_pot, summary.total_pot), "{summary:#?}"),
     }
-    for player in line.players.iter().filter(|_| line.status() != pb::HandStatus::Voided) {
+    for player in summary.players.iter().filter(|_| summary.status() != pb::HandStatus::Voided) {
         let own = seat(hand, player.seat);
         assert_eq!((&player.player_id, player.paid_in, player.won), (&own.player_id, own.paid_in, own.won));
     }
 }
 
 #[tokio::test]
-async fn every_hand_is_listed_and_adds_up() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
-    raked(&mut s).await;
+async fn list_hands_returns_every_hand_with_correct_totals() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    enable_rake(&mut s).await;
     let mut ids = Vec::new();
     for number in 1..=9 {
         let mut hand = s.deal().await;
@@ -120,18 +126,18 @@ async fn every_hand_is_listed_and_adds_up() {
         }
         ids.insert(0, hand.hand_id);
     }
-    let all = hands(&mut s, &pb::HandFilter::default(), 0).await;
-    assert_eq!(all.iter().map(|line| &line.hand_id).collect::<Vec<_>>(), ids.iter().collect::<Vec<_>>());
-    for line in &all {
-        sums_up(line, &s.hand(&line.hand_id, "").await);
+    let all = list_all_hands(&mut s, &pb::HandFilter::default(), 0).await;
+    assert_eq!(all.iter().map(|summary| &summary.hand_id).collect::<Vec<_>>(), ids.iter().collect::<Vec<_>>());
+    for summary in &all {
+        assert_summary_matches_hand(summary, &s.hand(&summary.hand_id, "").await);
     }
     let named = pb::TableSettings { display_name: "Kitchen".to_owned(), ..pb::TableSettings::default() };
-    s.update(named, &["display_name"]).await;
+    s.update_table(named, &["display_name"]).await;
     // The export has six of the nine hands: this format omits the two voided hands, and the last hand is still open.
     let format = pb::ExportFormat::Pokerstars.into();
     let export = pb::ExportHandsRequest { format, ..pb::ExportHandsRequest::default() };
     let mut parts = s.client.histories.export_hands(export).await.expect("an export").into_inner();
-    let part = parts.message().in_time("a message").await.expect("a part").expect("the hands");
+    let part = parts.message().with_timeout("a message").await.expect("a part").expect("the hands");
     // The export shows the table's ID, because the table had no name when the hands were dealt.
     let table = format!("\nTable '{TABLE}' 8-max\n");
     assert_eq!((part.hand_count, part.text.matches(&table).count()), (6, 6), "{}", part.text);
@@ -149,21 +155,25 @@ async fn every_hand_is_listed_and_adds_up() {
         (filter(&player(2), ""), &all[..]),
         (filter(&player(2), TABLE), &all[..]),
         (filter(&player(4), ""), &[]),
-        (filter("", OTHER), &[]),
+        (filter("", UNKNOWN_ID), &[]),
         (pb::HandFilter { start_time: middle, ..filter(&player(1), "") }, &all[..5]),
         (pb::HandFilter { end_time: middle, ..filter("", TABLE) }, &all[5..]),
     ];
     for (filter, expected) in cases {
         for page_size in [1, 4, 1000] {
-            assert_eq!(hands(&mut s, &filter, page_size).await, expected, "{filter:?} in pages of {page_size}");
+            assert_eq!(
+                list_all_hands(&mut s, &filter, page_size).await,
+                expected,
+                "{filter:?} in pages of {page_size}"
+            );
         }
     }
     s.stop().await;
 }
 
 #[tokio::test]
-async fn what_cannot_be_found_is_refused() {
-    let mut s = Scene::start().await;
+async fn history_calls_reject_unknown_hand_and_invalid_fields() {
+    let mut s = TestServer::start().await;
     s.client.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
     let of = |hand_id: &str| pb::GetHandHistoryRequest { hand_id: hand_id.to_owned(), as_player: String::new() };
     let list = |page_token: &str, player_id: &str| pb::ListHandsRequest {
@@ -172,10 +182,10 @@ async fn what_cannot_be_found_is_refused() {
         page_size: 0,
     };
     let rows = vec![
-        (read!(histories.get_hand_history(of(OTHER))), refusal!("HAND_NOT_FOUND", OTHER)),
-        (read!(histories.get_hand_history(of("one"))), wrong("hand_id", "a UUID")),
-        (read!(histories.list_hands(list("x00", ""))), wrong("page_token", "next_page_token")),
-        (read!(histories.list_hands(list("", "two words"))), wrong("filter.player_id", "without spaces")),
+        (read!(histories.get_hand_history(of(UNKNOWN_ID))), refusal!("HAND_NOT_FOUND", UNKNOWN_ID)),
+        (read!(histories.get_hand_history(of("one"))), invalid_field("hand_id", "a UUID")),
+        (read!(histories.list_hands(list("x00", ""))), invalid_field("page_token", "next_page_token")),
+        (read!(histories.list_hands(list("", "two words"))), invalid_field("filter.player_id", "without spaces")),
     ];
     super::calls::check_all(&mut s, rows).await;
     s.stop().await;

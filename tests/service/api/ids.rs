@@ -3,17 +3,17 @@
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
 use support::requests::{
-    OTHER, TABLE, act, add_chips, card_proofs, close_table, collect_rake, create, deal, deposit, evidence, get_hand,
-    get_table, leave_seat, open_deck, pause, resume, set_card_key, settings, settle, sit_in, sit_out, take_seat,
-    update, void, withdraw,
+    TABLE, UNKNOWN_ID, act, add_chips, card_proofs, close_table, collect_rake, create, deal, deposit, evidence,
+    get_hand, get_table, leave_seat, open_deck, pause, resume, set_card_key, settings, settle, sit_in, sit_out,
+    take_seat, update, void, withdraw,
 };
-use support::scene::Scene;
+use support::test_server::TestServer;
 
-use super::calls::{Call, change, check_all, read, refusal, wrong};
+use super::calls::{Call, change, check_all, invalid_field, read, refusal};
 use super::cuts::{cut, pledge};
 
 /// Returns a call for every command that specifies a table ID.
-fn changing_table(id: &str) -> Vec<Call> {
+fn table_commands(id: &str) -> Vec<Call> {
     macro_rules! at {
         ($request:expr) => {{
             let mut request = $request;
@@ -39,7 +39,7 @@ fn changing_table(id: &str) -> Vec<Call> {
 }
 
 /// Returns a call for every command that specifies a hand ID.
-fn changing_hand(id: &str) -> Vec<Call> {
+fn hand_commands(id: &str) -> Vec<Call> {
     let hand = pb::Hand { hand_id: id.to_owned(), seq: 1, ..pb::Hand::default() };
     vec![
         change!(dealer.act(act(&hand, 1, Action::Fold))),
@@ -52,9 +52,9 @@ fn changing_hand(id: &str) -> Vec<Call> {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn tables_and_hands_that_are_none() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
-    let of_table = |id: &str| changing_table(id).into_iter().chain([read!(tables.get_table(get_table(id)))]);
+async fn invalid_or_unknown_table_and_hand_ids_are_rejected() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let of_table = |id: &str| table_commands(id).into_iter().chain([read!(tables.get_table(get_table(id)))]);
     let of_hand = |id: &str| {
         let reads = [
             read!(dealer.get_hand(get_hand(id, ""))),
@@ -62,39 +62,40 @@ async fn tables_and_hands_that_are_none() {
             read!(log.get_evidence(evidence(id, ""))),
             read!(audits.get_hand_records(pb::GetHandRecordsRequest { hand_id: id.to_owned(), ..Default::default() })),
         ];
-        changing_hand(id).into_iter().chain(reads)
+        hand_commands(id).into_iter().chain(reads)
     };
     let upper = TABLE.to_uppercase();
     let nil = "00000000-0000-0000-0000-000000000000";
     for id in ["", "7", nil, &upper, "0198c0de-0000-7000-8000-0000000000a", "' or 1=1 --", "\u{0}"] {
         let new = change!(tables.create_table(create(id, settings(pb::RulesPreset::Club))));
-        let mut rows: Vec<_> = of_table(id).chain([new]).map(|call| (call, wrong("table_id", "UUID"))).collect();
-        rows.extend(of_hand(id).map(|call| (call, wrong("hand_id", "UUID"))));
+        let mut rows: Vec<_> =
+            of_table(id).chain([new]).map(|call| (call, invalid_field("table_id", "UUID"))).collect();
+        rows.extend(of_hand(id).map(|call| (call, invalid_field("hand_id", "UUID"))));
         check_all(&mut s, rows).await;
     }
-    let mut rows: Vec<_> = of_table(OTHER).map(|call| (call, refusal!("TABLE_NOT_FOUND", OTHER))).collect();
-    rows.extend(of_hand(OTHER).map(|call| (call, refusal!("HAND_NOT_FOUND", OTHER))));
+    let mut rows: Vec<_> = of_table(UNKNOWN_ID).map(|call| (call, refusal!("TABLE_NOT_FOUND", UNKNOWN_ID))).collect();
+    rows.extend(of_hand(UNKNOWN_ID).map(|call| (call, refusal!("HAND_NOT_FOUND", UNKNOWN_ID))));
     check_all(&mut s, rows).await;
     s.stop().await;
 }
 
 /// Sends every command with every kind of invalid request ID.
 #[tokio::test]
-async fn request_ids_that_are_none() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
-    let before = s.state().await;
-    let mut calls = changing_table(TABLE);
-    calls.extend(changing_hand(OTHER));
-    calls.push(change!(tables.create_table(create(OTHER, settings(pb::RulesPreset::Club)))));
+async fn invalid_request_ids_are_rejected() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let before = s.snapshot().await;
+    let mut calls = table_commands(TABLE);
+    calls.extend(hand_commands(UNKNOWN_ID));
+    calls.push(change!(tables.create_table(create(UNKNOWN_ID, settings(pb::RulesPreset::Club)))));
     calls.push(change!(wallets.deposit(deposit(1, 1))));
     calls.push(change!(wallets.withdraw(withdraw(1, 1))));
     assert_eq!(calls.len(), 21, "the changing calls of the contract");
     for call in calls {
         for id in ["", &"x".repeat(65), "é", "a\tb"] {
-            wrong("request_id", "1 to 64 printable ASCII characters").check(call.name, call.send(&s, id).await);
+            invalid_field("request_id", "1 to 64 printable ASCII characters").check(call.name, call.send(&s, id).await);
         }
     }
-    assert_eq!(s.state().await, before);
+    assert_eq!(s.snapshot().await, before);
     let tables = s.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
     assert_eq!(tables.tables.len(), 1);
     // A request ID of exactly 64 characters is valid.
@@ -105,8 +106,8 @@ async fn request_ids_that_are_none() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn players_that_are_none() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
+async fn invalid_player_ids_are_rejected() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let hand = s.deal().await;
     let mut rows = Vec::new();
     for name in ["x".repeat(65), "é".to_owned(), "a b".to_owned(), "a\u{7}b".to_owned(), "\n".to_owned()] {
@@ -140,52 +141,54 @@ async fn players_that_are_none() {
             read!(tables.list_tables(pb::ListTablesRequest { player_id: name.clone(), ..Default::default() })),
         ];
         let expected = "1 to 64 printable ASCII characters without spaces";
-        rows.extend(viewers.map(|call| (call, wrong("as_player", expected))));
-        rows.extend(players.map(|call| (call, wrong("player_id", expected))));
+        rows.extend(viewers.map(|call| (call, invalid_field("as_player", expected))));
+        rows.extend(players.map(|call| (call, invalid_field("player_id", expected))));
     }
     let nobody = || pb::GetWalletRequest::default();
-    rows.push((read!(wallets.get_wallet(nobody())), wrong("player_id", "1 to 64")));
+    rows.push((read!(wallets.get_wallet(nobody())), invalid_field("player_id", "1 to 64")));
     let house = pb::TakeSeatRequest { player_id: "house".to_owned(), ..take_seat(4, 1) };
-    rows.push((change!(tables.take_seat(house)), wrong("player_id", "the wallet of the house")));
+    rows.push((change!(tables.take_seat(house)), invalid_field("player_id", "the wallet of the house")));
     check_all(&mut s, rows).await;
     s.stop().await;
 }
 
 #[tokio::test]
-async fn pages_that_are_none() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
+async fn invalid_list_filters_and_paging_fields_are_rejected() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let of = |player_id: &str, table_id: &str| {
         let (player_id, table_id) = (player_id.to_owned(), table_id.to_owned());
         pb::ListTransfersRequest { player_id, table_id, ..Default::default() }
     };
     let mut rows = vec![
-        (read!(wallets.list_transfers(of("", ""))), wrong("player_id", "a player ID, unless table_id is set")),
-        (read!(wallets.list_transfers(of("", "x"))), wrong("table_id", "UUID")),
+        (read!(wallets.list_transfers(of("", ""))), invalid_field("player_id", "a player ID, unless table_id is set")),
+        (read!(wallets.list_transfers(of("", "x"))), invalid_field("table_id", "UUID")),
     ];
     let tokens = ["x", "t", "zz", &"t0".repeat(20), &format!("t{}", "0g".repeat(24)), &format!("x{}", "é".repeat(8))];
     // Each list has its own page token format, and must reject the other list's tokens.
     let (of_transfers, of_tables) = (format!("x{}", "0".repeat(16)), format!("t{}", "0".repeat(48)));
     for token in tokens.into_iter().chain([of_tables.as_str()]) {
         let list = pb::ListTransfersRequest { page_token: token.to_owned(), ..of("x", "") };
-        rows.push((read!(wallets.list_transfers(list)), wrong("page_token", "next_page_token")));
+        rows.push((read!(wallets.list_transfers(list)), invalid_field("page_token", "next_page_token")));
     }
     for token in tokens.into_iter().chain([of_transfers.as_str()]) {
         let list = pb::ListTablesRequest { page_token: token.to_owned(), ..Default::default() };
-        rows.push((read!(tables.list_tables(list)), wrong("page_token", "next_page_token")));
+        rows.push((read!(tables.list_tables(list)), invalid_field("page_token", "next_page_token")));
     }
     for page_size in [-1, i32::MIN, 1001] {
         let list = pb::ListTransfersRequest { page_size, ..of("x", "") };
-        rows.push((read!(wallets.list_transfers(list)), wrong("page_size", "from 1 to 1000")));
+        rows.push((read!(wallets.list_transfers(list)), invalid_field("page_size", "from 1 to 1000")));
         let list = pb::ListTablesRequest { page_size, ..Default::default() };
-        rows.push((read!(tables.list_tables(list)), wrong("page_size", "from 1 to 1000")));
+        rows.push((read!(tables.list_tables(list)), invalid_field("page_size", "from 1 to 1000")));
     }
-    let never = Some(prost_types::Timestamp { seconds: 0, nanos: -1 });
-    let list = pb::ListTransfersRequest { start_time: never, ..of("x", "") };
-    rows.push((read!(wallets.list_transfers(list)), wrong("start_time", "a valid timestamp")));
+    let invalid_time = Some(prost_types::Timestamp { seconds: 0, nanos: -1 });
+    let list = pb::ListTransfersRequest { start_time: invalid_time, ..of("x", "") };
+    rows.push((read!(wallets.list_transfers(list)), invalid_field("start_time", "a valid timestamp")));
     let list = pb::ListTablesRequest { min_small_bet: -1, ..Default::default() };
-    rows.push((read!(tables.list_tables(list)), wrong("min_small_bet", "not -1")));
+    rows.push((read!(tables.list_tables(list)), invalid_field("min_small_bet", "not -1")));
     check_all(&mut s, rows).await;
-    for (list, count) in [(of("nobody", ""), 0), (of("", OTHER), 0), (of("", TABLE), 3), (of("player-1", TABLE), 1)] {
+    for (list, count) in
+        [(of("nobody", ""), 0), (of("", UNKNOWN_ID), 0), (of("", TABLE), 3), (of("player-1", TABLE), 1)]
+    {
         let page = s.client.wallets.list_transfers(list).await.expect("a page").into_inner();
         assert_eq!((page.transfers.len(), page.next_page_token), (count, String::new()));
     }

@@ -1,24 +1,25 @@
 //! Tests each API call over a real socket: errors and their metadata, retries of every command, card visibility in
 //! responses, chip accounting, and malformed requests.
 
-mod advice;
 pub mod calls;
+mod concurrent_reads;
 pub mod cuts;
 mod decks;
 mod discovery;
+mod documented_errors;
+mod error_advice;
 mod error_metadata;
 mod evidence;
 mod histories;
 mod ids;
-mod lost;
+mod lost_responses;
+mod malformed_requests;
 mod money;
-mod pages;
-mod promise;
-mod readers;
+mod pagination;
 mod reasons;
-mod refusals;
-mod repeat_answers;
-mod repeats;
+mod rejected_commands;
+mod retries;
+mod retry_responses;
 mod seats;
 mod settings;
 mod tournaments;
@@ -26,4 +27,3 @@ mod turns;
 mod viewers;
 mod views;
 mod wallets;
-mod wire;

@@ -7,35 +7,35 @@ use razz_dealer::pb;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::Database;
 use support::requests::{TABLE, collect_rake, deal, deposit, leave_seat, sit_in, sit_out, withdraw};
-use support::scene::Scene;
+use support::test_server::TestServer;
 
 use super::calls::{change, check_all, refusal};
 
-fn seats(hand: &pb::Hand) -> Vec<i32> {
+fn seat_numbers(hand: &pb::Hand) -> Vec<i32> {
     hand.players.iter().map(|seat| seat.seat).collect()
 }
 
 /// Sets a rake of 1 chip for every 10 in a pot, starting with the next hand.
-pub async fn raked(s: &mut Scene) {
+pub async fn enable_rake(s: &mut TestServer) {
     let rake = pb::Rake { amount: 1, step: 10, ..pb::Rake::default() };
-    s.update(pb::TableSettings { rake: Some(rake), ..pb::TableSettings::default() }, &["rake"]).await;
+    s.update_table(pb::TableSettings { rake: Some(rake), ..pb::TableSettings::default() }, &["rake"]).await;
 }
 
 /// R1: a player who sits out keeps their seat and chips, and is dealt into the first hand after they return.
 #[tokio::test]
-async fn sitting_out() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+async fn player_who_sits_out_is_not_dealt_in() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     s.client.tables.sit_out(sit_out(2)).await.expect("out");
     let hand = s.deal().await;
-    assert_eq!(seats(&hand), [1, 3]);
+    assert_eq!(seat_numbers(&hand), [1, 3]);
     // Sitting out or in during a hand takes effect with the next hand.
     s.client.tables.sit_out(sit_out(3)).await.expect("out");
     s.client.tables.sit_in(sit_in(2)).await.expect("in");
-    assert_eq!(seats(&s.latest().await), [1, 3]);
+    assert_eq!(seat_numbers(&s.latest_hand().await), [1, 3]);
     s.play_out(hand).await;
     assert_eq!(s.table().await.players[1].chips, 200);
     let hand = s.deal().await;
-    assert_eq!(seats(&hand), [1, 2]);
+    assert_eq!(seat_numbers(&hand), [1, 2]);
     s.play_out(hand).await;
     s.client.tables.sit_out(sit_out(1)).await.expect("out");
     let few = refusal!("NOT_ENOUGH_PLAYERS", "at least 2 players", "not 1");
@@ -46,22 +46,29 @@ async fn sitting_out() {
 /// By default, the record of the last action also pays the winners. With `settle_after`, it only records who won, and
 /// `Settle` pays them. In both cases, the table's stream and the wallets are unchanged.
 #[tokio::test]
-async fn who_pays() {
-    for at_once in [true, false] {
-        let mut s = Scene::seated(pb::RulesPreset::Pokerstars, at_once).await;
-        let before = s.state().await;
-        let in_front = |table: &pb::Table| table.players.iter().map(|seated| seated.chips).sum::<i64>();
+async fn last_action_pays_winners_unless_settle_after_is_set() {
+    for settles_at_once in [true, false] {
+        let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, settles_at_once).await;
+        let before = s.snapshot().await;
+        let seated_chips = |table: &pb::Table| table.players.iter().map(|seated| seated.chips).sum::<i64>();
         let hand = s.deal().await;
-        let over = s.play_out(hand).await;
-        assert_eq!((over.status() == pb::HandStatus::Settled, over.end_time.is_some()), (at_once, at_once));
-        assert_eq!(over.settle_time.is_none(), at_once);
-        assert_eq!(in_front(&s.table().await), if at_once { 600 } else { 600 - over.total_pot });
-        let paid = if at_once { over.clone() } else { s.settle(&over.hand_id).await };
-        assert_eq!(paid.seq, over.seq + i32::from(!at_once));
-        assert_eq!((&paid.pots, &paid.result), (&over.pots, &over.result), "the awards stand from the last action on");
-        let after = s.state().await;
+        let finished = s.play_out(hand).await;
+        assert_eq!(
+            (finished.status() == pb::HandStatus::Settled, finished.end_time.is_some()),
+            (settles_at_once, settles_at_once)
+        );
+        assert_eq!(finished.settle_time.is_none(), settles_at_once);
+        assert_eq!(seated_chips(&s.table().await), if settles_at_once { 600 } else { 600 - finished.total_pot });
+        let paid = if settles_at_once { finished.clone() } else { s.settle(&finished.hand_id).await };
+        assert_eq!(paid.seq, finished.seq + i32::from(!settles_at_once));
+        assert_eq!(
+            (&paid.pots, &paid.result),
+            (&finished.pots, &finished.result),
+            "the awards stand from the last action on"
+        );
+        let after = s.snapshot().await;
         let table = after.table.expect("a table");
-        assert_eq!((in_front(&table), table.hand), (600, Some(paid)));
+        assert_eq!((seated_chips(&table), table.hand), (600, Some(paid)));
         assert_eq!((table.seq, after.balances), (before.table.expect("a table").seq, before.balances));
         s.stop().await;
     }
@@ -69,9 +76,9 @@ async fn who_pays() {
 
 /// Rake stays at the table until `CollectRake` moves it to the house's wallet.
 #[tokio::test]
-async fn the_house_collects_its_rake() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
-    raked(&mut s).await;
+async fn collect_rake_moves_rake_to_house_wallet() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    enable_rake(&mut s).await;
     let mut expected = 0;
     for _ in 0..3 {
         let hand = s.deal().await;
@@ -82,8 +89,8 @@ async fn the_house_collects_its_rake() {
     // Rake can be collected while a hand is open. The second call finds nothing left to collect.
     s.deal().await;
     for amount in [expected, 0] {
-        let answer = s.client.wallets.collect_rake(collect_rake()).await.expect("collected").into_inner();
-        assert_eq!((answer.amount, answer.wallet.expect("a wallet").balance), (amount, expected));
+        let response = s.client.wallets.collect_rake(collect_rake()).await.expect("collected").into_inner();
+        assert_eq!((response.amount, response.wallet.expect("a wallet").balance), (amount, expected));
         assert_eq!(s.balance("house").await, expected);
     }
     let list = pb::ListTransfersRequest { player_id: "house".to_owned(), ..Default::default() };
@@ -99,12 +106,12 @@ async fn the_house_collects_its_rake() {
 /// A dealer whose database role is not a member of `razz_cashier` can do everything except deposits and withdrawals.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_dealer_that_is_no_cashier() {
-    let database = Database::fresh().await;
-    let mut cashier = Scene::over(database.store().await).await;
+async fn dealer_without_cashier_role_rejects_deposits_and_withdrawals() {
+    let database = Database::create().await;
+    let mut cashier = TestServer::with_store(database.store().await).await;
     cashier.seat_three(pb::RulesPreset::Pokerstars, true).await;
-    let store = PostgresStore::open(PostgresSettings::new(&database.clerk())).await.expect("a store");
-    let mut s = Scene::over(Arc::new(store)).await;
+    let store = PostgresStore::open(PostgresSettings::new(&database.clerk_url())).await.expect("a store");
+    let mut s = TestServer::with_store(Arc::new(store)).await;
     let refused = || refusal!("NOT_CASHIER", "razz_cashier");
     let rows = vec![
         (change!(wallets.deposit(deposit(1, 5))), refused()),

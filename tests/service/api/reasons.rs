@@ -9,18 +9,18 @@ use razz_dealer::lab::embedded::Embedded;
 use razz_dealer::pb;
 use razz_dealer::world::World;
 use support::requests::{
-    AN_HOUR, OTHER, TABLE, act, add_chips, close_table, create, deal, deposit, get_hand, get_table, leave_seat, pause,
-    player, resume, settings, settle, sit_out, take_seat, void, withdraw,
+    ONE_HOUR, TABLE, UNKNOWN_ID, act, add_chips, close_table, create, deal, deposit, get_hand, get_table, leave_seat,
+    pause, player, resume, settings, settle, sit_out, take_seat, void, withdraw,
 };
-use support::scene::{Scene, seat};
+use support::test_server::{TestServer, seat};
 
-use super::calls::{Call, Refusal, change, check_all, read, refusal, wrong};
-use super::promise;
-use super::wire;
+use super::calls::{Call, Refusal, change, check_all, invalid_field, read, refusal};
+use super::documented_errors;
+use super::malformed_requests;
 
 /// The reasons that other tests cover, because they need a stream, a database fault, an archive, a lost key, a signed
 /// log, an upgrade, a tournament, a cut, a sandbox or another role.
-const ELSEWHERE: [&str; 26] = [
+const TESTED_ELSEWHERE: [&str; 26] = [
     "NOT_AUTHENTICATED",
     "NOT_ALLOWED",
     "RESUME_TOKEN_INVALID",
@@ -49,16 +49,16 @@ const ELSEWHERE: [&str; 26] = [
     "SCRIPT_MISMATCH",
 ];
 
-type Rows = Vec<(Call, Refusal)>;
+type ErrorCases = Vec<(Call, Refusal)>;
 
 /// Returns calls that are rejected before the first hand, while players 1 to 3 fill a table of three seats.
-fn before_a_hand(used: String) -> Rows {
+fn cases_before_first_hand(used_request_id: String) -> ErrorCases {
     let of = |number, seat| pb::TakeSeatRequest { player_id: player(number), seat, ..take_seat(4, 50) };
-    let reused = pb::DepositRequest { request_id: used, ..deposit(4, 7) };
+    let reused = pb::DepositRequest { request_id: used_request_id, ..deposit(4, 7) };
     vec![
-        (change!(wallets.deposit(deposit(1, 0))), wrong("amount", "from 1 to 1000000000000000")),
+        (change!(wallets.deposit(deposit(1, 0))), invalid_field("amount", "from 1 to 1000000000000000")),
         (read!(wallets.deposit(reused)), refusal!("REQUEST_ID_REUSED")),
-        (read!(tables.get_table(get_table(OTHER))), refusal!("TABLE_NOT_FOUND", OTHER)),
+        (read!(tables.get_table(get_table(UNKNOWN_ID))), refusal!("TABLE_NOT_FOUND", UNKNOWN_ID)),
         (
             change!(tables.create_table(create(TABLE, settings(pb::RulesPreset::Club)))),
             refusal!("TABLE_ALREADY_EXISTS", TABLE),
@@ -73,13 +73,13 @@ fn before_a_hand(used: String) -> Rows {
         (change!(staff.pause_tournament(pause(TABLE))), refusal!("NOT_A_TOURNAMENT", "cash table")),
         (change!(staff.resume_tournament(resume(TABLE))), refusal!("NOT_A_TOURNAMENT", "cash table")),
         (change!(dealer.deal(deal(2))), refusal!("HAND_NUMBER_WRONG" { "nextHandNumber": 1 }, "not 2")),
-        (read!(dealer.get_hand(get_hand(OTHER, ""))), refusal!("HAND_NOT_FOUND", OTHER)),
+        (read!(dealer.get_hand(get_hand(UNKNOWN_ID, ""))), refusal!("HAND_NOT_FOUND", UNKNOWN_ID)),
         (read!(log.get_checkpoint(pb::GetCheckpointRequest::default())), refusal!("LOG_NOT_SIGNED", "tlog start")),
     ]
 }
 
 /// Returns calls that are rejected while `hand` waits for a player to act.
-fn during(hand: &pb::Hand) -> Rows {
+fn cases_during_hand(hand: &pb::Hand) -> ErrorCases {
     let turn = hand.turn.as_ref().expect("a turn").seat;
     let (id, next, open) = (&hand.hand_id, turn % 3 + 1, || refusal!("HAND_IN_PROGRESS" { "handId": &hand.hand_id }));
     let late = pb::ActRequest { expected_seq: hand.seq + 1, ..act(hand, turn, Action::BringIn) };
@@ -100,73 +100,74 @@ fn during(hand: &pb::Hand) -> Rows {
 }
 
 /// Returns a test case in which the player to act raises and gets the given error.
-fn no_raise(hand: &pb::Hand, refusal: Refusal) -> Rows {
+fn rejected_raise_case(hand: &pb::Hand, refusal: Refusal) -> ErrorCases {
     let turn = hand.turn.as_ref().expect("a turn").seat;
     vec![(change!(dealer.act(act(hand, turn, Action::Raise))), refusal)]
 }
 
-struct Story {
-    scene: Scene,
-    met: BTreeSet<&'static str>,
+struct ReasonCoverage {
+    server: TestServer,
+    covered: BTreeSet<&'static str>,
 }
 
-impl Story {
-    async fn refuses(&mut self, rows: Rows) {
-        self.met.extend(rows.iter().map(|(_, refusal)| refusal.reason));
-        check_all(&mut self.scene, rows).await;
+impl ReasonCoverage {
+    async fn check_rejected(&mut self, rows: ErrorCases) {
+        self.covered.extend(rows.iter().map(|(_, refusal)| refusal.reason));
+        check_all(&mut self.server, rows).await;
     }
 
     /// Performs `action` for the player whose turn it is.
-    async fn next(&mut self, hand: &pb::Hand, action: Action) -> pb::Hand {
+    async fn act_in_turn(&mut self, hand: &pb::Hand, action: Action) -> pb::Hand {
         let turn = hand.turn.as_ref().expect("a turn").seat;
-        self.scene.act(act(hand, turn, action)).await
+        self.server.act(act(hand, turn, action)).await
     }
 
     /// Plays a hand up to the raise cap and then voids it, checking the errors at each stage.
-    async fn a_voided_hand(&mut self) {
-        let mut hand = self.scene.deal().await;
-        self.refuses(during(&hand)).await;
-        hand = self.next(&hand, Action::Complete).await;
+    async fn play_and_void_hand(&mut self) {
+        let mut hand = self.server.deal().await;
+        self.check_rejected(cases_during_hand(&hand)).await;
+        hand = self.act_in_turn(&hand, Action::Complete).await;
         for _ in 0..3 {
-            hand = self.next(&hand, Action::Raise).await;
+            hand = self.act_in_turn(&hand, Action::Raise).await;
         }
-        self.refuses(no_raise(&hand, refusal!("RAISE_CAP_REACHED", "3 raises", "fold, call 40"))).await;
-        self.scene.client.dealer.void_hand(void(&hand.hand_id, "misdeal")).await.expect("voided");
+        self.check_rejected(rejected_raise_case(&hand, refusal!("RAISE_CAP_REACHED", "3 raises", "fold, call 40")))
+            .await;
+        self.server.client.dealer.void_hand(void(&hand.hand_id, "misdeal")).await.expect("voided");
         let fold = act(&hand, 1, Action::Fold);
-        self.refuses(vec![(change!(dealer.act(fold)), refusal!("HAND_VOIDED", "hand 1"))]).await;
+        self.check_rejected(vec![(change!(dealer.act(fold)), refusal!("HAND_VOIDED", "hand 1"))]).await;
     }
 
     /// Plays and settles a hand, checking the errors at each stage. One player goes all-in with a raise that is too
     /// small to reopen the betting, and another goes all-in with a bet.
-    async fn a_settled_hand(&mut self) {
+    async fn play_and_settle_hand(&mut self) {
         // The players are listed in the order in which they act. Player 2 has the highest door card.
         for (number, chips) in [(2, 200), (3, 14), (1, 22)] {
-            self.scene.client.tables.leave_seat(leave_seat(number)).await.expect("left");
-            self.scene.client.tables.take_seat(take_seat(number, chips)).await.expect("a seat");
+            self.server.client.tables.leave_seat(leave_seat(number)).await.expect("left");
+            self.server.client.tables.take_seat(take_seat(number, chips)).await.expect("a seat");
         }
-        let mut hand = self.scene.deal().await;
+        let mut hand = self.server.deal().await;
         for action in [Action::Complete, Action::Raise, Action::Call] {
-            hand = self.next(&hand, action).await;
+            hand = self.act_in_turn(&hand, action).await;
         }
-        self.refuses(no_raise(&hand, refusal!("BETTING_NOT_REOPENED", "fold, call 13"))).await;
-        hand = self.next(&hand, Action::Call).await;
+        self.check_rejected(rejected_raise_case(&hand, refusal!("BETTING_NOT_REOPENED", "fold, call 13"))).await;
+        hand = self.act_in_turn(&hand, Action::Call).await;
         if hand.turn.as_ref().expect("a turn").seat == 2 {
-            hand = self.next(&hand, Action::Check).await;
+            hand = self.act_in_turn(&hand, Action::Check).await;
         }
-        hand = self.next(&hand, Action::Bet).await;
-        self.refuses(no_raise(&hand, refusal!("OPPONENTS_ALL_IN", "fold, call 8"))).await;
+        hand = self.act_in_turn(&hand, Action::Bet).await;
+        self.check_rejected(rejected_raise_case(&hand, refusal!("OPPONENTS_ALL_IN", "fold, call 8"))).await;
         assert_eq!(seat(&hand, 1).stack, 0);
-        hand = self.next(&hand, Action::Call).await;
-        hand = self.scene.play_out(hand).await;
+        hand = self.act_in_turn(&hand, Action::Call).await;
+        hand = self.server.play_out(hand).await;
         let fold = || act(&hand, 1, Action::Fold);
-        self.refuses(vec![(change!(dealer.act(fold())), refusal!("HAND_PLAYED_OUT", "call Settle"))]).await;
-        self.scene.settle(&hand.hand_id).await;
-        self.refuses(vec![(change!(dealer.act(fold())), refusal!("HAND_SETTLED", "hand 2"))]).await;
+        self.check_rejected(vec![(change!(dealer.act(fold())), refusal!("HAND_PLAYED_OUT", "call Settle"))]).await;
+        self.server.settle(&hand.hand_id).await;
+        self.check_rejected(vec![(change!(dealer.act(fold())), refusal!("HAND_SETTLED", "hand 2"))]).await;
     }
 }
 
 /// Starts a server whose command limit is zero. Returns the server and a call that is always sent to it.
-async fn overloaded() -> (Embedded, Call) {
+async fn start_overloaded_server() -> (Embedded, Call) {
     let limits = Limits { commands: 0, ..Limits::default() };
     let world = World::scripted(1_750_000_000_000_000, 1000, 12);
     let service = Embedded::start_with_limits(world, Decks::OsEntropy, limits).await.expect("a service");
@@ -177,16 +178,16 @@ async fn overloaded() -> (Embedded, Call) {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn every_reason_that_a_client_can_cause() {
-    let mut story = Story { scene: Scene::start().await, met: BTreeSet::new() };
-    let s = &mut story.scene;
+async fn every_error_reason_is_triggered_or_tested_elsewhere() {
+    let mut coverage = ReasonCoverage { server: TestServer::start().await, covered: BTreeSet::new() };
+    let s = &mut coverage.server;
     let limits = pb::TableSettings { seat_count: 3, min_buy_in: 10, max_buy_in: 300, ..Default::default() };
-    let house = settings(pb::RulesPreset::Pokerstars);
-    s.create(pb::TableSettings {
-        stakes: house.stakes,
-        rules: house.rules,
-        rake: house.rake,
-        settle_after: AN_HOUR,
+    let base = settings(pb::RulesPreset::Pokerstars);
+    s.create_table(pb::TableSettings {
+        stakes: base.stakes,
+        rules: base.rules,
+        rake: base.rake,
+        settle_after: ONE_HOUR,
         ..limits
     })
     .await;
@@ -197,23 +198,23 @@ async fn every_reason_that_a_client_can_cause() {
     let used = deposit(4, 100);
     s.client.wallets.deposit(used.clone()).await.expect("deposited");
     let channel = s.channel().await;
-    let (other, call) = overloaded().await;
-    story.refuses(vec![(call, refusal!("OVERLOADED"))]).await;
+    let (other, call) = start_overloaded_server().await;
+    coverage.check_rejected(vec![(call, refusal!("OVERLOADED"))]).await;
     other.shut_down().await.expect("stopped");
-    story.refuses(wire::unreadable(&channel)).await;
-    story.refuses(before_a_hand(used.request_id)).await;
-    story.a_voided_hand().await;
-    story.a_settled_hand().await;
+    coverage.check_rejected(malformed_requests::unreadable_request_cases(&channel)).await;
+    coverage.check_rejected(cases_before_first_hand(used.request_id)).await;
+    coverage.play_and_void_hand().await;
+    coverage.play_and_settle_hand().await;
     for number in 1..=3 {
-        story.scene.client.tables.sit_out(sit_out(number)).await.expect("sitting out");
+        coverage.server.client.tables.sit_out(sit_out(number)).await.expect("sitting out");
     }
-    story.refuses(vec![(change!(dealer.deal(deal(3))), refusal!("NOT_ENOUGH_PLAYERS", "at least 2"))]).await;
-    story.scene.client.tables.close_table(close_table()).await.expect("closed");
-    story.refuses(vec![(change!(dealer.deal(deal(3))), refusal!("TABLE_CLOSED"))]).await;
-    let all: BTreeSet<&str> = promise::reasons().collect();
-    assert!(ELSEWHERE.iter().all(|name| !story.met.contains(name)));
-    story.met.extend(ELSEWHERE);
-    assert_eq!(story.met, all, "each reason has a test");
+    coverage.check_rejected(vec![(change!(dealer.deal(deal(3))), refusal!("NOT_ENOUGH_PLAYERS", "at least 2"))]).await;
+    coverage.server.client.tables.close_table(close_table()).await.expect("closed");
+    coverage.check_rejected(vec![(change!(dealer.deal(deal(3))), refusal!("TABLE_CLOSED"))]).await;
+    let all: BTreeSet<&str> = documented_errors::all_reasons().collect();
+    assert!(TESTED_ELSEWHERE.iter().all(|name| !coverage.covered.contains(name)));
+    coverage.covered.extend(TESTED_ELSEWHERE);
+    assert_eq!(coverage.covered, all, "each reason has a test");
     drop(channel);
-    story.scene.stop().await;
+    coverage.server.stop().await;
 }

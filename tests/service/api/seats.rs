@@ -2,21 +2,21 @@
 
 use razz_dealer::pb;
 use support::requests::{TABLE, add_chips, leave_seat, player, settings, take_seat, update};
-use support::scene::Scene;
+use support::test_server::TestServer;
 
-use super::calls::{change, check_all, refusal, wrong};
+use super::calls::{change, check_all, invalid_field, refusal};
 
-fn anywhere(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
+fn take_any_seat(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
     pb::TakeSeatRequest { seat: 0, ..take_seat(number, buy_in) }
 }
 
 #[tokio::test]
-async fn the_lowest_free_seat() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+async fn take_seat_defaults_to_lowest_free_seat() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     s.client.tables.leave_seat(leave_seat(2)).await.expect("left");
     for (number, expected) in [(7, 2), (8, 4), (2, 5)] {
         s.deposit(number, 100).await;
-        let sit = anywhere(number, 40);
+        let sit = take_any_seat(number, 40);
         let taken = s.client.tables.take_seat(sit.clone()).await.expect("a seat").into_inner();
         let table = taken.table.clone().expect("a table");
         let seated = table.players.iter().find(|seated| seated.player_id == player(number)).expect("seated");
@@ -29,10 +29,10 @@ async fn the_lowest_free_seat() {
 }
 
 #[tokio::test]
-async fn the_limits_of_a_table() {
-    let mut s = Scene::start().await;
-    let house = settings(pb::RulesPreset::Pokerstars);
-    s.create(pb::TableSettings { seat_count: 3, min_buy_in: 50, max_buy_in: 120, ..house }).await;
+async fn table_enforces_seat_count_and_buy_in_limits() {
+    let mut s = TestServer::start().await;
+    let base = settings(pb::RulesPreset::Pokerstars);
+    s.create_table(pb::TableSettings { seat_count: 3, min_buy_in: 50, max_buy_in: 120, ..base }).await;
     for number in 1..=4 {
         s.deposit(number, 500).await;
     }
@@ -40,7 +40,7 @@ async fn the_limits_of_a_table() {
     let rows = vec![
         (change!(tables.take_seat(take_seat(1, 49))), range(50)),
         (change!(tables.take_seat(take_seat(1, 121))), range(50)),
-        (change!(tables.take_seat(take_seat(4, 100))), wrong("seat", "1 to 3")),
+        (change!(tables.take_seat(take_seat(4, 100))), invalid_field("seat", "1 to 3")),
     ];
     check_all(&mut s, rows).await;
     for (number, chips) in [(1, 50), (2, 120), (3, 100)] {
@@ -49,10 +49,10 @@ async fn the_limits_of_a_table() {
     let fewer = pb::TableSettings { seat_count: 2, ..pb::TableSettings::default() };
     let rows = vec![
         (change!(tables.add_chips(add_chips(1, 71))), range(0)),
-        (change!(tables.take_seat(anywhere(4, 100))), refusal!("TABLE_FULL", "3 seats")),
+        (change!(tables.take_seat(take_any_seat(4, 100))), refusal!("TABLE_FULL", "3 seats")),
         (
             change!(tables.update_table(update(fewer.clone(), &["seat_count"]))),
-            wrong("settings.seat_count", "at least 3"),
+            invalid_field("settings.seat_count", "at least 3"),
         ),
     ];
     check_all(&mut s, rows).await;
@@ -63,19 +63,19 @@ async fn the_limits_of_a_table() {
         assert_eq!(listed.len(), count, "free seat: {has_free_seat}");
     }
     s.client.tables.leave_seat(leave_seat(3)).await.expect("left");
-    assert_eq!(s.update(fewer, &["seat_count"]).await.settings.expect("settings").seat_count, 2);
+    assert_eq!(s.update_table(fewer, &["seat_count"]).await.settings.expect("settings").seat_count, 2);
     s.stop().await;
 }
 
 /// A player who leaves with winnings and returns within the window must bring them back, even if that exceeds the
 /// maximum buy-in.
 #[tokio::test]
-async fn the_return_window() {
-    let mut s = Scene::start().await;
+async fn player_returning_within_window_must_bring_back_winnings() {
+    let mut s = TestServer::start().await;
     let window = |nanos| Some(prost_types::Duration { seconds: 0, nanos });
-    let house = settings(pb::RulesPreset::Pokerstars);
-    let limits = pb::TableSettings { max_buy_in: 100, return_window: window(100_000_000), ..house };
-    s.create(limits).await;
+    let base = settings(pb::RulesPreset::Pokerstars);
+    let limits = pb::TableSettings { max_buy_in: 100, return_window: window(100_000_000), ..base };
+    s.create_table(limits).await;
     for number in 1..=2 {
         s.deposit(number, 500).await;
         s.client.tables.take_seat(take_seat(number, 100)).await.expect("a seat");

@@ -1,32 +1,32 @@
 //! Tests table settings: errors identify each invalid field, and an update changes only the fields in its mask.
 
 use razz_dealer::pb;
-use support::requests::{AN_HOUR, OTHER, STAKES, create, get_table, preset, settings, update};
-use support::scene::Scene;
+use support::requests::{ONE_HOUR, STAKES, UNKNOWN_ID, create, get_table, preset, settings, update};
+use support::test_server::TestServer;
 use tonic_types::StatusExt;
 
-use super::calls::{Call, Refusal, change, check_all, refusal, wrong};
+use super::calls::{Call, Refusal, change, check_all, invalid_field, refusal};
 
-type Change = fn(&mut pb::TableSettings);
+type SettingsEdit = fn(&mut pb::TableSettings);
 
-fn usual() -> pb::TableSettings {
+fn valid_settings() -> pb::TableSettings {
     settings(pb::RulesPreset::Club)
 }
 
-fn stakes(small_bet: i64, ante: Option<i64>, bring_in: i64) -> pb::TableSettings {
-    pb::TableSettings { stakes: Some(pb::Stakes { small_bet, ante, bring_in }), ..usual() }
+fn with_stakes(small_bet: i64, ante: Option<i64>, bring_in: i64) -> pb::TableSettings {
+    pb::TableSettings { stakes: Some(pb::Stakes { small_bet, ante, bring_in }), ..valid_settings() }
 }
 
-fn rules(change: impl FnOnce(&mut pb::HouseRules)) -> pb::TableSettings {
-    let mut settings = usual();
+fn with_rules(change: impl FnOnce(&mut pb::HouseRules)) -> pb::TableSettings {
+    let mut settings = valid_settings();
     change(settings.rules.as_mut().expect("rules"));
     settings
 }
 
-fn rake(amount: i64, step: i64, caps: &[(i32, i64)]) -> pb::TableSettings {
+fn with_rake(amount: i64, step: i64, caps: &[(i32, i64)]) -> pb::TableSettings {
     let caps = caps.iter().map(|&(player_count, max_rake)| pb::RakeCap { player_count, max_rake }).collect();
     let rake = pb::Rake { none: false, amount, step, caps, none_on_third_street: false };
-    pb::TableSettings { rake: Some(rake), ..usual() }
+    pb::TableSettings { rake: Some(rake), ..valid_settings() }
 }
 
 const fn duration(seconds: i64, nanos: i32) -> prost_types::Duration {
@@ -35,55 +35,70 @@ const fn duration(seconds: i64, nanos: i32) -> prost_types::Duration {
 
 /// Returns settings that each have one invalid field, with the field's path and a substring of the expected
 /// description.
-fn mistakes() -> Vec<(pb::TableSettings, &'static str, &'static str)> {
+fn invalid_settings() -> Vec<(pb::TableSettings, &'static str, &'static str)> {
     vec![
         // R7: these stakes are invalid.
-        (stakes(1, Some(0), 1), "stakes.small_bet", "from 2 to"),
-        (stakes(-2, Some(0), 1), "stakes.small_bet", "not -2"),
-        (stakes(1_000_000_000_000_000, Some(1), 2), "stakes.small_bet", "from 2 to 500000000000000"),
-        (stakes(10, Some(10), 2), "stakes.ante", "less than small_bet, 10"),
-        (stakes(10, Some(-1), 2), "stakes.ante", "not -1"),
-        (stakes(10, None, 2), "stakes.ante", "have no default"),
-        (stakes(10, Some(1), 10), "stakes.bring_in", "less than small_bet, 10"),
-        (stakes(10, Some(1), 0), "stakes.bring_in", "have no default"),
-        (pb::TableSettings { stakes: None, ..usual() }, "stakes", "small_bet"),
-        (pb::TableSettings { rules: None, ..usual() }, "rules", "preset"),
-        (rules(|rules| rules.preset = 0), "rules.preset", "this version knows"),
-        (rules(|rules| rules.preset = 99), "rules.preset", "this version knows"),
-        (rules(|rules| rules.suit_order = 9), "rules.suit_order", "this version knows"),
-        (rules(|rules| rules.max_raises = 21), "rules.max_raises", "from 1 to 20"),
-        (rules(|rules| rules.max_raises = -1), "rules.max_raises", "from 1 to 20"),
-        (rules(|rules| rules.heads_up_cap = 9), "rules.heads_up_cap", "this version knows"),
-        (rules(|rules| rules.first_to_show = 9), "rules.first_to_show", "this version knows"),
-        (rules(|rules| rules.losing_hands = 77), "rules.losing_hands", "this version knows"),
-        (rules(|rules| rules.mucked_hands = 9), "rules.mucked_hands", "this version knows"),
-        (rules(|rules| rules.odd_chip = 3), "rules.odd_chip", "this version knows"),
+        (with_stakes(1, Some(0), 1), "stakes.small_bet", "from 2 to"),
+        (with_stakes(-2, Some(0), 1), "stakes.small_bet", "not -2"),
+        (with_stakes(1_000_000_000_000_000, Some(1), 2), "stakes.small_bet", "from 2 to 500000000000000"),
+        (with_stakes(10, Some(10), 2), "stakes.ante", "less than small_bet, 10"),
+        (with_stakes(10, Some(-1), 2), "stakes.ante", "not -1"),
+        (with_stakes(10, None, 2), "stakes.ante", "have no default"),
+        (with_stakes(10, Some(1), 10), "stakes.bring_in", "less than small_bet, 10"),
+        (with_stakes(10, Some(1), 0), "stakes.bring_in", "have no default"),
+        (pb::TableSettings { stakes: None, ..valid_settings() }, "stakes", "small_bet"),
+        (pb::TableSettings { rules: None, ..valid_settings() }, "rules", "preset"),
+        (with_rules(|rules| rules.preset = 0), "rules.preset", "this version knows"),
+        (with_rules(|rules| rules.preset = 99), "rules.preset", "this version knows"),
+        (with_rules(|rules| rules.suit_order = 9), "rules.suit_order", "this version knows"),
+        (with_rules(|rules| rules.max_raises = 21), "rules.max_raises", "from 1 to 20"),
+        (with_rules(|rules| rules.max_raises = -1), "rules.max_raises", "from 1 to 20"),
+        (with_rules(|rules| rules.heads_up_cap = 9), "rules.heads_up_cap", "this version knows"),
+        (with_rules(|rules| rules.first_to_show = 9), "rules.first_to_show", "this version knows"),
+        (with_rules(|rules| rules.losing_hands = 77), "rules.losing_hands", "this version knows"),
+        (with_rules(|rules| rules.mucked_hands = 9), "rules.mucked_hands", "this version knows"),
+        (with_rules(|rules| rules.odd_chip = 3), "rules.odd_chip", "this version knows"),
         // The rake must be set explicitly, so that it cannot be forgotten.
-        (pb::TableSettings { rake: None, ..usual() }, "rake", "{none: true}"),
-        (rake(0, 0, &[]), "rake", "{none: true}"),
-        (rake(1, 0, &[]), "rake.step", "from 1"),
-        (rake(0, 20, &[]), "rake.amount", "from 1"),
-        (rake(21, 20, &[]), "rake.amount", "from 1 to the step, 20"),
-        (rake(1, 20, &[(1, 5)]), "rake.caps", "from 2 to 8"),
-        (rake(1, 20, &[(9, 5)]), "rake.caps", "from 2 to 8"),
-        (rake(1, 20, &[(i32::MIN, 5)]), "rake.caps", "from 2 to 8"),
-        (rake(1, 20, &[(3, 5), (3, 6)]), "rake.caps", "at most once"),
-        (rake(1, 20, &[(2, -5)]), "rake.caps.max_rake", "not -5"),
+        (pb::TableSettings { rake: None, ..valid_settings() }, "rake", "{none: true}"),
+        (with_rake(0, 0, &[]), "rake", "{none: true}"),
+        (with_rake(1, 0, &[]), "rake.step", "from 1"),
+        (with_rake(0, 20, &[]), "rake.amount", "from 1"),
+        (with_rake(21, 20, &[]), "rake.amount", "from 1 to the step, 20"),
+        (with_rake(1, 20, &[(1, 5)]), "rake.caps", "from 2 to 8"),
+        (with_rake(1, 20, &[(9, 5)]), "rake.caps", "from 2 to 8"),
+        (with_rake(1, 20, &[(i32::MIN, 5)]), "rake.caps", "from 2 to 8"),
+        (with_rake(1, 20, &[(3, 5), (3, 6)]), "rake.caps", "at most once"),
+        (with_rake(1, 20, &[(2, -5)]), "rake.caps.max_rake", "not -5"),
         (
-            pb::TableSettings { rake: Some(pb::Rake { none: true, step: 20, ..Default::default() }), ..usual() },
+            pb::TableSettings {
+                rake: Some(pb::Rake { none: true, step: 20, ..Default::default() }),
+                ..valid_settings()
+            },
             "rake",
             "no other",
         ),
-        (pb::TableSettings { display_name: "x".repeat(101), ..usual() }, "display_name", "100 characters"),
-        (pb::TableSettings { display_name: "a\nb".to_owned(), ..usual() }, "display_name", "control characters"),
-        (pb::TableSettings { seat_count: 1, ..usual() }, "seat_count", "from 2 to 8"),
-        (pb::TableSettings { seat_count: 9, ..usual() }, "seat_count", "from 2 to 8"),
-        (pb::TableSettings { min_buy_in: -1, ..usual() }, "min_buy_in", "not -1"),
-        (pb::TableSettings { min_buy_in: 50, max_buy_in: 49, ..usual() }, "max_buy_in", "at least min_buy_in, 50"),
-        (pb::TableSettings { return_window: Some(duration(-1, 0)), ..usual() }, "return_window", "30 days"),
-        (pb::TableSettings { settle_after: Some(duration(0, 1)), ..usual() }, "settle_after", "whole milliseconds"),
+        (pb::TableSettings { display_name: "x".repeat(101), ..valid_settings() }, "display_name", "100 characters"),
         (
-            pb::TableSettings { settle_after: Some(duration(30 * 86_400, 1_000_000)), ..usual() },
+            pb::TableSettings { display_name: "a\nb".to_owned(), ..valid_settings() },
+            "display_name",
+            "control characters",
+        ),
+        (pb::TableSettings { seat_count: 1, ..valid_settings() }, "seat_count", "from 2 to 8"),
+        (pb::TableSettings { seat_count: 9, ..valid_settings() }, "seat_count", "from 2 to 8"),
+        (pb::TableSettings { min_buy_in: -1, ..valid_settings() }, "min_buy_in", "not -1"),
+        (
+            pb::TableSettings { min_buy_in: 50, max_buy_in: 49, ..valid_settings() },
+            "max_buy_in",
+            "at least min_buy_in, 50",
+        ),
+        (pb::TableSettings { return_window: Some(duration(-1, 0)), ..valid_settings() }, "return_window", "30 days"),
+        (
+            pb::TableSettings { settle_after: Some(duration(0, 1)), ..valid_settings() },
+            "settle_after",
+            "whole milliseconds",
+        ),
+        (
+            pb::TableSettings { settle_after: Some(duration(30 * 86_400, 1_000_000)), ..valid_settings() },
             "settle_after",
             "30 days",
         ),
@@ -93,7 +108,7 @@ fn mistakes() -> Vec<(pb::TableSettings, &'static str, &'static str)> {
 /// Both `CreateTable` and `UpdateTable` reject each invalid setting.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn settings_that_cannot_be() {
+async fn invalid_settings_are_rejected_on_create_and_update() {
     const ALL: [&str; 10] = [
         "display_name",
         "stakes",
@@ -106,25 +121,25 @@ async fn settings_that_cannot_be() {
         "settle_after",
         "open_decks",
     ];
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let row = |call: Call, field: &str, expected| -> (Call, Refusal) {
-        (call, wrong(&format!("settings.{field}"), expected))
+        (call, invalid_field(&format!("settings.{field}"), expected))
     };
     let mut rows = Vec::new();
-    for (settings, field, expected) in mistakes() {
-        rows.push(row(change!(tables.create_table(create(OTHER, settings.clone()))), field, expected));
+    for (settings, field, expected) in invalid_settings() {
+        rows.push(row(change!(tables.create_table(create(UNKNOWN_ID, settings.clone()))), field, expected));
         rows.push(row(change!(tables.update_table(update(settings, &ALL))), field, expected));
     }
-    let without = pb::CreateTableRequest { settings: None, ..create(OTHER, usual()) };
-    rows.push((change!(tables.create_table(without)), wrong("settings", "stakes, rules and rake")));
+    let without = pb::CreateTableRequest { settings: None, ..create(UNKNOWN_ID, valid_settings()) };
+    rows.push((change!(tables.create_table(without)), invalid_field("settings", "stakes, rules and rake")));
     check_all(&mut s, rows).await;
-    s.client.tables.get_table(get_table(OTHER)).await.expect_err("it was never made");
+    s.client.tables.get_table(get_table(UNKNOWN_ID)).await.expect_err("it was never made");
     s.stop().await;
 }
 
 #[tokio::test]
-async fn all_wrong_fields_are_named_at_once() {
-    let mut s = Scene::start().await;
+async fn one_error_lists_all_invalid_fields() {
+    let mut s = TestServer::start().await;
     let settings = pb::TableSettings {
         seat_count: 1,
         min_buy_in: -1,
@@ -161,111 +176,114 @@ async fn all_wrong_fields_are_named_at_once() {
 }
 
 /// Returns settings in which the optional fields are also set.
-fn full() -> pb::TableSettings {
+fn full_settings() -> pb::TableSettings {
     pb::TableSettings {
         display_name: "Kitchen".to_owned(),
         seat_count: 6,
         min_buy_in: 20,
         max_buy_in: 400,
         return_window: Some(duration(60, 500_000_000)),
-        settle_after: AN_HOUR,
+        settle_after: ONE_HOUR,
         // Zero differs from unset: it means that the next hand is dealt immediately.
         deal_after: Some(duration(0, 0)),
         open_decks: true,
-        ..rake(1, 20, &[(2, 3), (8, 9)])
+        ..with_rake(1, 20, &[(2, 3), (8, 9)])
     }
 }
 
 /// Updates one setting at a time, and checks that all other settings are unchanged.
 #[tokio::test]
-async fn what_a_mask_does_not_name_stays() {
-    let mut s = Scene::start().await;
-    let mut expected = s.create(full()).await.settings.expect("settings");
-    assert_eq!(expected, pb::TableSettings { rules: expected.rules, ..full() });
+async fn update_preserves_settings_outside_mask() {
+    let mut s = TestServer::start().await;
+    let mut expected = s.create_table(full_settings()).await.settings.expect("settings");
+    assert_eq!(expected, pb::TableSettings { rules: expected.rules, ..full_settings() });
     let new = pb::TableSettings {
         display_name: "Cellar".to_owned(),
         stakes: Some(pb::Stakes { small_bet: 20, ante: Some(3), bring_in: 5 }),
         rules: Some(pb::HouseRules { max_raises: 5, ..preset(pb::RulesPreset::Romanian) }),
-        ..usual()
+        ..valid_settings()
     };
-    let changes: [(&str, Change); 13] = [
-        ("rules.max_raises", |now| now.rules.as_mut().expect("rules").max_raises = 5),
-        ("stakes.ante", |now| now.stakes.as_mut().expect("stakes").ante = Some(3)),
-        ("display_name", |now| now.display_name = "Cellar".to_owned()),
-        ("stakes", |now| now.stakes = Some(pb::Stakes { small_bet: 20, ante: Some(3), bring_in: 5 })),
-        ("rake", |now| now.rake = Some(pb::Rake { none: true, ..pb::Rake::default() })),
+    let changes: [(&str, SettingsEdit); 13] = [
+        ("rules.max_raises", |current| current.rules.as_mut().expect("rules").max_raises = 5),
+        ("stakes.ante", |current| current.stakes.as_mut().expect("stakes").ante = Some(3)),
+        ("display_name", |current| current.display_name = "Cellar".to_owned()),
+        ("stakes", |current| current.stakes = Some(pb::Stakes { small_bet: 20, ante: Some(3), bring_in: 5 })),
+        ("rake", |current| current.rake = Some(pb::Rake { none: true, ..pb::Rake::default() })),
         // The following fields are unset in `new`, so the update clears them.
-        ("seat_count", |now| now.seat_count = 8),
-        ("min_buy_in", |now| now.min_buy_in = 1),
-        ("max_buy_in", |now| now.max_buy_in = 0),
-        ("return_window", |now| now.return_window = None),
-        ("settle_after", |now| now.settle_after = None),
-        ("deal_after", |now| now.deal_after = None),
-        ("open_decks", |now| now.open_decks = false),
+        ("seat_count", |current| current.seat_count = 8),
+        ("min_buy_in", |current| current.min_buy_in = 1),
+        ("max_buy_in", |current| current.max_buy_in = 0),
+        ("return_window", |current| current.return_window = None),
+        ("settle_after", |current| current.settle_after = None),
+        ("deal_after", |current| current.deal_after = None),
+        ("open_decks", |current| current.open_decks = false),
         ("rules.odd_chip", |_| {}),
     ];
     for (path, change) in changes {
         change(&mut expected);
-        assert_eq!(s.update(new.clone(), &[path]).await.settings.as_ref(), Some(&expected), "{path}");
+        assert_eq!(s.update_table(new.clone(), &[path]).await.settings.as_ref(), Some(&expected), "{path}");
     }
-    let whole = s.update(new, &["rules", "display_name"]).await.settings.expect("settings").rules.expect("rules");
+    let whole = s.update_table(new, &["rules", "display_name"]).await.settings.expect("settings").rules.expect("rules");
     assert_eq!((whole.preset(), whole.max_raises), (pb::RulesPreset::Romanian, 5));
     assert_eq!(whole.losing_hands(), pb::LosingHands::Shown, "the other rules come from the new preset");
     s.stop().await;
 }
 
 #[tokio::test]
-async fn masks_that_cannot_be() {
-    let mut s = Scene::start().await;
-    s.create(full()).await;
+async fn update_with_invalid_mask_or_result_is_rejected() {
+    let mut s = TestServer::start().await;
+    s.create_table(full_settings()).await;
     let bare = pb::TableSettings::default;
     let mut rows = vec![
-        (change!(tables.update_table(update(usual(), &[]))), wrong("update_mask", "at least one setting")),
+        (
+            change!(tables.update_table(update(valid_settings(), &[]))),
+            invalid_field("update_mask", "at least one setting"),
+        ),
         // Required settings can be changed, but not cleared.
-        (change!(tables.update_table(update(bare(), &["rake"]))), wrong("settings.rake", "{none: true}")),
-        (change!(tables.update_table(update(bare(), &["stakes"]))), wrong("settings.stakes", "small_bet")),
-        (change!(tables.update_table(update(bare(), &["rules"]))), wrong("settings.rules", "preset")),
+        (change!(tables.update_table(update(bare(), &["rake"]))), invalid_field("settings.rake", "{none: true}")),
+        (change!(tables.update_table(update(bare(), &["stakes"]))), invalid_field("settings.stakes", "small_bet")),
+        (change!(tables.update_table(update(bare(), &["rules"]))), invalid_field("settings.rules", "preset")),
         (
             change!(tables.update_table(update(bare(), &["stakes.small_bet"]))),
-            wrong("settings.stakes.small_bet", "from 2"),
+            invalid_field("settings.stakes.small_bet", "from 2"),
         ),
         // The new maximum buy-in is below the unchanged minimum.
         (
             change!(tables.update_table(update(pb::TableSettings { max_buy_in: 19, ..bare() }, &["max_buy_in"]))),
-            wrong("settings.max_buy_in", "at least min_buy_in, 20"),
+            invalid_field("settings.max_buy_in", "at least min_buy_in, 20"),
         ),
     ];
     for path in
         ["", "*", "raek", "maxBuyIn", "settings.rake", "rake.step", "rules.preset", "rules.", "stakes.x", "a.b.c"]
     {
-        let unknown = wrong("update_mask", &format!("\"{path}\" is not a setting"));
-        rows.push((change!(tables.update_table(update(usual(), &[path]))), unknown));
+        let unknown = invalid_field("update_mask", &format!("\"{path}\" is not a setting"));
+        rows.push((change!(tables.update_table(update(valid_settings(), &[path]))), unknown));
     }
     let unknown = |path: &str| ("update_mask".to_owned(), format!("\"{path}\" is not a setting"));
     let twice = Refusal { fields: vec![unknown("x"), unknown("y")], ..refusal!("FIELD_INVALID") };
-    rows.push((change!(tables.update_table(update(usual(), &["x", "rake", "y"]))), twice));
+    rows.push((change!(tables.update_table(update(valid_settings(), &["x", "rake", "y"]))), twice));
     check_all(&mut s, rows).await;
     s.stop().await;
 }
 
 /// A hand keeps the settings that it began with. Changes take effect with the next hand.
 #[tokio::test]
-async fn settings_change_between_hands() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
+async fn changed_settings_apply_from_next_hand() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let first = s.deal().await;
     let new = pb::Stakes { small_bet: 20, ante: Some(3), bring_in: 5 };
     let settings = pb::TableSettings { stakes: Some(new), ..settings(pb::RulesPreset::Romanian) };
-    let table = s.update(settings, &["stakes", "rules", "settle_after"]).await;
-    let now = table.settings.expect("settings");
-    assert_eq!((now.stakes, now.settle_after), (Some(new), None));
+    let table = s.update_table(settings, &["stakes", "rules", "settle_after"]).await;
+    let current = table.settings.expect("settings");
+    assert_eq!((current.stakes, current.settle_after), (Some(new), None));
     let first = s.play_out(first).await;
     assert_eq!((first.status(), first.stakes), (pb::HandStatus::PlayedOut, STAKES), "it began with the old settings");
     s.settle(&first.hand_id).await;
     let second = s.deal().await;
     assert_eq!((second.stakes, second.total_pot), (Some(new), 9));
-    let over = s.play_out(second).await;
-    assert_eq!(over.status(), pb::HandStatus::Settled);
-    let shown = over.players.iter().all(|player| player.status() != pb::HandPlayerStatus::Mucked);
+    let finished = s.play_out(second).await;
+    assert_eq!(finished.status(), pb::HandStatus::Settled);
+    let shown = finished.players.iter().all(|player| player.status() != pb::HandPlayerStatus::Mucked);
     assert!(shown, "Romanian rules: every hand is shown");
     assert_eq!(s.hand(&first.hand_id, "").await.stakes, STAKES);
     s.stop().await;

@@ -2,15 +2,15 @@
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
-use support::requests::{act, fresh, player};
-use support::scene::{Scene, seat};
+use support::requests::{act, fresh_id, player};
+use support::test_server::{TestServer, seat};
 
 use super::calls::{change, check_all, refusal};
 
 /// At every turn of a hand, the waiting players and one player who is not in the hand try every legal action.
 #[tokio::test]
-async fn nobody_acts_for_somebody_else() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
+async fn action_out_of_turn_is_rejected() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let mut hand = s.deal().await;
     while let Some(turn) = hand.turn.clone() {
         let mut rows = Vec::new();
@@ -22,7 +22,7 @@ async fn nobody_acts_for_somebody_else() {
             }
         }
         check_all(&mut s, rows).await;
-        let next = s.choose(&hand).expect("an act");
+        let next = s.choose_action(&hand).expect("an act");
         hand = s.act(next).await;
     }
     s.stop().await;
@@ -30,8 +30,8 @@ async fn nobody_acts_for_somebody_else() {
 
 /// The second click of a double click reaches the dealer when the same player must act again, and calling costs more.
 #[tokio::test]
-async fn a_late_click_pays_nothing() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
+async fn stale_action_is_rejected_and_costs_no_chips() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let dealt = s.deal().await;
     let first = dealt.turn.as_ref().expect("a turn").seat;
     let after_bring_in = s.act(act(&dealt, first, Action::BringIn)).await;
@@ -43,11 +43,11 @@ async fn a_late_click_pays_nothing() {
     let turn = hand.turn.as_ref().expect("a turn");
     let price = turn.legal_actions.iter().find(|legal| legal.action() == pb::ActionType::Call).expect("a call");
     assert_eq!((turn.seat, price.chips), (second, 8), "the button said 2");
-    let late = pb::ActRequest { request_id: fresh(), ..click.clone() };
+    let late = pb::ActRequest { request_id: fresh_id(), ..click.clone() };
     let changed = refusal!("HAND_CHANGED" { "seq": hand.seq }, format!("expected_seq is {}", after_bring_in.seq));
     check_all(&mut s, vec![(change!(dealer.act(late)), changed)]).await;
     // With the original request ID, the click is a retry and returns the current state.
     assert_eq!(s.act(click).await, hand);
-    assert_eq!(seat(&s.latest().await, second).stack, 200 - 1 - 2);
+    assert_eq!(seat(&s.latest_hand().await, second).stack, 200 - 1 - 2);
     s.stop().await;
 }

@@ -5,54 +5,54 @@ use razz_dealer::engine::Action;
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
 use support::requests::{TABLE, act, get_table, leave_seat, player, take_seat};
-use support::scene::{Scene, down_cards, seat};
+use support::test_server::{TestServer, down_cards, seat};
 
 /// The public, the three players, and a player who is not in the hand.
 const VIEWERS: [Option<i32>; 5] = [None, Some(1), Some(2), Some(3), Some(4)];
 
-fn as_player(who: Option<i32>) -> String {
-    who.map(player).unwrap_or_default()
+fn as_player(viewer: Option<i32>) -> String {
+    viewer.map(player).unwrap_or_default()
 }
 
 /// A viewer, and the hand as it was shown to that viewer.
-type Answer = (Option<i32>, pb::Hand);
+type ViewerResponse = (Option<i32>, pb::Hand);
 
 /// Plays the next hand, and returns every view of it that the server sent.
-async fn play(s: &mut Scene) -> Vec<Answer> {
+async fn play_and_collect_views(s: &mut TestServer) -> Vec<ViewerResponse> {
     let mut hand = s.deal().await;
-    let mut answers = vec![(None, hand.clone())];
+    let mut responses = vec![(None, hand.clone())];
     let mut turn = 0;
     loop {
-        for who in VIEWERS {
-            answers.push((who, s.hand(&hand.hand_id, &as_player(who)).await));
-            let get = pb::GetTableRequest { as_player: as_player(who), ..get_table(TABLE) };
+        for viewer in VIEWERS {
+            responses.push((viewer, s.hand(&hand.hand_id, &as_player(viewer)).await));
+            let get = pb::GetTableRequest { as_player: as_player(viewer), ..get_table(TABLE) };
             let table = s.client.tables.get_table(get).await.expect("a table").into_inner().table.expect("a table");
-            answers.push((who, table.hand.expect("a hand")));
+            responses.push((viewer, table.hand.expect("a hand")));
         }
         // The player to act chooses an action from their own view.
         let Some(to_act) = hand.turn.as_ref() else { break };
         let own = s.hand(&hand.hand_id, &to_act.player_id).await;
-        let act = s.choose(&own).expect("an act");
+        let act = s.choose_action(&own).expect("an act");
         turn += 1;
-        let who = VIEWERS[turn % VIEWERS.len()];
-        hand = s.act(pb::ActRequest { as_player: as_player(who), ..act }).await;
-        answers.push((who, hand.clone()));
+        let viewer = VIEWERS[turn % VIEWERS.len()];
+        hand = s.act(pb::ActRequest { as_player: as_player(viewer), ..act }).await;
+        responses.push((viewer, hand.clone()));
     }
-    answers.push((None, s.settle(&hand.hand_id).await));
-    for who in VIEWERS {
-        answers.push((who, s.hand(&hand.hand_id, &as_player(who)).await));
+    responses.push((None, s.settle(&hand.hand_id).await));
+    for viewer in VIEWERS {
+        responses.push((viewer, s.hand(&hand.hand_id, &as_player(viewer)).await));
     }
-    answers
+    responses
 }
 
-fn owned(answers: &[Answer], number: i32) -> Vec<String> {
-    let own = answers.iter().rfind(|(who, _)| *who == Some(number)).expect("the owner looked");
+fn own_down_cards(responses: &[ViewerResponse], number: i32) -> Vec<String> {
+    let own = responses.iter().rfind(|(viewer, _)| *viewer == Some(number)).expect("the owner looked");
     down_cards(seat(&own.1, number))
 }
 
 /// Counts how often each case was checked, so that the test can fail if a case never occurred.
 #[derive(Default)]
-struct Seen {
+struct CaseCounts {
     folded: u32,
     shown: u32,
     mucked: u32,
@@ -60,69 +60,70 @@ struct Seen {
 
 /// Checks that no response shows a card too early. `mucked_are_seen` says whether the house rules let the players of
 /// the hand see mucked hands (R32).
-fn judge(answers: &[Answer], mucked_are_seen: bool, seen: &mut Seen) {
-    let number = u64::try_from(answers[0].1.hand_number).expect("positive");
+fn assert_no_early_cards(responses: &[ViewerResponse], mucked_are_seen: bool, counts: &mut CaseCounts) {
+    let number = u64::try_from(responses[0].1.hand_number).expect("positive");
     for owner in 1..=3 {
-        let cards = owned(answers, owner);
-        let place = u8::try_from(owner).expect("a seat");
-        let dealt = [place - 1, place + 2].map(|place| deck(11, number).card(place).expect("a card").to_string());
+        let cards = own_down_cards(responses, owner);
+        let position = u8::try_from(owner).expect("a seat");
+        let dealt =
+            [position - 1, position + 2].map(|position| deck(11, number).card(position).expect("a card").to_string());
         assert_eq!(cards[..2], dealt, "R9: the owner sees the cards that were dealt to the seat");
-        for (who, hand) in answers {
+        for (viewer, hand) in responses {
             let player = seat(hand, owner);
-            let over = hand.status() != pb::HandStatus::Playing;
-            let in_hand = matches!(who, Some(1..=3));
+            let is_finished = hand.status() != pb::HandStatus::Playing;
+            let in_hand = matches!(viewer, Some(1..=3));
             let shown = player.status() == pb::HandPlayerStatus::Shown;
-            let mucked = player.status() == pb::HandPlayerStatus::Mucked && over && in_hand && mucked_are_seen;
+            let mucked = player.status() == pb::HandPlayerStatus::Mucked && is_finished && in_hand && mucked_are_seen;
             let down = down_cards(player);
-            if *who == Some(owner) || shown || mucked {
-                assert_eq!(down, cards[..down.len()], "{who:?} at seat {owner}");
-                assert!(shown || hand.confidential, "{who:?} at seat {owner}");
-                seen.shown += u32::from(shown);
-                seen.mucked += u32::from(mucked);
+            if *viewer == Some(owner) || shown || mucked {
+                assert_eq!(down, cards[..down.len()], "{viewer:?} at seat {owner}");
+                assert!(shown || hand.confidential, "{viewer:?} at seat {owner}");
+                counts.shown += u32::from(shown);
+                counts.mucked += u32::from(mucked);
                 continue;
             }
-            seen.folded += u32::from(over && player.status() == pb::HandPlayerStatus::Folded);
-            assert!(down.iter().all(|card| card == "??"), "{who:?} sees {player:?}");
+            counts.folded += u32::from(is_finished && player.status() == pb::HandPlayerStatus::Folded);
+            assert!(down.iter().all(|card| card == "??"), "{viewer:?} sees {player:?}");
             // At most four up cards are visible, which is too few for a best hand.
-            assert!(player.best_hand.is_empty(), "{who:?} sees {player:?}");
-            assert!(who.is_some() || !hand.confidential, "everybody may see what everybody sees");
+            assert!(player.best_hand.is_empty(), "{viewer:?} sees {player:?}");
+            assert!(viewer.is_some() || !hand.confidential, "everybody may see what everybody sees");
             let text = format!("{hand:?}");
             for card in &cards {
-                assert!(!text.contains(&format!("\"{card}\"")), "{who:?} sees {card} of seat {owner}: {text}");
+                assert!(!text.contains(&format!("\"{card}\"")), "{viewer:?} sees {card} of seat {owner}: {text}");
             }
         }
     }
 }
 
 #[tokio::test]
-async fn no_answer_holds_a_card_too_early() {
-    let houses = [
+async fn no_response_reveals_card_too_early() {
+    let presets = [
         (pb::RulesPreset::Pokerstars, true),
         (pb::RulesPreset::FullTilt, true),
         (pb::RulesPreset::Club, false),
         (pb::RulesPreset::Wsop, false),
         (pb::RulesPreset::Romanian, false),
     ];
-    let sample = support::sample::size("RAZZ_VIEW_PRESETS", 1, houses.len());
-    for (rules, mucked_are_seen) in houses.into_iter().take(sample) {
-        let mut s = Scene::seated(rules, false).await;
-        let mut seen = Seen::default();
+    let sample = support::sample::size("RAZZ_VIEW_PRESETS", 1, presets.len());
+    for (rules, mucked_are_seen) in presets.into_iter().take(sample) {
+        let mut s = TestServer::with_table(rules, false).await;
+        let mut counts = CaseCounts::default();
         let mut hands = 0;
         while hands < 12 && s.table().await.players.iter().all(|seated| seated.chips > 0) {
             hands += 1;
-            judge(&play(&mut s).await, mucked_are_seen, &mut seen);
+            assert_no_early_cards(&play_and_collect_views(&mut s).await, mucked_are_seen, &mut counts);
         }
         assert!(hands >= 4, "{rules:?}: {hands} hands");
-        assert!(seen.folded > 0 && seen.shown > 0, "{rules:?}: nobody folded or showed");
-        assert_eq!(seen.mucked > 0, mucked_are_seen, "{rules:?}: {} mucked hands seen", seen.mucked);
+        assert!(counts.folded > 0 && counts.shown > 0, "{rules:?}: nobody folded or showed");
+        assert_eq!(counts.mucked > 0, mucked_are_seen, "{rules:?}: {} mucked hands seen", counts.mucked);
         s.stop().await;
     }
 }
 
 /// Only the player who was dealt the cards may see them, not a later occupant of the seat.
 #[tokio::test]
-async fn a_seat_of_another_day_sees_nothing() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+async fn new_occupant_of_seat_cannot_see_earlier_cards() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     // The opener posts the bring-in and the others fold, so no hand is shown.
     let mut hand = s.deal().await;
     let mut action = Action::BringIn;

@@ -3,17 +3,17 @@
 use razz_dealer::audit::reconcile;
 use razz_dealer::pb;
 use support::database::run;
-use support::house::Ground;
 use support::requests::{
-    OTHER, TABLE, add_chips, close_table, collect_rake, create, deposit, leave_seat, player, settings, take_seat,
+    TABLE, UNKNOWN_ID, add_chips, close_table, collect_rake, create, deposit, leave_seat, player, settings, take_seat,
     update, withdraw,
 };
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::calls::{change, check_all, read, refusal, wrong};
-use super::money::raked;
+use super::calls::{change, check_all, invalid_field, read, refusal};
+use super::money::enable_rake;
 
-support::on_both!(each_call_uses_the_wallet_of_its_currency, lists_cover_one_currency_unless_asked_for_all);
+support::on_both_stores!(each_call_uses_the_wallet_of_its_currency, lists_cover_one_currency_unless_all_are_requested);
 
 fn settings_in(currency: &str) -> pb::TableSettings {
     pb::TableSettings { currency: currency.to_owned(), ..settings(pb::RulesPreset::Pokerstars) }
@@ -23,65 +23,65 @@ fn deposit_in(currency: &str, number: i32, amount: i64) -> pb::DepositRequest {
     pb::DepositRequest { currency: currency.to_owned(), ..deposit(number, amount) }
 }
 
-fn with_reference(reference: &str) -> pb::DepositRequest {
+fn deposit_with_reference(reference: &str) -> pb::DepositRequest {
     pb::DepositRequest { reference: reference.to_owned(), ..deposit(1, 5) }
 }
 
-fn outline(wallet: Option<pb::Wallet>) -> String {
+fn describe_wallet(wallet: Option<pb::Wallet>) -> String {
     let pb::Wallet { player_id, currency, balance, .. } = wallet.expect("a wallet");
     format!("{player_id}/{currency}/{balance}")
 }
 
 /// Starts a test server with two seated players. Each has 70 chips in the default currency, and in the currency "cup"
 /// 200 at the table and 300 in their wallet.
-async fn seated(ground: &Ground) -> Scene {
-    let mut s = Scene::over(ground.store().await).await;
-    s.create(settings_in("cup")).await;
+async fn start_with_two_currencies(db: &TestDb) -> TestServer {
+    let mut s = TestServer::with_store(db.store().await).await;
+    s.create_table(settings_in("cup")).await;
     for number in 1..=2 {
         s.deposit(number, 70).await;
         s.client.wallets.deposit(deposit_in("cup", number, 500)).await.expect("a deposit");
         let taken = s.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat").into_inner();
-        assert_eq!(outline(taken.wallet), format!("player-{number}/cup/300"));
+        assert_eq!(describe_wallet(taken.wallet), format!("player-{number}/cup/300"));
     }
     s
 }
 
-async fn each_call_uses_the_wallet_of_its_currency(ground: &Ground) {
-    let mut s = seated(ground).await;
+async fn each_call_uses_the_wallet_of_its_currency(db: &TestDb) {
+    let mut s = start_with_two_currencies(db).await;
     let added = s.client.tables.add_chips(add_chips(1, 50)).await.expect("added").into_inner();
-    assert_eq!(outline(added.wallet), "player-1/cup/250");
+    assert_eq!(describe_wallet(added.wallet), "player-1/cup/250");
     let out = pb::WithdrawRequest { currency: "cup".to_owned(), reference: "prize".to_owned(), ..withdraw(1, 250) };
     let emptied = s.client.wallets.withdraw(out).await.expect("withdrawn").into_inner();
-    assert_eq!(outline(emptied.wallet), "player-1/cup/0");
-    let poor = refusal!("BALANCE_TOO_LOW" { "balance": 0 }, "player-1 has 0 chips", "currency cup");
-    check_all(&mut s, vec![(change!(tables.add_chips(add_chips(1, 1))), poor)]).await;
+    assert_eq!(describe_wallet(emptied.wallet), "player-1/cup/0");
+    let too_low = refusal!("BALANCE_TOO_LOW" { "balance": 0 }, "player-1 has 0 chips", "currency cup");
+    check_all(&mut s, vec![(change!(tables.add_chips(add_chips(1, 1))), too_low)]).await;
 
-    raked(&mut s).await;
+    enable_rake(&mut s).await;
     let mut rake = 0;
     while rake == 0 {
         let hand = s.deal().await;
         rake = s.play_out(hand).await.rake;
     }
     let collected = s.client.wallets.collect_rake(collect_rake()).await.expect("collected").into_inner();
-    assert_eq!(outline(collected.wallet), format!("house/cup/{rake}"));
+    assert_eq!(describe_wallet(collected.wallet), format!("house/cup/{rake}"));
     let left = s.client.tables.leave_seat(leave_seat(2)).await.expect("left").into_inner();
-    assert_eq!(outline(left.wallet), format!("player-2/cup/{}", 300 + left.amount));
+    assert_eq!(describe_wallet(left.wallet), format!("player-2/cup/{}", 300 + left.amount));
     for (player_id, currency, balance) in [("player-1", "", 70), ("player-2", "", 70), ("house", "", 0), ("x", "y", 0)]
     {
         let get = pb::GetWalletRequest { player_id: player_id.to_owned(), currency: currency.to_owned() };
         let wallet = s.client.wallets.get_wallet(get).await.expect("a wallet").into_inner().wallet;
-        assert_eq!(outline(wallet), format!("{player_id}/{currency}/{balance}"));
+        assert_eq!(describe_wallet(wallet), format!("{player_id}/{currency}/{balance}"));
     }
     stop_and_reconcile(s).await;
 }
 
 /// Converts `currency` to the request fields `currency` and `all_currencies`. `*` means all currencies.
-fn scope(currency: &str) -> (String, bool) {
+fn currency_filter(currency: &str) -> (String, bool) {
     (currency.replace('*', ""), currency == "*")
 }
 
-async fn lists_cover_one_currency_unless_asked_for_all(ground: &Ground) {
-    let mut s = seated(ground).await;
+async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
+    let mut s = start_with_two_currencies(db).await;
     let wallets: [(&str, &str, &[&str]); 6] = [
         ("", "", &["player-1//70", "player-2//70"]),
         ("", "cup", &["player-1/cup/300", "player-2/cup/300"]),
@@ -91,7 +91,8 @@ async fn lists_cover_one_currency_unless_asked_for_all(ground: &Ground) {
         ("player-1", "*", &["player-1//70", "player-1/cup/300"]),
     ];
     for (player_id, name, expected) in wallets {
-        let ((currency, all_currencies), player_id, mut found) = (scope(name), player_id.to_owned(), Vec::new());
+        let ((currency, all_currencies), player_id, mut found) =
+            (currency_filter(name), player_id.to_owned(), Vec::new());
         let mut list =
             pb::ListWalletsRequest { player_id, currency, all_currencies, page_size: 1, ..Default::default() };
         while found.is_empty() || !list.page_token.is_empty() {
@@ -99,7 +100,7 @@ async fn lists_cover_one_currency_unless_asked_for_all(ground: &Ground) {
             found.push(page.wallets);
             list.page_token = page.next_page_token;
         }
-        assert_eq!(found.concat().into_iter().map(Some).map(outline).collect::<Vec<_>>(), expected, "{list:?}");
+        assert_eq!(found.concat().into_iter().map(Some).map(describe_wallet).collect::<Vec<_>>(), expected, "{list:?}");
     }
     let (cash, cup, seat) = ("player-1//70", "player-1/cup/500", "player-1/cup/-200");
     let transfers: [(&str, &str, &str, &[&str]); 9] = [
@@ -109,12 +110,12 @@ async fn lists_cover_one_currency_unless_asked_for_all(ground: &Ground) {
         ("player-1", TABLE, "", &[seat]),
         ("player-1", TABLE, "cup", &[seat]),
         ("player-1", TABLE, "*", &[seat]),
-        ("player-1", OTHER, "", &[]),
+        ("player-1", UNKNOWN_ID, "", &[]),
         ("", TABLE, "", &[seat, "player-2/cup/-200"]),
         ("", TABLE, "play", &[]),
     ];
     for (player_id, table_id, name, expected) in transfers {
-        let ((currency, all_currencies), mut found) = (scope(name), Vec::new());
+        let ((currency, all_currencies), mut found) = (currency_filter(name), Vec::new());
         let (player_id, table_id) = (player_id.to_owned(), table_id.to_owned());
         let first = pb::ListTransfersRequest { oldest_first: true, page_size: 1, ..Default::default() };
         let mut list = pb::ListTransfersRequest { player_id, table_id, currency, all_currencies, ..first };
@@ -123,36 +124,37 @@ async fn lists_cover_one_currency_unless_asked_for_all(ground: &Ground) {
             found.push(page.transfers);
             list.page_token = page.next_page_token;
         }
-        let outline = |one: &pb::Transfer| format!("{}/{}/{}", one.player_id, one.currency, one.amount);
-        assert_eq!(found.iter().flatten().map(outline).collect::<Vec<_>>(), expected, "{list:?}");
+        let describe =
+            |transfer: &pb::Transfer| format!("{}/{}/{}", transfer.player_id, transfer.currency, transfer.amount);
+        assert_eq!(found.iter().flatten().map(describe).collect::<Vec<_>>(), expected, "{list:?}");
     }
     s.stop().await;
 }
 
 #[tokio::test]
-async fn a_request_id_counts_for_one_wallet_and_covers_the_reference() {
-    let mut s = Scene::start().await;
+async fn request_id_is_per_wallet_and_retry_must_match_reference() {
+    let mut s = TestServer::start().await;
     let (request_id, reference) = ("payment-1".to_owned(), "Rückzahlung für Hand 7");
-    let refund = pb::DepositRequest { request_id, ..with_reference(reference) };
+    let refund = pb::DepositRequest { request_id, ..deposit_with_reference(reference) };
     for currency in ["", "", "cup", "cup"] {
         let again = pb::DepositRequest { currency: currency.to_owned(), ..refund.clone() };
         let wallet = s.client.wallets.deposit(again).await.expect("a deposit").into_inner().wallet;
-        assert_eq!(outline(wallet), format!("player-1/{currency}/5"));
+        assert_eq!(describe_wallet(wallet), format!("player-1/{currency}/5"));
     }
     for other in ["", "hand 8"] {
-        let call = change!(wallets.deposit(with_reference(other)));
+        let call = change!(wallets.deposit(deposit_with_reference(other)));
         refusal!("REQUEST_ID_REUSED").check(call.name, call.send(&s, &refund.request_id).await);
     }
     let list = pb::ListTransfersRequest { player_id: player(1), ..Default::default() };
     let transfers = s.client.wallets.list_transfers(list).await.expect("a page").into_inner().transfers;
-    assert_eq!(transfers.iter().map(|one| &one.reference).collect::<Vec<_>>(), [reference]);
-    s.client.wallets.deposit(with_reference(&"語".repeat(200))).await.expect("the longest reference");
+    assert_eq!(transfers.iter().map(|transfer| &transfer.reference).collect::<Vec<_>>(), [reference]);
+    s.client.wallets.deposit(deposit_with_reference(&"語".repeat(200))).await.expect("the longest reference");
     s.stop().await;
 }
 
 #[tokio::test]
-async fn wrong_fields_are_refused() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+async fn wallet_calls_reject_invalid_fields() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let transfers = || pb::ListTransfersRequest { player_id: player(1), ..Default::default() };
     let (wallets, mut rows) = (pb::ListWalletsRequest::default, Vec::new());
     for name in ["USD", "a cup", " ", "é", &"z".repeat(41)] {
@@ -164,23 +166,26 @@ async fn wrong_fields_are_refused() {
             read!(wallets.list_wallets(pb::ListWalletsRequest { currency: currency(), ..wallets() })),
             read!(wallets.list_transfers(pb::ListTransfersRequest { currency: currency(), ..transfers() })),
         ];
-        rows.extend(calls.map(|call| (call, wrong("currency", "40"))));
+        rows.extend(calls.map(|call| (call, invalid_field("currency", "40"))));
     }
     for reference in ["two\nlines", "\0", &"x".repeat(201)] {
-        rows.push((change!(wallets.deposit(with_reference(reference))), wrong("reference", "200 characters")));
+        rows.push((
+            change!(wallets.deposit(deposit_with_reference(reference))),
+            invalid_field("reference", "200 characters"),
+        ));
     }
     for token in ["w", "w20", "wzz", "y00", "x0000000000000001"] {
-        let (page_token, expected) = (token.to_owned(), || wrong("page_token", "next_page_token"));
+        let (page_token, expected) = (token.to_owned(), || invalid_field("page_token", "next_page_token"));
         let list = pb::ListWalletsRequest { page_token: page_token.clone(), ..wallets() };
         rows.push((read!(wallets.list_wallets(list)), expected()));
         let list = pb::ListTransfersRequest { page_token, all_currencies: true, ..transfers() };
         rows.push((read!(wallets.list_transfers(list)), expected()));
     }
     let both = pb::ListWalletsRequest { currency: "cup".to_owned(), all_currencies: true, ..wallets() };
-    rows.push((read!(wallets.list_wallets(both)), wrong("currency", "all_currencies")));
+    rows.push((read!(wallets.list_wallets(both)), invalid_field("currency", "all_currencies")));
     // A wallet's key (player ID, space, currency) must not be accepted as a player ID.
     let key = pb::DepositRequest { player_id: "ann cup".to_owned(), ..deposit(1, 5) };
-    rows.push((change!(wallets.deposit(key)), wrong("player_id", "without spaces")));
+    rows.push((change!(wallets.deposit(key)), invalid_field("player_id", "without spaces")));
     check_all(&mut s, rows).await;
     s.stop().await;
 }
@@ -188,10 +193,10 @@ async fn wrong_fields_are_refused() {
 /// An older dealer ignores these fields, so it would book play money as cash, for example.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
-    let ground = Ground::server().await;
-    run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 6").await;
-    let mut s = Scene::over(ground.store().await).await;
+async fn new_features_are_rejected_until_upgrade_finishes() {
+    let db = TestDb::postgres().await;
+    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 6").await;
+    let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Pokerstars, true).await;
     s.deposit(4, 500).await;
     s.deal().await;
@@ -208,12 +213,12 @@ async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
     let calls = || {
         vec![
             change!(wallets.deposit(deposit_in("cup", 1, 5))),
-            change!(wallets.deposit(with_reference("hand 7"))),
+            change!(wallets.deposit(deposit_with_reference("hand 7"))),
             change!(wallets.withdraw(pb::WithdrawRequest { currency: "cup".to_owned(), ..withdraw(1, 5) })),
             change!(wallets.withdraw(pb::WithdrawRequest { reference: "fee".to_owned(), ..withdraw(1, 5) })),
-            change!(tables.create_table(create(OTHER, settings_in("cup")))),
-            change!(tables.create_table(create(&OTHER.replace("bb", "b1"), tournament.clone()))),
-            change!(tables.create_table(create(&OTHER.replace("bb", "b2"), limited.clone()))),
+            change!(tables.create_table(create(UNKNOWN_ID, settings_in("cup")))),
+            change!(tables.create_table(create(&UNKNOWN_ID.replace("bb", "b1"), tournament.clone()))),
+            change!(tables.create_table(create(&UNKNOWN_ID.replace("bb", "b2"), limited.clone()))),
             change!(tables.update_table(update(limited.clone(), &["sit_out_limit"]))),
             change!(tables.take_seat(pb::TakeSeatRequest { display_name: "Jürgen".to_owned(), ..take_seat(4, 200) })),
             change!(tables.leave_seat(pb::LeaveSeatRequest { play_on: true, ..leave_seat(1) })),
@@ -226,7 +231,7 @@ async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
     let too_early =
         |(call, feature)| (call, refusal!("UPGRADE_NOT_FINISHED", format!("{feature} needs"), "migrate --finish"));
     check_all(&mut s, calls().into_iter().zip(features.split(", ")).map(too_early).collect()).await;
-    let finish = ["migrate", "--finish", "--database", &ground.url()].map(str::to_owned);
+    let finish = ["migrate", "--finish", "--database", &db.url()].map(str::to_owned);
     let finished = tokio::task::block_in_place(|| support::command::run(&finish.each_ref().map(String::as_str)));
     assert_eq!(finished.code, Some(0), "{}", finished.err);
     for (number, call) in calls().into_iter().enumerate() {
@@ -235,7 +240,7 @@ async fn what_older_dealers_do_not_know_waits_for_the_end_of_the_upgrade() {
     stop_and_reconcile(s).await;
 }
 
-async fn stop_and_reconcile(s: Scene) {
+async fn stop_and_reconcile(s: TestServer) {
     let store = s.stop_server().await;
     let findings = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings;
     assert_eq!(findings, []);

@@ -8,44 +8,44 @@ use std::sync::Arc;
 use razz_dealer::engine::{Command, Cut, DealtIn, Event, Hand, Opening, Pledge, Positions, Seat, Viewer, decide};
 use razz_dealer::fairness::{DeckSecret, Seed, positions_of};
 use serde_json::{Value, json};
-use support::command::{Ended, Running, command_of, program};
-use support::forger::{self, Forged, HAND};
-use support::house::{chips, settings};
-use support::wait::PATIENCE;
-use support::world::player;
+use support::command::{Process, RunOutput, command_for, program};
+use support::forger::{self, ForgedHand, HAND};
+use support::random_tables::player;
+use support::test_dealer::{chips, settings};
+use support::wait::TIMEOUT;
 
-fn bytes(hex: &Value) -> Option<[u8; 32]> {
+fn parse_hash(hex: &Value) -> Option<[u8; 32]> {
     let hex = hex.as_str().filter(|hex| !hex.is_empty())?;
     Some(std::array::from_fn(|at| u8::from_str_radix(&hex[2 * at..][..2], 16).expect("hex")))
 }
 
-fn byte(number: &Value) -> u8 {
+fn parse_byte(number: &Value) -> u8 {
     number.as_u64().and_then(|number| number.try_into().ok()).expect("a byte")
 }
 
-fn seat(number: &Value) -> Seat {
-    Seat::new(byte(number)).expect("a seat")
+fn parse_seat(number: &Value) -> Seat {
+    Seat::new(parse_byte(number)).expect("a seat")
 }
 
-fn list(list: &Value) -> impl Iterator<Item = &Value> {
+fn array_items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().expect("a list").iter()
 }
 
-fn cuts(case: &Value) -> impl Iterator<Item = (Seat, Cut)> {
-    list(&case["cuts"]).map(|made| (seat(&made["seat"]), Cut(bytes(&made["cut"]).expect("a cut"))))
+fn parse_cuts(case: &Value) -> impl Iterator<Item = (Seat, Cut)> {
+    array_items(&case["cuts"]).map(|entry| (parse_seat(&entry["seat"]), Cut(parse_hash(&entry["cut"]).expect("a cut"))))
 }
 
-fn claimed(case: &Value) -> Positions {
-    Positions::new(std::array::from_fn(|at| byte(&case["positions"][at])))
+fn claimed_positions(case: &Value) -> Positions {
+    Positions::new(std::array::from_fn(|at| parse_byte(&case["positions"][at])))
 }
 
 /// Builds the first record of a case's hand. The ante takes each player's last chip, so all cards are dealt at once.
-fn opened(case: &Value) -> Forged {
-    let mut forged = Forged::randoms().next().expect("a hand");
+fn forge_first_record(case: &Value) -> ForgedHand {
+    let mut forged = ForgedHand::random_hands().next().expect("a hand");
     let mut settings = settings();
     (settings.clock.time_to_act_ms, settings.settle_after_ms, settings.rules.open_all_in_hands) = (1000, 0, true);
-    let dealt_in = list(&case["dealt_in"]).map(|dealt| {
-        let (seat, cut_pledge) = (seat(&dealt["seat"]), bytes(&dealt["pledge"]).map(Pledge::new));
+    let dealt_in = array_items(&case["dealt_in"]).map(|dealt| {
+        let (seat, cut_pledge) = (parse_seat(&dealt["seat"]), parse_hash(&dealt["pledge"]).map(Pledge::new));
         DealtIn { seat, player: player(seat), stack: chips(1), card_key: None, name: None, cut_pledge }
     });
     let opening = Opening {
@@ -55,24 +55,24 @@ fn opened(case: &Value) -> Forged {
         cut_time_ms: 100,
         ..Hand::default().opening().clone()
     };
-    forged.secret = DeckSecret::Seed(Seed::new(bytes(&case["deck_seed"]).unwrap_or_default()));
+    forged.secret = DeckSecret::Seed(Seed::new(parse_hash(&case["deck_seed"]).unwrap_or_default()));
     forged.records.truncate(1);
     forged.records[0].events = vec![Event::HandOpened(Arc::new(opening))];
-    forged.prove();
+    forged.write_proofs();
     forged
 }
 
 /// Builds the whole hand for a case. If the engine rejects the cuts, they are recorded anyway and the hand is voided.
-fn played(case: &Value, positions: Positions) -> Forged {
-    let mut forged = opened(case);
+fn forge_hand(case: &Value, positions: Positions) -> ForgedHand {
+    let mut forged = forge_first_record(case);
     let deck = forged.secret.dealt().deck;
-    let events = |forged: &Forged, command| decide(&forged.replayed()?, &deck, &command).ok();
-    for (seat, cut) in cuts(case) {
+    let events = |forged: &ForgedHand, command| decide(&forged.replay()?, &deck, &command).ok();
+    for (seat, cut) in parse_cuts(case) {
         let command = Command::Cut { seat, cut, next_pledge: None, positions: positions.clone() };
         let Some(events) = events(&forged, command) else {
             forged.records.truncate(1);
-            let made = cuts(case).map(|(seat, cut)| Event::CutMade { seat, cut, next_pledge: None });
-            let all = made.chain([Event::DeckCut { positions }, Event::HandVoided { reason: "false".into() }]);
+            let cut_events = parse_cuts(case).map(|(seat, cut)| Event::CutMade { seat, cut, next_pledge: None });
+            let all = cut_events.chain([Event::DeckCut { positions }, Event::HandVoided { reason: "false".into() }]);
             forged.records.extend(all.map(|event| forger::record(vec![event])));
             return forged;
         };
@@ -82,16 +82,20 @@ fn played(case: &Value, positions: Positions) -> Forged {
         (record.origin.actor, record.origin.at.0) = ("dealer".to_owned(), record.origin.at.0 + 100_000);
         forged.records.push(record);
     }
-    forged.prove();
+    forged.write_proofs();
     forged
 }
 
 /// Runs `program verify` on the case, after replacing its opening with the hash of a real first record.
-fn verify(program: &str, case: &Value, has_receipt: bool) -> Ended {
-    let first = opened(case).records.remove(0);
-    let real = forger::chained(HAND, &[first.encode()])[0].hash;
-    let follows = positions_of(&bytes(&case["opening"]).expect("an opening"), cuts(case)) == claimed(case);
-    let forged = played(case, if follows { positions_of(&real.0, cuts(case)) } else { claimed(case) });
+fn run_verify(program: &str, case: &Value, has_receipt: bool) -> RunOutput {
+    let first = forge_first_record(case).records.remove(0);
+    let real = forger::chain_records(HAND, &[first.encode()])[0].hash;
+    let matches_formula =
+        positions_of(&parse_hash(&case["opening"]).expect("an opening"), parse_cuts(case)) == claimed_positions(case);
+    let forged = forge_hand(
+        case,
+        if matches_formula { positions_of(&real.0, parse_cuts(case)) } else { claimed_positions(case) },
+    );
     let mut receipt = case["receipt"].clone();
     if receipt["opening"] == case["opening"] {
         receipt["opening"] = json!(real.to_string());
@@ -99,30 +103,31 @@ fn verify(program: &str, case: &Value, has_receipt: bool) -> Ended {
     receipt["table_id"] = json!(first.start.expect("a start").table.to_string());
     receipt["hand_number"] = json!(1);
     receipt["hand_id"] = json!(HAND.to_string());
-    receipt["player_id"] = json!(player(seat(&case["player_seat"])).as_str());
+    receipt["player_id"] = json!(player(parse_seat(&case["player_seat"])).as_str());
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::create_dir(folder.path().join("hands")).expect("a folder");
     std::fs::write(folder.path().join("hands/1.json"), forged.json(&Viewer::Public)).expect("written");
     std::fs::write(folder.path().join("receipts"), receipt.to_string()).expect("written");
     let key = forger::signer().verifier().to_string();
-    let mut command = command_of(program, &["verify", "hands", "--verifier-key", &key]);
+    let mut command = command_for(program, &["verify", "hands", "--verifier-key", &key]);
     command.args(has_receipt.then_some("--receipts=receipts")).current_dir(folder.path());
-    Running::spawn(command).ended(PATIENCE)
+    Process::spawn(command).finish(TIMEOUT)
 }
 
-fn cases() -> Vec<Value> {
+fn load_cases() -> Vec<Value> {
     let text = std::fs::read(support::root().join("../shared/cut/vectors.json")).expect("the vectors of the cut");
-    let cases: Vec<Value> = list(&serde_json::from_slice::<Value>(&text).expect("JSON")["cases"]).cloned().collect();
+    let cases: Vec<Value> =
+        array_items(&serde_json::from_slice::<Value>(&text).expect("JSON")["cases"]).cloned().collect();
     assert_eq!(cases.len(), 16);
     cases
 }
 
 #[test]
 #[ignore = "needs ../shared: tests/run"]
-fn each_vector_gets_its_positions_its_cards_and_its_verdict() {
-    for case in cases() {
+fn cut_vectors_give_expected_positions_cards_and_verdict() {
+    for case in load_cases() {
         let (name, expected) = (&case["name"], case["expected"].as_str().expect("a word"));
-        let ended = verify(&program(), &case, true);
+        let ended = run_verify(&program(), &case, true);
         let Some(cards) = case["cards"].as_object() else {
             assert!(ended.code == Some(1) && ended.out.starts_with(expected), "{name}: {}{}", ended.out, ended.err);
             assert!(ended.out.contains("Cuts: 0 of 1 hands count as full.\n  1 false"), "{name}: {}", ended.out);
@@ -131,28 +136,32 @@ fn each_vector_gets_its_positions_its_cards_and_its_verdict() {
         let start = format!("PROVED: hands/1.json\nCut: {expected}.");
         assert!(ended.code == Some(0) && ended.out.starts_with(&start), "{name}: {}{}", ended.out, ended.err);
         assert_eq!(ended.out.contains("Cuts: 1 of 1 hands"), expected == "full", "{name}");
-        assert_eq!(positions_of(&bytes(&case["opening"]).expect("an opening"), cuts(&case)), claimed(&case), "{name}");
-        let mut forged = played(&case, claimed(&case));
+        assert_eq!(
+            positions_of(&parse_hash(&case["opening"]).expect("an opening"), parse_cuts(&case)),
+            claimed_positions(&case),
+            "{name}"
+        );
+        let mut forged = forge_hand(&case, claimed_positions(&case));
         let deck = forged.secret.dealt().deck;
-        for (owner, due) in cards {
+        for (owner, expected_cards) in cards {
             let dealt = forged.events().filter_map(|event| match event {
                 Event::CardDealt { seat, position, .. } if seat.to_string() == *owner => deck.card(*position),
                 _ => None,
             });
-            assert_eq!(*due, dealt.map(|card| card.to_string()).collect::<Vec<_>>().join(" "), "{name}");
+            assert_eq!(*expected_cards, dealt.map(|card| card.to_string()).collect::<Vec<_>>().join(" "), "{name}");
         }
     }
 }
 
 #[test]
 #[ignore = "needs ../shared and a build of a release: tests/upgrade/release"]
-fn a_released_verifier_agrees_or_cannot_read_a_cut_hand() {
+fn released_verifier_matches_cut_vectors_or_reports_unsupported() {
     let release = std::env::var("RAZZ_RELEASED_DEALER").expect("the release");
-    let knows_cuts =
-        Running::spawn(command_of(&release, &["verify", "--help"])).ended(PATIENCE).out.contains("--receipts");
-    for case in cases() {
-        let ended = verify(&release, &case, knows_cuts);
-        if knows_cuts {
+    let supports_cuts =
+        Process::spawn(command_for(&release, &["verify", "--help"])).finish(TIMEOUT).out.contains("--receipts");
+    for case in load_cases() {
+        let ended = run_verify(&release, &case, supports_cuts);
+        if supports_cuts {
             let code = i32::from(!case["cards"].is_object());
             let word = case["expected"].as_str().expect("a word");
             let start = if code == 0 { format!("PROVED: hands/1.json\nCut: {word}.") } else { word.to_owned() };

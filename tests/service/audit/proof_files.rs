@@ -4,33 +4,33 @@ use std::fs;
 use std::io::Write;
 use std::process::{Command, Stdio};
 
-use support::command::{OutputInTime, Running, command};
-use support::wait::PATIENCE;
+use support::command::{OutputWithTimeout, Process, command};
+use support::wait::TIMEOUT;
 
-const TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+const TESTS_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 /// Returns the commands that check `path` with `razz-dealer verify` and with the Python verifier.
-fn verifiers(path: &str) -> [Command; 2] {
+fn verifier_commands(path: &str) -> [Command; 2] {
     let mut python = Command::new("python3");
-    python.args(["-BS", &format!("{TESTS}/../docs/examples/verify_proof.py"), "--proof", path]);
+    python.args(["-BS", &format!("{TESTS_DIR}/../docs/examples/verify_proof.py"), "--proof", path]);
     python.stdout(Stdio::piped()).stderr(Stdio::piped());
     [command(&["verify", "--proof", path]), python]
 }
 
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn both_verifiers_take_and_refuse_the_same_files() {
-    let proof = fs::read_to_string(format!("{TESTS}/compat/00c8bfa/proofs/card.json")).expect("a proof");
-    let marked = format!("\u{feff}{proof}");
-    let utf16 = |bytes: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
+fn both_verifiers_accept_and_reject_the_same_files() {
+    let proof = fs::read_to_string(format!("{TESTS_DIR}/compat/00c8bfa/proofs/card.json")).expect("a proof");
+    let with_bom = format!("\u{feff}{proof}");
+    let utf16 = |bytes: fn(u16) -> [u8; 2]| with_bom.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
     let padded = |bytes: usize| proof.clone() + &" ".repeat(bytes - proof.len());
     let field = |name: &str| proof.replacen('{', &format!("{{\"{name}\": 1,"), 1);
     let cases: [(Vec<u8>, i32, &str); 10] = [
-        (marked.clone().into(), 0, "PROVED"),
+        (with_bom.clone().into(), 0, "PROVED"),
         (utf16(u16::to_le_bytes), 0, "PROVED"),
         (utf16(u16::to_be_bytes), 0, "PROVED"),
         ([utf16(u16::to_le_bytes), vec![b' ']].concat(), 2, "not a valid proof file"),
-        (format!("\u{feff}{marked}").into(), 2, "not a valid proof file"),
+        (format!("\u{feff}{with_bom}").into(), 2, "not a valid proof file"),
         (padded(256 * 1024).into(), 0, "PROVED"),
         (padded(256 * 1024 + 1).into(), 2, "at most 256 KiB"),
         ("[".repeat(17).into(), 2, "at most 16 levels"),
@@ -41,8 +41,8 @@ fn both_verifiers_take_and_refuse_the_same_files() {
     let path = folder.path().join("a\n\u{1b}[2J.json").display().to_string();
     for (number, (bytes, code, expected)) in cases.into_iter().enumerate() {
         fs::write(&path, bytes).expect("written");
-        for mut verifier in verifiers(&path) {
-            let ended = verifier.output_in_time().expect("it runs");
+        for mut verifier in verifier_commands(&path) {
+            let ended = verifier.output_with_timeout().expect("it runs");
             let (out, err) = (String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
             assert_eq!(ended.status.code(), Some(code), "case {number}: {out}{err}");
             assert!(out.contains(expected) || err.contains(expected), "case {number}: {out}{err}");
@@ -54,12 +54,12 @@ fn both_verifiers_take_and_refuse_the_same_files() {
 
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn both_verifiers_refuse_endless_input() {
-    for mut verifier in verifiers("/dev/stdin") {
+fn both_verifiers_reject_endless_input() {
+    for mut verifier in verifier_commands("/dev/stdin") {
         let mut child = verifier.stdin(Stdio::piped()).spawn().expect("it starts");
         let mut input = child.stdin.take().expect("a pipe");
         let is_closed = (0..1_000).any(|_| input.write_all(&[b' '; 4096]).is_err());
         drop(input);
-        assert_eq!((is_closed, Running::from(child).ended(PATIENCE).code), (true, Some(2)));
+        assert_eq!((is_closed, Process::from(child).finish(TIMEOUT).code), (true, Some(2)));
     }
 }

@@ -7,14 +7,14 @@ use razz_dealer::dealer::{Dealer, DealerError, Decks, TableRequest};
 use razz_dealer::engine::{DeckOrigin, Event, TableCommand, Viewer};
 use razz_dealer::record::HandRecord;
 use razz_dealer::world::World;
-use support::house::{Ground, TABLE, chips, context, key, player, seat, settings};
+use support::test_dealer::{TABLE, TestDb, chips, context, player, sealing_key, seat, settings};
 
 #[tokio::test]
-async fn no_hand_without_entropy() {
-    let ground = Ground::file();
-    let store = ground.store().await;
-    let over = |world| Dealer::new(Arc::clone(&store), world, key(1), Decks::OsEntropy);
-    let dealer = over(World::without_entropy());
+async fn deal_fails_until_entropy_is_available() {
+    let db = TestDb::sqlite();
+    let store = db.store().await;
+    let dealer_with = |world| Dealer::new(Arc::clone(&store), world, sealing_key(1), Decks::OsEntropy);
+    let dealer = dealer_with(World::without_entropy());
     dealer.create_table(TABLE, settings().into(), &context()).await.expect("a table needs none");
     for number in 1..=2 {
         dealer.deposit(player(number), chips(50), &context()).await.expect("a deposit");
@@ -22,15 +22,15 @@ async fn no_hand_without_entropy() {
         dealer.change_table(TABLE, sit, &context()).await.expect("a seat");
     }
     let before = dealer.table(TABLE, &Viewer::Public).await.expect("a table").tip;
-    let (deal, asked) = (TableRequest::Deal { hand: 1 }, context());
-    let refused = dealer.play(TABLE, &asked, &deal, &Viewer::Public).await.expect_err("nothing to shuffle with");
+    let (deal, deal_context) = (TableRequest::Deal { hand: 1 }, context());
+    let refused = dealer.play(TABLE, &deal_context, &deal, &Viewer::Public).await.expect_err("nothing to shuffle with");
     assert!(matches!(refused, DealerError::NoEntropy), "{refused}");
     let table = dealer.table(TABLE, &Viewer::Public).await.expect("a table");
     assert_eq!((table.tip, table.next_hand), (before, 1));
     // The failure was not stored, so the same request succeeds once entropy is available. The record shows where the
     // deck came from.
-    let dealer = over(World::system());
-    let hand = dealer.play(TABLE, &asked, &deal, &Viewer::Public).await.expect("a deal");
+    let dealer = dealer_with(World::system());
+    let hand = dealer.play(TABLE, &deal_context, &deal, &Viewer::Public).await.expect("a deal");
     let records = store.hand(hand.id).await.expect("read").records;
     let first = HandRecord::decode(&records[0].bytes).expect("a record");
     let [Event::HandOpened(opening), ..] = &first.events[..] else { panic!("{first:?} opens no hand") };

@@ -5,5 +5,5 @@ mod deals;
 mod entropy;
 mod keys;
 mod leaks;
-mod manager;
 mod sealed;
+mod table_manager;

@@ -14,23 +14,23 @@ use razz_dealer::fairness::{
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
 use serde_json::{Value, json};
-use support::command::{OutputInTime, run};
-use support::requests::{OTHER, card_proofs, player, set_card_key};
-use support::scene::{Scene, down_cards, seat};
+use support::command::{OutputWithTimeout, run};
+use support::requests::{UNKNOWN_ID, card_proofs, player, set_card_key};
+use support::test_server::{TestServer, down_cards, seat};
 use tonic::Code;
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
-const OF: HandRef = HandRef([7; 16]);
+const HAND: HandRef = HandRef([7; 16]);
 
-fn clients() -> PathBuf {
+fn clients_dir() -> PathBuf {
     support::root().join("tests/clients")
 }
 
-fn python(args: &[&str]) -> (Option<i32>, String) {
+fn run_python_opener(args: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new("python3");
     command.arg("-BS").arg(support::root().join("docs/examples/open_cards.py")).args(args);
-    let ended = command.output_in_time().expect("python3 is needed for this test");
+    let ended = command.output_with_timeout().expect("python3 is needed for this test");
     (ended.status.code(), String::from_utf8(ended.stdout).expect("UTF-8"))
 }
 
@@ -38,15 +38,15 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
 }
 
-fn bytes(text: &str) -> Vec<u8> {
+fn from_hex(text: &str) -> Vec<u8> {
     (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).expect("digits")).collect()
 }
 
-fn third() -> Seat {
+fn third_seat() -> Seat {
     Seat::new(3).expect("a seat")
 }
 
-fn some_cards() -> Vec<Revealed> {
+fn sample_cards() -> Vec<Revealed> {
     [(4, "Td"), (10, "Ac"), (38, "7h")]
         .map(|(position, card)| Revealed { position, card: card.parse().expect("a card"), salt: [position; 16] })
         .to_vec()
@@ -55,18 +55,18 @@ fn some_cards() -> Vec<Revealed> {
 /// The test vectors were sealed by a Python program that shares no code with this crate.
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn the_vectors_come_out_as_they_say_in_both() {
-    let path = clients().join("sealed-cards.json");
+fn sealed_card_vectors_pass_in_rust_and_python() {
+    let path = clients_dir().join("sealed-cards.json");
     let vectors: Value = serde_json::from_str(&fs::read_to_string(&path).expect("the vectors")).expect("JSON");
     let vectors = vectors["vectors"].as_array().expect("a list");
     for vector in vectors {
         let text = |name: &str| vector[name].as_str().expect("a text");
-        let secret = CardSecret::new(bytes(text("secret_key")).try_into().expect("32 bytes"));
+        let secret = CardSecret::new(from_hex(text("secret_key")).try_into().expect("32 bytes"));
         assert_eq!(format!("{:?}", secret.card_key()), text("card_key"));
         let of = HandRef(Uuid::parse_str(text("hand_id")).expect("an id").into_bytes());
         let seat = u8::try_from(vector["seat"].as_u64().expect("a seat")).ok().and_then(Seat::new).expect("a seat");
         let parts = vector["sealed"].as_array().expect("a list").iter();
-        let sealed = bytes(&parts.map(|part| part.as_str().expect("a text")).collect::<String>());
+        let sealed = from_hex(&parts.map(|part| part.as_str().expect("a text")).collect::<String>());
         let found = match take_over(&secret, of, seat, &sealed) {
             Ok(cards) => {
                 json!(
@@ -80,24 +80,26 @@ fn the_vectors_come_out_as_they_say_in_both() {
         };
         assert_eq!(found, vector["expect"], "{}", text("name"));
     }
-    let (code, printed) = python(&["--vectors", &path.display().to_string()]);
+    let (code, printed) = run_python_opener(&["--vectors", &path.display().to_string()]);
     assert_eq!((code, printed), (Some(0), format!("{} sealed texts tried, 0 wrong\n", vectors.len())));
 }
 
 #[test]
-fn every_bit_of_a_sealed_text_counts() {
+fn sealed_cards_with_any_flipped_bit_fail_to_open() {
     let secret = CardSecret::new([9; 32]);
-    let sealed = hand_over(&secret.card_key(), &Zeroizing::new([1; 32]), OF, third(), &some_cards()).expect("sealed");
-    assert_eq!(take_over(&secret, OF, third(), &sealed).as_deref(), Ok(&some_cards()[..]));
+    let sealed =
+        hand_over(&secret.card_key(), &Zeroizing::new([1; 32]), HAND, third_seat(), &sample_cards()).expect("sealed");
+    assert_eq!(take_over(&secret, HAND, third_seat(), &sealed).as_deref(), Ok(&sample_cards()[..]));
     for at in 0..8 * sealed.len() {
         let mut changed = sealed.clone();
         changed[at / 8] ^= 1 << (at % 8);
         // X25519 ignores the highest bit of a point (RFC 7748), but the key schedule includes that bit, so flipping it
         // is detected too.
-        assert_eq!(take_over(&secret, OF, third(), &changed), Err(HandoverError::NotOpened), "bit {at}");
+        assert_eq!(take_over(&secret, HAND, third_seat(), &changed), Err(HandoverError::NotOpened), "bit {at}");
     }
     // Different entropy produces a different ciphertext of the same length, in which bytes match only by chance.
-    let other = hand_over(&secret.card_key(), &Zeroizing::new([2; 32]), OF, third(), &some_cards()).expect("sealed");
+    let other =
+        hand_over(&secret.card_key(), &Zeroizing::new([2; 32]), HAND, third_seat(), &sample_cards()).expect("sealed");
     assert_eq!(other.len(), sealed.len());
     let same = sealed.iter().zip(&other).filter(|(one, other)| one == other).count();
     assert!(same < 8, "{same} bytes of {} are the same", sealed.len());
@@ -107,7 +109,7 @@ fn every_bit_of_a_sealed_text_counts() {
 /// A low-order point has only a few multiples, so anyone could open cards that are sealed to it (RFC 7748, section
 /// 6.1).
 #[test]
-fn keys_of_low_order_are_refused() {
+fn low_order_and_non_canonical_card_keys_are_rejected() {
     let low = [
         "0000000000000000000000000000000000000000000000000000000000000000",
         "0100000000000000000000000000000000000000000000000000000000000000",
@@ -116,13 +118,13 @@ fn keys_of_low_order_are_refused() {
         "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
     ];
     for key in low {
-        let key = CardKey::new(bytes(key).try_into().expect("32 bytes"));
+        let key = CardKey::new(from_hex(key).try_into().expect("32 bytes"));
         assert_eq!(usable(&key), Err(HandoverError::LowOrderKey), "{key:?}");
     }
-    let sound = CardSecret::new([1; 32]).card_key();
-    assert_eq!(usable(&sound), Ok(()));
+    let valid = CardSecret::new([1; 32]).card_key();
+    assert_eq!(usable(&valid), Ok(()));
     // A non-canonical encoding of a valid key is rejected too, because its owner could never open cards sealed to it.
-    let mut high = *sound.bytes();
+    let mut high = *valid.bytes();
     high[31] |= 0x80;
     let beyond = |low: u8| {
         let mut bytes = [0xff; 32];
@@ -136,8 +138,8 @@ fn keys_of_low_order_are_refused() {
 }
 
 /// Starts a test server with a table at which the player in seat 1 has a card key.
-async fn keyed(secret: &CardSecret) -> Scene {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+async fn start_with_card_key(secret: &CardSecret) -> TestServer {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     s.client.fairness.set_card_key(set_card_key(1, secret.card_key().bytes())).await.expect("a key");
     s
 }
@@ -148,18 +150,24 @@ fn is_hidden(player: &pb::HandPlayer) -> bool {
 
 /// Checks that `cards open` and the Python program exit with the same expected code for variations of the arguments and
 /// the key file.
-fn both_read_the_same(args: &[&str; 8]) {
-    let both = |args: &[&str; 8], code: i32| {
+fn assert_same_exit_codes(args: &[&str; 8]) {
+    let check_both = |args: &[&str; 8], code: i32| {
         let ours = run(&[&["cards", "open"], &args[..]].concat());
-        assert_eq!((ours.code, python(args).0), (Some(code), Some(code)), "{args:?}: {}{}", ours.out, ours.err);
+        assert_eq!(
+            (ours.code, run_python_opener(args).0),
+            (Some(code), Some(code)),
+            "{args:?}: {}{}",
+            ours.out,
+            ours.err
+        );
     };
     let (hand, sealed) = (args[3], args[7]);
     let (braced, plain) = (format!("{{{hand}}}"), hand.replace('-', ""));
-    let base64 = STANDARD.encode(bytes(sealed));
+    let base64 = STANDARD.encode(from_hex(sealed));
     let (capitals, odd, blank) = (sealed.to_uppercase(), format!("{sealed}0"), format!("{sealed} "));
     let rows: [(usize, &[&str], i32); 7] = [
         (3, &[&hand.to_uppercase(), &braced, &plain, ""], 2),
-        (3, &[OTHER], 1),
+        (3, &[UNKNOWN_ID], 1),
         (5, &["0", "9", "+1", "01", " 1", "1_0", "1.0", "١", "256", "257", ""], 2),
         (5, &["2", "8"], 1),
         (7, &[&odd, &blank, "0x001"], 2),
@@ -170,7 +178,7 @@ fn both_read_the_same(args: &[&str; 8]) {
         for spelling in spellings {
             let mut changed = *args;
             changed[place] = spelling;
-            both(&changed, code);
+            check_both(&changed, code);
         }
     }
     let key = fs::read_to_string(args[1]).expect("the key");
@@ -187,31 +195,31 @@ fn both_read_the_same(args: &[&str; 8]) {
         (String::new(), 2),
     ] {
         fs::write(args[1], text).expect("written");
-        both(args, code);
+        check_both(args, code);
     }
 }
 
 /// Returns the two down cards that the scripted deck deals to seat `number` on third street of a three-player hand.
-fn first_down(number: usize) -> Vec<(u8, Card)> {
+fn first_down_cards(number: usize) -> Vec<(u8, Card)> {
     let dealt = [number - 1, number + 2].map(|position| u8::try_from(position).expect("small"));
     dealt.map(|position| (position, deck(11, 1).card(position).expect("a card"))).to_vec()
 }
 
-fn of_hand(id: &str) -> HandRef {
+fn hand_ref(id: &str) -> HandRef {
     HandRef(Uuid::parse_str(id).expect("an id").into_bytes())
 }
 
 #[tokio::test]
 #[ignore = "needs Python: tests/run"]
-async fn a_keyed_players_cards_leave_only_sealed() {
+async fn player_with_card_key_receives_only_sealed_cards() {
     let secret = CardSecret::new([0x42; 32]);
-    let mut s = keyed(&secret).await;
+    let mut s = start_with_card_key(&secret).await;
     let id = s.deal().await.hand_id;
     let dealt = s.hand(&id, &player(1)).await;
     let own = seat(&dealt, 1);
     assert!(is_hidden(own) && dealt.confidential);
-    let opened = take_over(&secret, of_hand(&id), Seat::new(1).expect("a seat"), &own.sealed_cards).expect("opened");
-    assert_eq!(opened.iter().map(|shown| (shown.position, shown.card)).collect::<Vec<_>>(), first_down(1));
+    let opened = take_over(&secret, hand_ref(&id), Seat::new(1).expect("a seat"), &own.sealed_cards).expect("opened");
+    assert_eq!(opened.iter().map(|shown| (shown.position, shown.card)).collect::<Vec<_>>(), first_down_cards(1));
 
     // Both `cards open` and the Python program can open the sealed cards.
     let folder = tempfile::tempdir().expect("a folder");
@@ -223,14 +231,14 @@ async fn a_keyed_players_cards_leave_only_sealed() {
     let lines =
         opened.iter().map(|shown| format!("position {}: {} salt {}\n", shown.position, shown.card, hex(&shown.salt)));
     assert_eq!((ours.code, &ours.out), (Some(0), &lines.collect::<String>()));
-    assert_eq!(python(&args), (Some(0), ours.out));
-    both_read_the_same(&args);
+    assert_eq!(run_python_opener(&args), (Some(0), ours.out));
+    assert_same_exit_codes(&args);
 
     // The cards are sealed again for each response, and no other field contains them.
     let again = s.hand(&id, &player(1)).await;
     assert_ne!(seat(&again, 1).sealed_cards, own.sealed_cards);
     let text = format!("{again:?}");
-    assert!(first_down(1).iter().all(|(_, card)| !text.contains(&format!("\"{card}\""))), "{text}");
+    assert!(first_down_cards(1).iter().all(|(_, card)| !text.contains(&format!("\"{card}\""))), "{text}");
 
     // No other viewer gets the cards, sealed or unsealed.
     for other in [&player(2), &player(3), "stranger", ""] {
@@ -246,21 +254,22 @@ async fn a_keyed_players_cards_leave_only_sealed() {
 }
 
 #[tokio::test]
-async fn a_keyed_players_cards_are_proved_without_being_told() {
+async fn proofs_verify_sealed_cards_without_revealing_them() {
     let secret = CardSecret::new([0x43; 32]);
-    let mut s = keyed(&secret).await;
+    let mut s = start_with_card_key(&secret).await;
     let id = s.deal().await.hand_id;
     let proofs = s.client.fairness.get_card_proofs(card_proofs(&id, &player(1))).await.expect("proofs").into_inner();
     let root = Root(proofs.commitment.expect("a commitment").deck_root.as_slice().try_into().expect("a root"));
-    let opened = take_over(&secret, of_hand(&id), Seat::new(1).expect("a seat"), &proofs.sealed_cards).expect("opened");
-    let told = proofs.cards.iter().filter(|card| card.card.is_empty());
-    let told: Vec<&pb::CardProof> = told.collect();
-    assert_eq!(told.iter().map(|card| card.position).collect::<Vec<_>>(), [0, 3]);
-    for (path, shown) in told.iter().zip(opened) {
+    let opened =
+        take_over(&secret, hand_ref(&id), Seat::new(1).expect("a seat"), &proofs.sealed_cards).expect("opened");
+    let hidden = proofs.cards.iter().filter(|card| card.card.is_empty());
+    let hidden: Vec<&pb::CardProof> = hidden.collect();
+    assert_eq!(hidden.iter().map(|card| card.position).collect::<Vec<_>>(), [0, 3]);
+    for (path, shown) in hidden.iter().zip(opened) {
         assert!(path.salt.is_empty() && path.seat == 1);
         let nodes: Vec<[u8; 32]> = path.path.iter().map(|node| node[..].try_into().expect("a node")).collect();
         let proof = CardProof { revealed: shown, path: nodes.try_into().expect("six") };
-        assert_eq!(proof.verify(of_hand(&id), root), Ok(()));
+        assert_eq!(proof.verify(hand_ref(&id), root), Ok(()));
     }
     s.stop().await;
 }
@@ -268,9 +277,9 @@ async fn a_keyed_players_cards_are_proved_without_being_told() {
 /// R32: a player with a card key neither reveals their own mucked hands nor sees those of other players.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn mucked_hands_of_and_for_keyed_players() {
+async fn r32_card_key_hides_mucked_hands_in_both_directions() {
     let secret = CardSecret::new([0x44; 32]);
-    let mut s = keyed(&secret).await;
+    let mut s = start_with_card_key(&secret).await;
     let (mut of_keyed, mut for_keyed) = (0, 0);
     for _ in 0..40 {
         let dealt = s.deal().await;
@@ -282,7 +291,7 @@ async fn mucked_hands_of_and_for_keyed_players() {
         if seat(&hand, 1).status() == pb::HandPlayerStatus::Shown {
             assert!(own.is_empty(), "everybody sees them");
         } else {
-            take_over(&secret, of_hand(&hand.hand_id), first, own).expect("opened");
+            take_over(&secret, hand_ref(&hand.hand_id), first, own).expect("opened");
         }
         for mucked in hand.players.iter().filter(|player| player.status() == pb::HandPlayerStatus::Mucked) {
             let (keyed, plain) = (seat(&keyed, mucked.seat), seat(&plain, mucked.seat));
@@ -298,8 +307,8 @@ async fn mucked_hands_of_and_for_keyed_players() {
 }
 
 #[tokio::test]
-async fn a_key_is_set_and_taken_back() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+async fn card_key_change_takes_effect_from_next_hand() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let secret = CardSecret::new([0x45; 32]);
     let mut is_sealed = false;
     for key in [secret.card_key().bytes().to_vec(), Vec::new(), Vec::new()] {
@@ -314,8 +323,8 @@ async fn a_key_is_set_and_taken_back() {
 }
 
 #[tokio::test]
-async fn a_key_that_is_none_is_refused_by_name() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+async fn invalid_card_key_is_rejected_with_field_name() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     for (key, expected) in [(vec![1; 31], "32 bytes"), (vec![1; 33], "32 bytes"), (vec![0; 32], "low order")] {
         let refused = s.client.fairness.set_card_key(set_card_key(1, &key)).await.expect_err("no key");
         assert_eq!(refused.code(), Code::InvalidArgument);

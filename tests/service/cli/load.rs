@@ -5,18 +5,18 @@ use std::path::Path;
 use std::thread;
 
 use sqlx::{Connection, SqliteConnection};
-use support::command::{Running, Serve, command, run};
+use support::command::{Process, ServeProcess, command, run};
 use support::journal::{self, Records};
-use support::wait::{PATIENCE, eventually};
+use support::wait::{TIMEOUT, eventually};
 
 /// Runs `load`, checks that it exits with code 0, and parses its report.
-fn report(args: &[&str]) -> serde_json::Value {
+fn run_load(args: &[&str]) -> serde_json::Value {
     let ended = run(&[&["load", "--json"], args].concat());
     assert_eq!(ended.code, Some(0), "{args:?}: {}{}", ended.out, ended.err);
-    read(&ended.out)
+    parse_report(&ended.out)
 }
 
-fn read(out: &str) -> serde_json::Value {
+fn parse_report(out: &str) -> serde_json::Value {
     serde_json::from_str(out).unwrap_or_else(|why| panic!("{why}: {out}"))
 }
 
@@ -26,20 +26,20 @@ fn count(report: &serde_json::Value, name: &str) -> u64 {
 
 /// Checks that each journal line is recorded exactly once and at the right position, and that every recorded request is
 /// in the journal. Returns the number of lines.
-async fn check(database: &Path, written: &Path) -> u64 {
-    let lines = journal::read(written);
-    Records::in_file(database).await.are_all_in(&lines);
+async fn check_journal(database: &Path, journal_path: &Path) -> u64 {
+    let lines = journal::read(journal_path);
+    Records::from_sqlite(database).await.assert_matches(&lines);
     lines.len() as u64
 }
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn it_counts_what_it_plays_and_its_journal_is_the_record() {
+async fn load_report_and_journal_match_the_database() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (database, written) = (folder.path().join("load.db"), folder.path().join("journal"));
-    let (url, path) = (format!("sqlite:{}", database.display()), written.display().to_string());
+    let (database, journal_path) = (folder.path().join("load.db"), folder.path().join("journal"));
+    let (url, path) = (format!("sqlite:{}", database.display()), journal_path.display().to_string());
     let args = ["--tables", "4", "--hands", "3", "--database", &url, "--journal", &path];
-    let first = report(&args);
+    let first = run_load(&args);
     assert_eq!((count(&first, "hands"), count(&first, "retries")), (12, 0), "{first}");
     assert_eq!(first["errors"], serde_json::json!({}));
     assert!(first["acts_per_hand"].as_f64() >= Some(10.0), "{first}");
@@ -48,20 +48,21 @@ async fn it_counts_what_it_plays_and_its_journal_is_the_record() {
     assert!(rising[0] > 0.0 && rising.is_sorted(), "{first}");
     // For each of the four tables, the journal has one table creation, six deposits, six buy-ins, three deals, and the
     // actions. No player runs out of chips in three hands.
-    let made = |report| 4 * (1 + 6 + 6 + 3) + count(report, "acts");
-    assert_eq!(check(&database, &written).await, made(&first));
+    let expected_lines = |report| 4 * (1 + 6 + 6 + 3) + count(report, "acts");
+    assert_eq!(check_journal(&database, &journal_path).await, expected_lines(&first));
     // A second run on the same database uses other tables and players, and appends to the journal.
-    let second = report(&args);
-    assert_eq!(check(&database, &written).await, made(&first) + made(&second));
+    let second = run_load(&args);
+    assert_eq!(check_journal(&database, &journal_path).await, expected_lines(&first) + expected_lines(&second));
 }
 
 #[tokio::test]
-async fn its_service_updates_the_reports() {
+async fn embedded_dealer_of_load_updates_reports() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (url, written) = (format!("sqlite:{}", folder.path().join("load.db").display()), folder.path().join("journal"));
+    let (url, journal_path) =
+        (format!("sqlite:{}", folder.path().join("load.db").display()), folder.path().join("journal"));
     let load = ["load", "--tables", "1", "--rate", "50", "--seconds", "600", "--database", &url];
-    let _load = Running::start(&[&load[..], &["--journal", &written.display().to_string()]].concat());
-    eventually("the service to start", async || written.exists()).await;
+    let _load = Process::start(&[&load[..], &["--journal", &journal_path.display().to_string()]].concat());
+    eventually("the service to start", async || journal_path.exists()).await;
     let mut file = SqliteConnection::connect(&url).await.expect("the file");
     eventually("a counted hand", async || {
         sqlx::query("SELECT 1 FROM report_hands").fetch_optional(&mut file).await.expect("any tool can read")
@@ -71,24 +72,24 @@ async fn its_service_updates_the_reports() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn it_plays_through_several_addresses() {
+async fn load_plays_through_several_addresses() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (database, written) = (folder.path().join("load.db"), folder.path().join("journal"));
-    let serve = Serve::start(&database);
-    let (addrs, path) = (format!("{0},{0}", serve.addr()), written.display().to_string());
-    let report = report(&["--tables", "4", "--hands", "3", "--connect", &addrs, "--journal", &path]);
+    let (database, journal_path) = (folder.path().join("load.db"), folder.path().join("journal"));
+    let serve = ServeProcess::start(&database);
+    let (addrs, path) = (format!("{0},{0}", serve.addr()), journal_path.display().to_string());
+    let report = run_load(&["--tables", "4", "--hands", "3", "--connect", &addrs, "--journal", &path]);
     assert_eq!((count(&report, "hands"), count(&report, "retries")), (12, 0), "{report}");
     assert_eq!(serve.terminate(), Some(0));
-    assert!(check(&database, &written).await > 12 * 10, "{report}");
+    assert!(check_journal(&database, &journal_path).await > 12 * 10, "{report}");
 }
 
 #[test]
 #[ignore = "needs an idle machine: tests/run"]
-fn watchers_get_the_updates_of_another_load() {
+fn load_watchers_receive_updates_from_another_run() {
     let folder = tempfile::tempdir().expect("a folder");
-    let serve = Serve::start(&folder.path().join("load.db"));
+    let serve = ServeProcess::start(&folder.path().join("load.db"));
     let addr = serve.addr().to_string();
-    let load = |args: &[&str]| report(&[&["--connect", &addr, "--tables", "2", "--warm-up", "0"], args].concat());
+    let load = |args: &[&str]| run_load(&[&["--connect", &addr, "--tables", "2", "--warm-up", "0"], args].concat());
     let watched = thread::scope(|scope| {
         // The watchers start first, so they must wait for the tables to be created.
         let watchers = scope.spawn(|| load(&["--watchers", "6", "--seconds", "5"]));
@@ -108,16 +109,16 @@ fn watchers_get_the_updates_of_another_load() {
 }
 
 #[test]
-fn it_repeats_the_measurement_for_each_line_at_the_same_tables() {
+fn load_repeat_measures_same_tables_per_input_line() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (input, written) = (folder.path().join("input"), folder.path().join("journal"));
+    let (input, journal_path) = (folder.path().join("input"), folder.path().join("journal"));
     fs::write(&input, "\n\n\n").expect("written");
-    let path = written.display().to_string();
+    let path = journal_path.display().to_string();
     let mut load = command(&["load", "--json", "--repeat", "--tables", "2", "--hands", "1", "--journal", &path]);
     load.stdin(File::open(&input).expect("a file"));
-    let ended = Running::spawn(load).ended(PATIENCE);
+    let ended = Process::spawn(load).finish(TIMEOUT);
     assert!(ended.code == Some(0) && ended.err.starts_with("Ready"), "{}{}", ended.out, ended.err);
-    let reports: Vec<_> = ended.out.lines().map(read).collect();
+    let reports: Vec<_> = ended.out.lines().map(parse_report).collect();
     assert_eq!(reports.iter().map(|report| count(report, "hands")).collect::<Vec<_>>(), [2, 2, 2]);
     for report in &reports {
         let histogram: Vec<(u64, u64)> =
@@ -126,15 +127,15 @@ fn it_repeats_the_measurement_for_each_line_at_the_same_tables() {
     }
     // Each table is created and filled once, and then has three deals.
     let acts: u64 = reports.iter().map(|report| count(report, "acts")).sum();
-    assert_eq!(journal::read(&written).len() as u64, 2 * (1 + 6 + 6 + 3) + acts);
+    assert_eq!(journal::read(&journal_path).len() as u64, 2 * (1 + 6 + 6 + 3) + acts);
 }
 
 #[test]
 #[ignore = "needs an idle machine: tests/run"]
-fn each_echo_gives_a_ratio() {
+fn load_reports_ratio_for_each_echo_baseline() {
     let folder = tempfile::tempdir().expect("a folder");
     let scratch = format!("sqlite:{}", folder.path().join("scratch.db").display());
-    let report = report(&["--tables", "2", "--seconds", "2", "--warm-up", "0", "--echo", "--scratch", &scratch]);
+    let report = run_load(&["--tables", "2", "--seconds", "2", "--warm-up", "0", "--echo", "--scratch", &scratch]);
     let acts = report["acts_per_second"].as_f64().expect("acts");
     for name in ["echo", "committing_echo"] {
         let echo = |value: &str| report[name][value].as_f64().unwrap_or_default();
@@ -145,7 +146,7 @@ fn each_echo_gives_a_ratio() {
 }
 
 #[test]
-fn it_takes_one_length_and_one_service() {
+fn load_rejects_missing_or_conflicting_options() {
     for args in [
         &["--tables", "1"][..],
         &["--tables", "1", "--seconds", "1", "--hands", "1"],

@@ -2,12 +2,12 @@
 
 mod cut;
 mod encodings;
-mod endless;
 mod init;
 mod load;
 mod office;
 mod panics;
 mod process;
+mod size_limits;
 mod temporary;
 mod terminal;
 mod web_demo;

@@ -14,18 +14,18 @@ use razz_dealer::grpc::Incoming;
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
 use razz_dealer::world::World;
-use support::command::{Running, command_of};
-use support::house::Ground;
-use support::requests::{TABLE, fresh};
-use support::scene::Scene;
-use support::wait::{PATIENCE, eventually};
+use support::command::{Process, command_for};
+use support::requests::{TABLE, fresh_id};
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
+use support::wait::{TIMEOUT, eventually};
 
 /// The environment variable that tells the subprocess where to panic.
-const PLACE: &str = "RAZZ_TEST_PANIC";
+const PANIC_SITE_VAR: &str = "RAZZ_TEST_PANIC";
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn only_a_panic_in_the_background_ends_the_process() {
+fn only_background_panics_terminate_the_process() {
     let program = std::env::current_exe().expect("this test").display().to_string();
     let places = [
         ("task", 3, "the dealer is exiting"),
@@ -36,9 +36,9 @@ fn only_a_panic_in_the_background_ends_the_process() {
     ];
     for (place, code, line) in places {
         let folder = tempfile::tempdir().expect("a folder");
-        let mut command = command_of(&program, &["--exact", "cli::panics::serve_and_panic", "--ignored"]);
-        command.env(PLACE, place).current_dir(folder.path());
-        let ended = Running::spawn(command).ended(PATIENCE);
+        let mut command = command_for(&program, &["--exact", "cli::panics::serve_and_panic", "--ignored"]);
+        command.env(PANIC_SITE_VAR, place).current_dir(folder.path());
+        let ended = Process::spawn(command).finish(TIMEOUT);
         assert_eq!(ended.code, Some(code), "{place}: {}{}", ended.out, ended.err);
         let logged = ended.err.lines().find(|logged| logged.contains(line));
         let logged = logged.unwrap_or_else(|| panic!("{place}: {}", ended.err));
@@ -47,9 +47,9 @@ fn only_a_panic_in_the_background_ends_the_process() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "helper of only_a_panic_in_the_background_ends_the_process"]
+#[ignore = "helper of only_background_panics_terminate_the_process"]
 async fn serve_and_panic() {
-    let place = std::env::var(PLACE).expect("a place");
+    let place = std::env::var(PANIC_SITE_VAR).expect("a place");
     let serve = cli::run(Cli::parse_from(["razz-dealer", "serve", "--listen", "127.0.0.1:0"]));
     let plant = async {
         eventually("the key file", async || std::path::Path::new("razz-dealer.db.key").exists()).await;
@@ -74,20 +74,20 @@ async fn deal_after_a_panic(by_clock: bool) {
         assert!(deals.fetch_add(1, Ordering::Relaxed) > 0, "a planted panic");
         Some(deck(1, hand))
     }));
-    let store = Ground::file().store().await;
+    let store = TestDb::sqlite().store().await;
     let dealer = Arc::new(Dealer::new(Arc::clone(&store), World::system(), SealingKey::new([1; 32]), decks));
-    let mut scene = Scene::serve(store, Arc::clone(&dealer), Incoming::from).await;
-    scene.seat_three(pb::RulesPreset::Pokerstars, true).await;
+    let mut server = TestServer::serve(store, Arc::clone(&dealer), Incoming::from).await;
+    server.seat_three(pb::RulesPreset::Pokerstars, true).await;
     if by_clock {
         tokio::spawn(dealer.run_clock());
         let deal_after = Some(prost_types::Duration { seconds: 1, nanos: 0 });
-        scene.update(pb::TableSettings { deal_after, ..pb::TableSettings::default() }, &["deal_after"]).await;
-        eventually("a deal", async || scene.table().await.next_hand_number != 1).await;
+        server.update_table(pb::TableSettings { deal_after, ..pb::TableSettings::default() }, &["deal_after"]).await;
+        eventually("a deal", async || server.table().await.next_hand_number != 1).await;
     } else {
         let first =
-            pb::DealRequest { table_id: TABLE.to_owned(), hand_number: 1, request_id: fresh(), during_pause: false };
-        scene.client.dealer.deal(first.clone()).await.expect_err("the call fails");
-        scene.client.dealer.deal(first).await.expect("its retry works");
+            pb::DealRequest { table_id: TABLE.to_owned(), hand_number: 1, request_id: fresh_id(), during_pause: false };
+        server.client.dealer.deal(first.clone()).await.expect_err("the call fails");
+        server.client.dealer.deal(first).await.expect("its retry works");
     }
-    assert_eq!(scene.table().await.next_hand_number, 2);
+    assert_eq!(server.table().await.next_hand_number, 2);
 }

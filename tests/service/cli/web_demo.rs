@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
-use support::command::{Running, command, run};
-use support::wait::{InTime, PATIENCE, eventually_within};
+use support::command::{Process, command, run};
+use support::wait::{TIMEOUT, WithTimeout, eventually_within};
 use tokio::time::{sleep, timeout};
 
 /// A long timeout, because the demo generates the club's hand history before it starts.
-const VISIT: Duration = Duration::from_mins(5);
+const DEMO_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Makes a call that must succeed. Request fields that are not listed get their default values.
 macro_rules! call {
@@ -24,7 +24,7 @@ macro_rules! call {
 }
 
 #[test]
-fn only_the_web_demo_listens_and_only_on_loopback() {
+fn demo_listen_requires_web_and_loopback_address() {
     for (args, hint) in [
         (&["demo", "--web", "--listen", "0.0.0.0:0"][..], "loopback"),
         (&["demo", "--web", "--listen", "8080"], "127.0.0.1:8080"),
@@ -37,28 +37,28 @@ fn only_the_web_demo_listens_and_only_on_loopback() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn the_club_has_a_clean_past_plays_on_and_leaves_nothing() {
-    let [temporary, own] = [(); 2].map(|()| tempfile::tempdir().expect("a folder"));
-    let (mut demo, output) = (command(&["demo", "--web"]), own.path().join("output"));
+async fn web_demo_plays_reconciles_and_leaves_no_files() {
+    let [temporary, output_dir] = [(); 2].map(|()| tempfile::tempdir().expect("a folder"));
+    let (mut demo, output) = (command(&["demo", "--web"]), output_dir.path().join("output"));
     demo.current_dir(temporary.path()).env("TMPDIR", temporary.path()).stdout(File::create(&output).expect("a file"));
-    let mut demo = Running::spawn(demo);
-    let visit = async {
+    let mut demo = Process::spawn(demo);
+    let checks = async {
         let printed = || fs::read_to_string(&output).expect("the output");
-        eventually_within(VISIT, "the start of the demo", async || {
+        eventually_within(DEMO_TIMEOUT, "the start of the demo", async || {
             assert!(demo.is_running(), "{}", printed());
             printed().contains("Ctrl-C")
         })
         .await;
         let mut client = Client::connect(address_after(&printed(), "(gRPC): ")).await.expect("the dealer");
-        finds_the_cheaters(&mut client).await;
-        assert!(front_page(address_after(&printed(), "http://")).contains("First Steps"));
-        bots_outlast_the_staff(&mut client).await;
-        the_bots_cut(&mut client, &printed()).await;
-        reconciles(&mut client).await;
+        assert_cheaters_are_reported(&mut client).await;
+        assert!(fetch_front_page(address_after(&printed(), "http://")).contains("First Steps"));
+        assert_bots_survive_staff_actions(&mut client).await;
+        assert_bots_cut_the_deck(&mut client, &printed()).await;
+        assert_reconciles(&mut client).await;
     };
-    timeout(VISIT, Box::pin(visit)).await.expect("the demo goes on");
+    timeout(DEMO_TIMEOUT, Box::pin(checks)).await.expect("the demo goes on");
     demo.signal("KILL");
-    assert_eq!(demo.ended(PATIENCE).code, None);
+    assert_eq!(demo.finish(TIMEOUT).code, None);
     assert_eq!(fs::read_dir(temporary.path()).expect("the folder").count(), 0);
 }
 
@@ -67,15 +67,15 @@ fn address_after(text: &str, label: &str) -> SocketAddr {
     address.trim_end_matches('/').parse().expect("an address")
 }
 
-fn front_page(console: SocketAddr) -> String {
+fn fetch_front_page(console: SocketAddr) -> String {
     let (mut stream, mut page) = (TcpStream::connect(console).expect("the console"), String::new());
     write!(stream, "GET / HTTP/1.1\r\nHost: {console}\r\nConnection: close\r\n\r\n").expect("sent");
-    stream.set_read_timeout(Some(PATIENCE)).expect("a socket");
+    stream.set_read_timeout(Some(TIMEOUT)).expect("a socket");
     stream.read_to_string(&mut page).expect("a page");
     page
 }
 
-async fn finds_the_cheaters(client: &mut Client) {
+async fn assert_cheaters_are_reported(client: &mut Client) {
     let found = client.reports.list_suspicious_pairs(pb::ListSuspiciousPairsRequest::default()).await;
     let found = found.expect("a list").into_inner();
     let [pair] = &found.pairs[..] else { panic!("{found:?}") };
@@ -86,15 +86,15 @@ async fn finds_the_cheaters(client: &mut Client) {
 }
 
 /// Waits until it is the visitor's turn, and returns the hand.
-async fn visitors_turn(client: &mut Client, table: &str) -> pb::Hand {
-    eventually_within(VISIT, "the turn of the visitor", async || {
+async fn wait_for_visitors_turn(client: &mut Client, table: &str) -> pb::Hand {
+    eventually_within(DEMO_TIMEOUT, "the turn of the visitor", async || {
         let hand = call!(client.tables, get_table, GetTableRequest { table_id: table }).table.and_then(|it| it.hand);
         hand.filter(|hand| hand.turn.as_ref().is_some_and(|turn| turn.player_id == "you"))
     })
     .await
 }
 
-async fn bots_outlast_the_staff(client: &mut Client) {
+async fn assert_bots_survive_staff_actions(client: &mut Client) {
     let tables = call!(client.tables, list_tables, ListTablesRequest { has_free_seat: true }).tables;
     let (table, other) = (&tables[0].table_id[..], &tables[1].table_id[..]);
     call!(client.tables, close_table, CloseTableRequest { table_id: other, after_hand: true, request_id: "close" });
@@ -103,9 +103,9 @@ async fn bots_outlast_the_staff(client: &mut Client) {
         take_seat,
         TakeSeatRequest { table_id: table, player_id: "you", buy_in: 400, request_id: "sit" }
     );
-    let hand = visitors_turn(client, table).await;
+    let hand = wait_for_visitors_turn(client, table).await;
     sleep(Duration::from_secs(1)).await;
-    assert_eq!(visitors_turn(client, table).await.seq, hand.seq, "nobody acts for the visitor");
+    assert_eq!(wait_for_visitors_turn(client, table).await.seq, hand.seq, "nobody acts for the visitor");
 
     for bot in ["ada", "bela", "chen"] {
         call!(
@@ -119,13 +119,13 @@ async fn bots_outlast_the_staff(client: &mut Client) {
         void_hand,
         VoidHandRequest { hand_id: hand.hand_id[..], reason: "a test", request_id: "void" }
     );
-    let next = visitors_turn(client, table).await;
+    let next = wait_for_visitors_turn(client, table).await;
     assert_eq!((hand.players.len(), next.players.len()), (4, 2), "one bot comes back");
 }
 
-async fn the_bots_cut(client: &mut Client, printed: &str) {
+async fn assert_bots_cut_the_deck(client: &mut Client, printed: &str) {
     let id = printed.split_once("razz-dealer cut ").and_then(|(_, rest)| rest.split(' ').next()).expect("a command");
-    eventually_within(VISIT, "a hand that the bots have cut", async || {
+    eventually_within(DEMO_TIMEOUT, "a hand that the bots have cut", async || {
         let hand = call!(client.tables, get_table, GetTableRequest { table_id: id }).table?.hand?;
         let history = call!(client.histories, get_hand_history, GetHandHistoryRequest { hand_id: hand.hand_id[..] });
         history.events.iter().any(|event| event.text.starts_with("The deck is cut by")).then_some(())
@@ -133,9 +133,9 @@ async fn the_bots_cut(client: &mut Client, printed: &str) {
     .await;
 }
 
-async fn reconciles(client: &mut Client) {
+async fn assert_reconciles(client: &mut Client) {
     let (mut parts, mut summary) = (call!(client.audits, reconcile, ReconcileRequest { check_decks: true }), None);
-    while let Some(part) = parts.message().in_time("a message").await.expect("a part") {
+    while let Some(part) = parts.message().with_timeout("a message").await.expect("a part") {
         assert_eq!(part.findings, []);
         summary = part.summary;
     }

@@ -5,7 +5,7 @@ use razz_dealer::identity::Role;
 use razz_dealer::pb::RulesPreset;
 use support::requests::{self, TABLE};
 
-use super::{Page, folder, in_folder, serve, start, status, token};
+use super::{Page, command_in, folder_with_keys, get_status, serve_with_console, start_console, token};
 
 /// The final chunk of a response, which shows that the stream ended cleanly.
 const LAST_CHUNK: &str = "\r\n0\r\n\r\n";
@@ -17,9 +17,9 @@ async fn create_table(client: &mut Client) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn hundreds_of_players_watch_until_the_dealer_stops() {
-    let folder = folder();
-    let (dealer, console) = serve(&folder, "--token-keys keys.json");
+async fn hundreds_of_live_views_update_and_close_on_shutdown() {
+    let folder = folder_with_keys();
+    let (dealer, console) = serve_with_console(&folder, "--token-keys keys.json");
     let client = |role: Role| {
         let file = folder.path().join(role.name());
         std::fs::write(&file, token(role, "lobby")).expect("written");
@@ -31,11 +31,11 @@ async fn hundreds_of_players_watch_until_the_dealer_stops() {
         views.push(Page::get(console, &path, &token(Role::Player, &format!("fan-{number}"))).await);
     }
     for view in &mut views {
-        assert_eq!(view.status().await, 200);
+        assert_eq!(view.get_status().await, 200);
         view.read_until("data:").await;
         view.bytes.clear();
     }
-    assert_eq!(status(console, "/", &token(Role::Auditor, "ada")).await, 200);
+    assert_eq!(get_status(console, "/", &token(Role::Auditor, "ada")).await, 200);
     client(Role::Cashier).wallets.deposit(requests::deposit(1, 500)).await.expect("chips");
     client(Role::Platform).tables.take_seat(requests::take_seat(1, 500)).await.expect("a seat");
     for view in &mut views {
@@ -45,32 +45,32 @@ async fn hundreds_of_players_watch_until_the_dealer_stops() {
     for mut view in views {
         view.read_until(LAST_CHUNK).await;
     }
-    assert_eq!(dealer.ended(), Some(0));
+    assert_eq!(dealer.wait_for_exit(), Some(0));
 }
 
 #[tokio::test]
-async fn a_live_view_can_go_on_when_the_dealer_closes_an_old_connection() {
-    let folder = folder();
-    let (dealer, console) = serve(&folder, "--max-connection-age 2");
+async fn live_view_can_reconnect_after_max_connection_age() {
+    let folder = folder_with_keys();
+    let (dealer, console) = serve_with_console(&folder, "--max-connection-age 2");
     create_table(&mut dealer.client().await).await;
     for _ in 0..3 {
         let mut view = Page::get(console, &format!("/tables/{TABLE}/events"), "").await;
-        assert_eq!(view.status().await, 200);
+        assert_eq!(view.get_status().await, 200);
         view.read_until(LAST_CHUNK).await;
     }
 }
 
 #[tokio::test]
-async fn a_full_console_refuses_newcomers() {
-    let folder = folder();
-    let (dealer, _) = serve(&folder, "");
+async fn console_returns_503_above_connection_limit() {
+    let folder = folder_with_keys();
+    let (dealer, _) = serve_with_console(&folder, "");
     let line = format!("console --connect {} --listen 127.0.0.1:0 --max-connections 2", dealer.addr());
-    let (_running, console) = start(in_folder(&folder, &line)).await;
+    let (_running, console) = start_console(command_in(&folder, &line)).await;
     let mut held = Vec::new();
     // Eight loopback connections are admitted beyond the limit.
     for expected in [200; 2 + 8].into_iter().chain([503]) {
         let mut page = Page::get(console, "/healthz", "").await;
-        assert_eq!(page.status().await, expected, "after {} connections", held.len());
+        assert_eq!(page.get_status().await, expected, "after {} connections", held.len());
         held.push(page);
     }
 }

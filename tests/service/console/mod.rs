@@ -9,53 +9,53 @@ use std::net::SocketAddr;
 use std::process::Command;
 
 use razz_dealer::identity::Role;
-use support::command::{Running, Serve, command};
-use support::wait::{PATIENCE, eventually};
+use support::command::{Process, ServeProcess, command};
+use support::wait::{TIMEOUT, eventually};
 use tempfile::{NamedTempFile, TempDir};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use crate::identity::guarded;
+use crate::identity::auth_server;
 
 fn token(role: Role, name: &str) -> String {
-    guarded::token(&guarded::key(1), &[role], name, 3600)
+    auth_server::issue_token(&auth_server::signing_key(1), &[role], name, 3600)
 }
 
 /// Creates a temporary folder with a `keys.json` that verifies the tokens from [`token`].
-fn folder() -> TempDir {
+fn folder_with_keys() -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
-    let keys = serde_json::json!({ "keys": [guarded::key(1).public()] });
+    let keys = serde_json::json!({ "keys": [auth_server::signing_key(1).public()] });
     fs::write(folder.path().join("keys.json"), keys.to_string()).expect("written");
     folder
 }
 
-fn in_folder(folder: &TempDir, line: &str) -> Command {
+fn command_in(folder: &TempDir, line: &str) -> Command {
     let mut command = command(&line.split_whitespace().collect::<Vec<_>>());
     command.current_dir(folder.path());
     command
 }
 
 /// Starts `serve --console`, and returns the process and the console's address.
-fn serve(folder: &TempDir, options: &str) -> (Serve, SocketAddr) {
+fn serve_with_console(folder: &TempDir, options: &str) -> (ServeProcess, SocketAddr) {
     let line = format!("serve --listen 127.0.0.1:0 --console 127.0.0.1:0 --log-json {options}");
-    let serve = Serve::spawn(in_folder(folder, &line));
-    let address = serve.log().split_once("\"console\":").and_then(|(_, rest)| address_in(rest));
+    let serve = ServeProcess::spawn(command_in(folder, &line));
+    let address = serve.log().split_once("\"console\":").and_then(|(_, rest)| parse_url_address(rest));
     (serve, address.expect("the URL in the log"))
 }
 
 /// Starts `console`, and waits until it prints its URL.
-async fn start(mut command: Command) -> (Running, SocketAddr) {
+async fn start_console(mut command: Command) -> (Process, SocketAddr) {
     let output = NamedTempFile::new().expect("a file");
     command.stdout(File::create(output.path()).expect("a file"));
-    let mut running = Running::spawn(command);
-    let address = || address_in(&fs::read_to_string(output.path()).expect("text"));
+    let mut running = Process::spawn(command);
+    let address = || parse_url_address(&fs::read_to_string(output.path()).expect("text"));
     eventually("the URL of the console", async || address().is_some() || !running.is_running()).await;
-    assert!(running.is_running(), "{}", running.ended(PATIENCE).err);
+    assert!(running.is_running(), "{}", running.finish(TIMEOUT).err);
     (running, address().expect("a URL"))
 }
 
-fn address_in(text: &str) -> Option<SocketAddr> {
+fn parse_url_address(text: &str) -> Option<SocketAddr> {
     text.split_once("://")?.1.split_once('/')?.0.parse().ok()
 }
 
@@ -81,16 +81,16 @@ impl Page {
             if text.contains(wanted) {
                 return text;
             }
-            let read = timeout(PATIENCE.saturating_sub(since.elapsed()), self.socket.read_buf(&mut self.bytes)).await;
+            let read = timeout(TIMEOUT.saturating_sub(since.elapsed()), self.socket.read_buf(&mut self.bytes)).await;
             assert!(matches!(read, Ok(Ok(1..))), "{read:?} before {wanted:?} in {text}");
         }
     }
 
-    async fn status(&mut self) -> u16 {
+    async fn get_status(&mut self) -> u16 {
         self.read_until("\r\n").await.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status")
     }
 }
 
-async fn status(address: SocketAddr, path: &str, token: &str) -> u16 {
-    Page::get(address, path, token).await.status().await
+async fn get_status(address: SocketAddr, path: &str, token: &str) -> u16 {
+    Page::get(address, path, token).await.get_status().await
 }

@@ -4,22 +4,22 @@ use std::fs;
 use std::net::SocketAddr;
 
 use razz_dealer::identity::Role;
-use support::command::Running;
-use support::wait::PATIENCE;
+use support::command::Process;
+use support::wait::TIMEOUT;
 use tokio::net::TcpStream;
 use tonic::codegen::http::Request;
 
-use super::{Page, folder, in_folder, serve, start, status, token};
+use super::{Page, command_in, folder_with_keys, get_status, serve_with_console, start_console, token};
 use crate::network::certificates::Authority;
 
 const TLS: &str = "--tls-certificate server.pem --tls-key server.key";
 
 #[test]
 #[ignore = "needs openssl: tests/run"]
-fn a_wrong_start_is_refused_with_advice() {
-    let folder = folder();
+fn invalid_console_options_fail_with_hint() {
+    let folder = folder_with_keys();
     Authority::new(folder.path(), "ca").sign("server", 2);
-    let (dealer, taken) = serve(&folder, "");
+    let (dealer, taken) = serve_with_console(&folder, "");
     let (console, other) = (format!("console --connect {}", dealer.addr()), "serve --listen 127.0.0.1:0");
     let cases = [
         (format!("{console} --listen 0.0.0.0:0"), 2, "Give the dealer --token-keys"),
@@ -34,15 +34,15 @@ fn a_wrong_start_is_refused_with_advice() {
         (format!("serve --listen {taken} --console {taken}"), 2, "need different ports"),
     ];
     for (line, code, advice) in cases {
-        let ended = Running::spawn(in_folder(&folder, &line)).ended(PATIENCE);
+        let ended = Process::spawn(command_in(&folder, &line)).finish(TIMEOUT);
         assert!(ended.code == Some(code) && ended.err.contains(advice), "{line}: {:?}, {}", ended.code, ended.err);
     }
 }
 
 #[tokio::test]
-async fn serve_gives_its_console_the_key_of_its_log() {
-    let folder = folder();
-    let (dealer, console) = serve(&folder, "");
+async fn serve_passes_verifier_key_to_its_console() {
+    let folder = folder_with_keys();
+    let (dealer, console) = serve_with_console(&folder, "");
     let log = dealer.log();
     let name = log.split_once("\"verifier_key\":\"razz-dealer/").and_then(|(_, rest)| rest.split('+').next());
     let page = Page::get(console, "/", "").await.read_until("</html>").await;
@@ -51,15 +51,15 @@ async fn serve_gives_its_console_the_key_of_its_log() {
 
 #[tokio::test]
 #[ignore = "needs openssl: tests/run"]
-async fn the_console_takes_no_rights_and_no_address_from_its_environment() {
-    let (folder, auditor) = (folder(), token(Role::Auditor, "ada"));
+async fn console_ignores_credentials_and_listen_address_in_environment() {
+    let (folder, auditor) = (folder_with_keys(), token(Role::Auditor, "ada"));
     Authority::new(folder.path(), "ca").sign("server", 2);
-    let (dealer, _) = serve(&folder, &format!("{TLS} --client-ca ca.pem --token-keys keys.json"));
+    let (dealer, _) = serve_with_console(&folder, &format!("{TLS} --client-ca ca.pem --token-keys keys.json"));
     let address = dealer.addr().to_string();
     let config = format!("listen = '{address}'\ntls-certificate = 'server.pem'\ntls-key = 'server.key'");
     fs::write(folder.path().join("razz.toml"), config).expect("written");
     fs::write(folder.path().join("token"), &auditor).expect("written");
-    let mut command = in_folder(&folder, &format!("console --connect {address} --ca ca.pem --config razz.toml"));
+    let mut command = command_in(&folder, &format!("console --connect {address} --ca ca.pem --config razz.toml"));
     command.envs([
         ("RAZZ_LISTEN", address.as_str()),
         ("RAZZ_CONSOLE_LISTEN", "0.0.0.0:0"),
@@ -67,12 +67,12 @@ async fn the_console_takes_no_rights_and_no_address_from_its_environment() {
         ("RAZZ_CERTIFICATE", "server.pem"),
         ("RAZZ_CERTIFICATE_KEY", "server.key"),
     ]);
-    let (running, console) = start(command).await;
+    let (running, console) = start_console(command).await;
     for (token, expected) in [("", 303), ("wrong", 303), (auditor.as_str(), 200)] {
-        assert_eq!(status(console, "/audit", token).await, expected, "{token}");
+        assert_eq!(get_status(console, "/audit", token).await, expected, "{token}");
     }
     running.signal("TERM");
-    let ended = running.ended(PATIENCE);
+    let ended = running.finish(TIMEOUT);
     assert!(ended.code == Some(0) && ended.err.contains("plain HTTP"), "{}", ended.err);
 }
 
@@ -90,16 +90,16 @@ async fn status_over_tls(authority: &Authority, address: SocketAddr, token: &str
 
 #[tokio::test]
 #[ignore = "needs openssl: tests/run"]
-async fn both_consoles_check_tokens_over_tls() {
-    let folder = folder();
+async fn embedded_and_standalone_consoles_check_tokens_over_tls() {
+    let folder = folder_with_keys();
     let authority = Authority::new(folder.path(), "ca");
     authority.sign("server", 2);
-    let (dealer, inside) = serve(&folder, &format!("{TLS} --client-ca ca.pem --token-keys keys.json"));
+    let (dealer, embedded) = serve_with_console(&folder, &format!("{TLS} --client-ca ca.pem --token-keys keys.json"));
     let line = format!("console --connect {} --ca ca.pem --listen 127.0.0.1:0 {TLS}", dealer.addr());
-    let (_running, beside) = start(in_folder(&folder, &line)).await;
+    let (_running, standalone) = start_console(command_in(&folder, &line)).await;
     let cases = [("wrong".to_owned(), 303), (token(Role::Player, "ann"), 403), (token(Role::Auditor, "ada"), 200)];
     for (token, expected) in cases {
-        for console in [inside, beside] {
+        for console in [embedded, standalone] {
             assert_eq!(status_over_tls(&authority, console, &token).await, expected);
         }
     }

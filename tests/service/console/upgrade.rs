@@ -8,10 +8,10 @@ use support::fleet::Fleet;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
-use super::{Page, folder, serve, token};
+use super::{Page, folder_with_keys, serve_with_console, token};
 
 /// Submits the form that suspends a player, and returns the response's status line and headers.
-async fn suspend(address: SocketAddr, token: &str, request_id: &str) -> String {
+async fn submit_suspension(address: SocketAddr, token: &str, request_id: &str) -> String {
     let form = format!("player_id=ann&reason=why&allow_no_wallet=on&stage=confirmed&request_id={request_id}");
     let request = format!(
         "POST /do/suspend HTTP/1.1\r\nHost: {address}\r\nOrigin: http://{address}\r\n\
@@ -27,15 +27,15 @@ async fn suspend(address: SocketAddr, token: &str, request_id: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_suspension_uses_the_shared_case_until_the_upgrade_is_finished() {
-    let (fleet, folder) = (Fleet::fresh().await, folder());
-    let (owner, token) = (fleet.database.owner(), token(Role::Operator, "olga"));
+async fn suspension_uses_shared_case_until_upgrade_finishes() {
+    let (fleet, folder) = (Fleet::create().await, folder_with_keys());
+    let (owner, token) = (fleet.database.owner_url(), token(Role::Operator, "olga"));
     run(&owner, "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 19").await;
     std::fs::copy(fleet.key_file(), folder.path().join("key")).expect("copied");
-    let options = format!("--token-keys keys.json --key-file key --database {}", fleet.database.dealer());
-    let (_dealer, address) = serve(&folder, &options);
+    let options = format!("--token-keys keys.json --key-file key --database {}", fleet.database.dealer_url());
+    let (_dealer, address) = serve_with_console(&folder, &options);
     let expect = async |request_id: &str, notice: &str| {
-        let head = suspend(address, &token, request_id).await;
+        let head = submit_suspension(address, &token, request_id).await;
         assert!(head.contains(&format!("done={notice}\r\n")), "{head}");
     };
     expect("before", "suspend-shared").await;

@@ -3,15 +3,15 @@
 use razz_dealer::client::Client;
 use razz_dealer::pb;
 use support::fleet::{Fleet, shut_down};
-use support::house::Ground;
 use support::requests::{TABLE, create, deal, deposit, get_hand, take_seat, void};
+use support::test_dealer::TestDb;
 use support::wait::eventually;
 use tokio::task::JoinSet;
 
 use crate::api::cuts::{cut, cut_time, pledge};
 
-support::on_both! {
-    a_wait_that_a_kill_interrupts_ends_with_the_same_deck,
+support::on_both_stores! {
+    dealer_killed_while_awaiting_cuts_resumes_with_same_deck,
 }
 
 async fn seat_cutters(client: &mut Client, millis: i32, players: i32) {
@@ -25,9 +25,9 @@ async fn seat_cutters(client: &mut Client, millis: i32, players: i32) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn cuts_that_reach_two_dealers_at_once_all_count_once() {
-    let fleet = Fleet::fresh().await;
-    let mut members = fleet.members(2, 44).await;
+async fn cuts_sent_to_two_dealers_each_count_once() {
+    let fleet = Fleet::create().await;
+    let mut members = fleet.start_members(2, 44).await;
     seat_cutters(&mut members[0].client, 10_000, 7).await;
     for round in 0..4 {
         let (hand, mut calls) = (members[round % 2].deal().await, JoinSet::new());
@@ -38,7 +38,7 @@ async fn cuts_that_reach_two_dealers_at_once_all_count_once() {
             }
         }
         calls.join_all().await;
-        let dealt = members[1].latest().await;
+        let dealt = members[1].latest_hand().await;
         assert_eq!((dealt.seq, dealt.turn.is_some(), dealt.deck_root), (8, true, hand.deck_root));
         members[0].client.dealer.void_hand(void(&hand.hand_id, "enough")).await.expect("voided");
     }
@@ -47,17 +47,17 @@ async fn cuts_that_reach_two_dealers_at_once_all_count_once() {
 }
 
 /// `time_to_act` is an hour, so only the expired `cut_time` can make the next dealer take over the hand.
-async fn a_wait_that_a_kill_interrupts_ends_with_the_same_deck(ground: &Ground) {
-    let killed = ground.serve();
+async fn dealer_killed_while_awaiting_cuts_resumes_with_same_deck(db: &TestDb) {
+    let killed = db.serve();
     let mut client = killed.client().await;
     seat_cutters(&mut client, 1000, 2).await;
     let hand = client.dealer.deal(deal(1)).await.expect("dealt").into_inner().hand.expect("a hand");
     killed.kill();
-    let next = ground.serve();
+    let next = db.serve();
     let mut client = next.client().await;
     let dealt = eventually("the first turn", async || {
-        let answer = client.dealer.get_hand(get_hand(&hand.hand_id, "")).await.expect("the hand");
-        answer.into_inner().hand.filter(|hand| hand.turn.is_some())
+        let response = client.dealer.get_hand(get_hand(&hand.hand_id, "")).await.expect("the hand");
+        response.into_inner().hand.filter(|hand| hand.turn.is_some())
     })
     .await;
     assert_eq!((dealt.seq, dealt.street(), &dealt.deck_root), (2, pb::Street::Third, &hand.deck_root));
@@ -65,5 +65,5 @@ async fn a_wait_that_a_kill_interrupts_ends_with_the_same_deck(ground: &Ground) 
     assert_eq!(razz_dealer::client::reason(&late), "CUT_NOT_AWAITED");
     drop(client);
     assert_eq!(tokio::task::block_in_place(|| next.terminate()), Some(0));
-    ground.reconcile().await;
+    db.reconcile().await;
 }

@@ -1,9 +1,9 @@
 //! Tests of several dealers that share one Postgres database.
 
+mod back_office;
 mod cuts;
 mod many;
 mod migrate;
-mod office;
 mod races;
 mod revision;
 mod sequences;

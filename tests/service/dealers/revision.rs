@@ -7,39 +7,39 @@ use razz_dealer::pb::record as pb;
 use razz_dealer::record::Seq;
 use support::command;
 use support::database::run;
-use support::house::{Ground, House, TABLE, context, key, player, seat, settings};
+use support::test_dealer::{TABLE, TestDb, TestDealer, context, player, sealing_key, seat, settings};
 
-support::on_both! {
-    only_the_platform_takes_a_removal_back,
+support::on_both_stores! {
+    only_the_platform_can_cancel_its_removal_of_a_player,
 }
 
 /// Runs steps such as `platform:leave player:in` for player 1 during a hand. Returns the number of rejected steps, and
 /// whether the player left after the hand.
-async fn steps(house: &mut House, script: &str) -> (usize, bool) {
-    let (hand, mut refused) = (house.deal().await, 0);
+async fn run_steps(dealer: &mut TestDealer, script: &str) -> (usize, bool) {
+    let (hand, mut refused) = (dealer.deal().await, 0);
     for (who, what) in script.split(' ').filter_map(|step| step.split_once(':')) {
         let actor = if who == "player" { "player:p1" } else { "platform" }.to_owned();
         let command = match what {
             "leave" => TableCommand::LeaveSeat { player: player(1), after_hand: true },
             _ => TableCommand::SetSittingOut { player: player(1), sitting_out: what == "out" },
         };
-        match house.dealer.change_table(TABLE, command, &RequestContext { actor, ..context() }).await {
+        match dealer.dealer.change_table(TABLE, command, &RequestContext { actor, ..context() }).await {
             Err(DealerError::Rejected { why: Rejection::Removed, .. }) => refused += 1,
             done => drop(done.expect("accepted")),
         }
     }
-    house.play(TableRequest::Void { hand: hand.view.number, reason: "over".into() }).await.expect("voided");
-    let table = house.change(TableCommand::FreeSeat { seat: seat(1) }).await.expect("freed if it is due").table;
+    dealer.play(TableRequest::Void { hand: hand.view.number, reason: "over".into() }).await.expect("voided");
+    let table = dealer.change(TableCommand::FreeSeat { seat: seat(1) }).await.expect("freed if it is due").table;
     let has_left = table.state.seats[seat(1)].is_none();
     if has_left {
         let take = TableCommand::TakeSeat { seat: Some(seat(1)), player: player(1), chips: table.chips[seat(2)] };
-        house.change(take).await.expect("a seat for the next case");
+        dealer.change(take).await.expect("a seat for the next case");
     }
     (refused, has_left)
 }
 
-async fn only_the_platform_takes_a_removal_back(ground: &Ground) {
-    let mut house = House::seated(ground, settings(), 2).await;
+async fn only_the_platform_can_cancel_its_removal_of_a_player(db: &TestDb) {
+    let mut dealer = TestDealer::with_table(db, settings(), 2).await;
     #[rustfmt::skip]
     let cases = [
         ("platform:leave player:in",                           (1, true)),
@@ -51,62 +51,62 @@ async fn only_the_platform_takes_a_removal_back(ground: &Ground) {
         ("player:leave player:in",                             (0, false)),
     ];
     for (script, expected) in cases {
-        assert_eq!(steps(&mut house, script).await, expected, "{script}");
+        assert_eq!(run_steps(&mut dealer, script).await, expected, "{script}");
     }
-    house.close().await;
-    ground.reconcile().await;
+    dealer.close().await;
+    db.reconcile().await;
 }
 
 /// Returns the rules revision of a hand, and the newest record format among the records of the hand and its table.
-async fn written(house: &House, hand: u64) -> (u32, u32) {
-    let Event::HandOpened(opening) = &house.hand_records(hand).await[0].events[0] else { panic!("no opening") };
-    let id = house.store.hand_id(TABLE, hand).await.expect("read").expect("a hand");
-    let of_hand = house.store.hand(id).await.expect("read").records;
+async fn revision_and_format(dealer: &TestDealer, hand: u64) -> (u32, u32) {
+    let Event::HandOpened(opening) = &dealer.hand_records(hand).await[0].events[0] else { panic!("no opening") };
+    let id = dealer.store.hand_id(TABLE, hand).await.expect("read").expect("a hand");
+    let of_hand = dealer.store.hand(id).await.expect("read").records;
     let of_hand = of_hand.iter().map(|it| pb::HandRecord::decode(&it.bytes[..]).expect("a record").format);
-    let of_table = house.store.table_records(TABLE, Seq(0), 100).await.expect("read");
+    let of_table = dealer.store.table_records(TABLE, Seq(0), 100).await.expect("read");
     let of_table = of_table.iter().map(|it| pb::TableRecord::decode(&it.record.bytes[..]).expect("a record").format);
     (opening.rules_revision, of_hand.chain(of_table).max().expect("records"))
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn the_new_rules_begin_with_the_first_hand_after_the_upgrade_is_finished() {
-    let ground = Ground::server().await;
+async fn new_rules_apply_from_first_hand_after_migrate_finish() {
+    let db = TestDb::postgres().await;
     let as_after_an_upgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 1";
-    run(&ground.url(), as_after_an_upgrade).await;
+    run(&db.url(), as_after_an_upgrade).await;
     let migrate = |more: &[&str]| {
-        let ended = command::run(&[&["migrate", "--database", &ground.url()], more].concat());
+        let ended = command::run(&[&["migrate", "--database", &db.url()], more].concat());
         assert_eq!(ended.code, Some(0), "{}", ended.err);
         ended.out
     };
     assert!(migrate(&[]).contains("run `razz-dealer migrate --finish`"));
-    let mut house = House::seated(&ground, settings(), 2).await;
-    assert_eq!(steps(&mut house, "platform:leave player:in").await, (0, false), "as an old dealer does");
-    let open = house.deal().await;
+    let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
+    assert_eq!(run_steps(&mut dealer, "platform:leave player:in").await, (0, false), "as an old dealer does");
+    let open = dealer.deal().await;
 
     assert!(migrate(&["--finish"]).contains("finished"));
-    house.play_out(open).await;
-    house.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
-    assert_eq!([written(&house, 1).await, written(&house, 2).await], [(1, 1); 2]);
-    house.whole_hand().await;
-    assert_eq!(written(&house, 3).await, (2, 2));
-    assert_eq!(steps(&mut house, "platform:leave player:in").await, (1, true));
+    dealer.play_out(open).await;
+    dealer.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
+    assert_eq!([revision_and_format(&dealer, 1).await, revision_and_format(&dealer, 2).await], [(1, 1); 2]);
+    dealer.play_hand().await;
+    assert_eq!(revision_and_format(&dealer, 3).await, (2, 2));
+    assert_eq!(run_steps(&mut dealer, "platform:leave player:in").await, (1, true));
     assert!(migrate(&["--finish"]).contains("finished") && !migrate(&[]).contains("--finish"), "it stays finished");
-    house.close().await;
-    ground.reconcile().await;
+    dealer.close().await;
+    db.reconcile().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn an_action_never_asks_whether_the_upgrade_is_finished() {
-    let ground = Ground::server().await;
-    let first = House::seated(&ground, settings(), 2).await;
-    let (hand, mut second) = (first.deal().await, House::over(&ground, key(1)).await);
-    run(&ground.url(), "DROP FUNCTION razz_oldest_dealer()").await;
+async fn actions_never_query_the_upgrade_status() {
+    let db = TestDb::postgres().await;
+    let first = TestDealer::with_table(&db, settings(), 2).await;
+    let (hand, mut second) = (first.deal().await, TestDealer::open(&db, sealing_key(1)).await);
+    run(&db.url(), "DROP FUNCTION razz_oldest_dealer()").await;
     second.play_out(hand).await;
     second.play(TableRequest::Settle { hand: 1 }).await.expect("settled");
-    let asks = second.play(TableRequest::Deal { hand: 2 }).await.map(drop).expect_err("a deal does ask");
-    assert!(asks.to_string().contains("razz_oldest_dealer"), "{asks}");
+    let error = second.play(TableRequest::Deal { hand: 2 }).await.map(drop).expect_err("a deal does ask");
+    assert!(error.to_string().contains("razz_oldest_dealer"), "{error}");
     first.close().await;
     second.close().await;
 }

@@ -5,38 +5,38 @@ use std::path::Path;
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
-use support::command::{Serve, command, run};
+use support::command::{ServeProcess, command, run};
 use support::database::{self, Database};
 use support::fleet::Fleet;
-use support::house::AN_HOUR;
 use support::requests::deposit;
-use support::sixes::{Sixes, void};
+use support::six_max::{SixMaxTable, void_latest_hand};
+use support::test_dealer::HOUR_MS;
 use support::wait::eventually;
 use tokio::task::block_in_place;
 
-async fn comes(what: &str, serve: &Serve, is_so: impl Fn() -> bool) {
-    eventually(what, async || block_in_place(&is_so).then_some(()).ok_or_else(|| serve.log())).await;
+async fn wait_until(what: &str, serve: &ServeProcess, condition: impl Fn() -> bool) {
+    eventually(what, async || block_in_place(&condition).then_some(()).ok_or_else(|| serve.log())).await;
 }
 
-fn is_healthy(serve: &Serve, options: &[&str]) -> bool {
+fn is_healthy(serve: &ServeProcess, options: &[&str]) -> bool {
     run(&[&["health", "--connect", &serve.addr().to_string()], options].concat()).code == Some(0)
 }
 
 /// Waits until the dealer has logged `cause` and is alive but not ready.
-async fn is_not_ready(serve: &Serve, cause: &str) {
+async fn expect_not_ready(serve: &ServeProcess, cause: &str) {
     let is_logged = || serve.log().lines().any(|line| line.contains("not ready") && line.contains(cause));
-    comes(cause, serve, is_logged).await;
-    comes("alive, but not ready", serve, || !is_healthy(serve, &[]) && is_healthy(serve, &["--live"])).await;
+    wait_until(cause, serve, is_logged).await;
+    wait_until("alive, but not ready", serve, || !is_healthy(serve, &[]) && is_healthy(serve, &["--live"])).await;
 }
 
-/// Checks that a write fails with `cause`, and that after `mend` the dealer becomes ready again without any API call.
-async fn fails_until_mended(serve: Serve, cause: &str, mend: impl AsyncFnOnce()) {
+/// Checks that a write fails with `cause`, and that after `repair` the dealer becomes ready again without any API call.
+async fn expect_failure_until_repaired(serve: ServeProcess, cause: &str, repair: impl AsyncFnOnce()) {
     let (mut client, request) = (serve.client().await, deposit(1, 100));
     let refused = client.wallets.deposit(request.clone()).await.expect_err("no write");
     assert!(reason(&refused) == "DATABASE_UNAVAILABLE" && refused.message().contains(cause), "{refused:?}");
-    is_not_ready(&serve, cause).await;
-    mend().await;
-    comes("ready again", &serve, || is_healthy(&serve, &[])).await;
+    expect_not_ready(&serve, cause).await;
+    repair().await;
+    wait_until("ready again", &serve, || is_healthy(&serve, &[])).await;
     let wallet = client.wallets.deposit(request).await.expect("a write").into_inner().wallet;
     assert_eq!(wallet.expect("a wallet").balance, 100);
     assert_eq!(serve.terminate(), Some(0));
@@ -44,54 +44,57 @@ async fn fails_until_mended(serve: Serve, cause: &str, mend: impl AsyncFnOnce())
 
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread")]
-async fn sqlite_without_room_is_not_ready() {
+async fn full_sqlite_disk_makes_dealer_unready() {
     use rustix::process::{Pid, Resource, Rlimit, prlimit};
 
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("x.db");
-    let serve = Serve::start(&path);
+    let serve = ServeProcess::start(&path);
     let pid = Pid::from_raw(i32::try_from(serve.pid()).expect("a pid"));
     // The limit leaves room for one page, like a disk with a few free blocks.
     let before = prlimit(pid, Resource::Fsize, Rlimit { current: Some(6_000), maximum: None }).expect("limited");
-    fails_until_mended(serve, "the disk", async || _ = prlimit(pid, Resource::Fsize, before).expect("lifted")).await;
+    expect_failure_until_repaired(serve, "the disk", async || {
+        _ = prlimit(pid, Resource::Fsize, before).expect("lifted");
+    })
+    .await;
     assert_eq!(run(&["reconcile", "--database", &path.display().to_string()]).code, Some(0));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sqlite_whose_file_is_deleted_is_not_ready() {
+async fn deleted_sqlite_file_makes_dealer_unready() {
     let folder = tempfile::tempdir().expect("a folder");
-    let serve = Serve::start(&folder.path().join("x.db"));
+    let serve = ServeProcess::start(&folder.path().join("x.db"));
     fs::remove_file(folder.path().join("x.db")).expect("deleted");
-    is_not_ready(&serve, "deleted or replaced").await;
+    expect_not_ready(&serve, "deleted or replaced").await;
 }
 
 /// Breaks a database with one SQL script and repairs it with another. `{}` is replaced with the database's name.
-async fn postgres_fails(breaks: &str, cause: &str, mends: &str) {
-    let fleet = Fleet::fresh().await;
+async fn check_postgres_failure(break_sql: &str, cause: &str, repair_sql: &str) {
+    let fleet = Fleet::create().await;
     let name = fleet.database.name();
-    let admin = database::url(&Database::server(), None, name);
-    database::run(&admin, &breaks.replace("{}", name)).await;
-    let mend = async || database::run(&admin, &mends.replace("{}", name)).await;
-    fails_until_mended(fleet.serve(), cause, mend).await;
+    let admin = database::url(&Database::server_url(), None, name);
+    database::run(&admin, &break_sql.replace("{}", name)).await;
+    let repair = async || database::run(&admin, &repair_sql.replace("{}", name)).await;
+    expect_failure_until_repaired(fleet.serve(), cause, repair).await;
     fleet.reconcile().await;
 }
 
 /// Only root can give Postgres a small disk, so triggers simulate the error that it reports for a full disk.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn postgres_without_room_is_not_ready() {
+async fn full_postgres_disk_makes_dealer_unready() {
     let full = "CREATE FUNCTION is_full() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN \
                     RAISE disk_full USING MESSAGE = 'could not extend file: No space left on device'; END $$; \
                 CREATE TRIGGER is_full BEFORE INSERT ON wallet_records EXECUTE FUNCTION is_full(); \
                 CREATE TRIGGER is_full BEFORE INSERT ON hand_records EXECUTE FUNCTION is_full()";
-    postgres_fails(full, "No space left on device", "DROP FUNCTION is_full CASCADE").await;
+    check_postgres_failure(full, "No space left on device", "DROP FUNCTION is_full CASCADE").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn postgres_that_is_read_only_is_not_ready() {
+async fn read_only_postgres_makes_dealer_unready() {
     let read_only = "ALTER ROLE dealer IN DATABASE {} SET default_transaction_read_only = on";
-    postgres_fails(read_only, "read-only", "ALTER ROLE dealer IN DATABASE {} RESET ALL").await;
+    check_postgres_failure(read_only, "read-only", "ALTER ROLE dealer IN DATABASE {} RESET ALL").await;
 }
 
 fn truncate(path: &Path, bytes: u64) {
@@ -100,7 +103,7 @@ fn truncate(path: &Path, bytes: u64) {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_lost_file_does_not_start_as_an_empty_house() {
+fn lost_or_truncated_sqlite_file_is_rejected() {
     type Damage = fn(&Path);
     // Each row holds whether the previous dealer crashed, the damage to the file, and the expected error from `serve`.
     let table: [(bool, Damage, &str); 9] = [
@@ -118,7 +121,7 @@ fn a_lost_file_does_not_start_as_an_empty_house() {
     for (row, (has_crashed, damage, message)) in table.into_iter().enumerate() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("x.db");
-        let serve = Serve::start(&path);
+        let serve = ServeProcess::start(&path);
         if has_crashed {
             serve.kill();
         } else {
@@ -137,7 +140,7 @@ fn a_lost_file_does_not_start_as_an_empty_house() {
 }
 
 #[test]
-fn a_new_house_can_be_started_on_purpose() {
+fn new_database_is_created_after_deliberate_reset() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = |name: &str| folder.path().join(name);
     assert_eq!(run(&["keys", "new", &file("x.db.key").display().to_string()]).code, Some(0));
@@ -145,33 +148,33 @@ fn a_new_house_can_be_started_on_purpose() {
         for name in deleted {
             fs::remove_file(file(name)).expect("deleted");
         }
-        assert_eq!(Serve::start(&file("x.db")).terminate(), Some(0), "without {deleted:?}");
+        assert_eq!(ServeProcess::start(&file("x.db")).terminate(), Some(0), "without {deleted:?}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn missing_keys_of_ended_hands_are_reported() {
-    let fleet = Fleet::fresh().await;
+async fn missing_keys_for_finished_hands_are_logged() {
+    let fleet = Fleet::create().await;
     let [old, new] = ["old.key", "new.key"].map(|name| fleet.path(name).display().to_string());
     for key in [&old, &new] {
         assert_eq!(run(&["keys", "new", key]).code, Some(0));
     }
-    for url in [fleet.path("x.db").display().to_string(), fleet.database.dealer()] {
-        let mut table = Sixes::new(1, 500, AN_HOUR);
+    for url in [fleet.path("x.db").display().to_string(), fleet.database.dealer_url()] {
+        let mut table = SixMaxTable::new(1, 500, HOUR_MS);
         for (hand, keys, expected) in [(1, &old, None), (2, &new, Some("decrypt none")), (3, &new, Some("only some"))] {
             let args = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &url, "--key-file", keys];
-            let serve = Serve::spawn(command(&args));
+            let serve = ServeProcess::spawn(command(&args));
             if let Some(expected) = expected {
                 let is_logged = || serve.log().lines().any(|line| line.contains("ERROR") && line.contains(expected));
-                comes(expected, &serve, is_logged).await;
+                wait_until(expected, &serve, is_logged).await;
             }
             let mut client = serve.client().await;
-            for request in if hand == 1 { table.set_up() } else { Vec::new() } {
+            for request in if hand == 1 { table.setup_requests() } else { Vec::new() } {
                 request.send(&mut client).await.expect("seated");
             }
             table.deal(hand).send(&mut client).await.expect("dealt");
-            assert_eq!(void(&mut client, &table).await.status(), pb::HandStatus::Voided);
+            assert_eq!(void_latest_hand(&mut client, &table).await.status(), pb::HandStatus::Voided);
             assert_eq!(serve.log().contains("finished hands"), expected.is_some(), "{}", serve.log());
             assert_eq!(serve.terminate(), Some(0));
         }

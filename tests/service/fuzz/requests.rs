@@ -5,51 +5,52 @@ use std::sync::{LazyLock, Mutex, PoisonError};
 use razz_dealer::client::reason;
 use razz_dealer::grpc::ROLES;
 use razz_dealer::pb;
-use support::codec::Raw;
-use support::requests::HAND;
-use support::scene::{Scene, State};
-use support::wait::InTime;
+use support::codec::RawCodec;
+use support::requests::LATEST_HAND;
+use support::test_server::{StateSnapshot, TestServer};
+use support::wait::WithTimeout;
 use tokio::runtime::Runtime;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 
 /// A service with a table and a hand in play.
-struct Running {
-    scene: Scene,
+struct FuzzedService {
+    server: TestServer,
     channel: Channel,
-    state: State,
+    state: StateSnapshot,
 }
 
-impl Running {
-    async fn start() -> Running {
-        let mut scene = Scene::seated(pb::RulesPreset::Pokerstars, false).await;
-        scene.deal().await;
-        let (channel, state) = (scene.channel().await, scene.state().await);
-        Running { scene, channel, state }
+impl FuzzedService {
+    async fn start() -> FuzzedService {
+        let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+        server.deal().await;
+        let (channel, state) = (server.channel().await, server.snapshot().await);
+        FuzzedService { server, channel, state }
     }
 
-    /// Sends one request. `data` is the method's name, a line feed, and the message. The placeholder [`HAND`] in the
-    /// message is replaced by the ID of the latest hand.
+    /// Sends one request. `data` is the method's name, a line feed, and the message. The placeholder [`LATEST_HAND`] in
+    /// the message is replaced by the ID of the latest hand.
     async fn send(&mut self, data: &[u8]) {
         let mut parts = data.splitn(2, |&byte| byte == b'\n');
         let (name, bytes) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
         let Some((method, _)) = ROLES.iter().find(|(method, _)| method.as_bytes() == name) else { return };
         let hand = self.state.table.as_ref().and_then(|table| table.hand.as_ref()).map(|hand| hand.hand_id.clone());
-        let bytes = replaced(bytes, HAND.as_bytes(), hand.unwrap_or_default().as_bytes());
-        let answer = call(&self.channel, method, bytes).await;
-        let state = self.scene.state().await;
-        if let Err(status) = answer {
-            let is_told = !reason(&status).is_empty() && !status.message().is_empty();
-            let is_ours = matches!(status.code(), Code::Internal | Code::Unknown | Code::DataLoss | Code::Unavailable);
-            assert!(is_told && !is_ours, "{method}: {status:?}");
+        let bytes = replace_bytes(bytes, LATEST_HAND.as_bytes(), hand.unwrap_or_default().as_bytes());
+        let response = call_raw(&self.channel, method, bytes).await;
+        let state = self.server.snapshot().await;
+        if let Err(status) = response {
+            let has_reason = !reason(&status).is_empty() && !status.message().is_empty();
+            let is_server_error =
+                matches!(status.code(), Code::Internal | Code::Unknown | Code::DataLoss | Code::Unavailable);
+            assert!(has_reason && !is_server_error, "{method}: {status:?}");
             assert_eq!(state, self.state, "{method} was refused, and has changed something");
         }
         self.state = state;
     }
 
     /// Whether the table is missing, is closed or has fewer than three players.
-    fn is_over(&self) -> bool {
+    fn needs_restart(&self) -> bool {
         self.state
             .table
             .as_ref()
@@ -58,21 +59,21 @@ impl Running {
 }
 
 /// Calls a method, and reads the first message of its response.
-async fn call(channel: &Channel, method: &str, bytes: Vec<u8>) -> Result<(), Status> {
+async fn call_raw(channel: &Channel, method: &str, bytes: Vec<u8>) -> Result<(), Status> {
     let mut raw = tonic::client::Grpc::new(channel.clone());
     raw.ready().await.expect("ready");
     let path: PathAndQuery = format!("/razz.dealer.v1.{method}").parse().expect("a path");
-    raw.server_streaming(Request::new(bytes), path, Raw)
+    raw.server_streaming(Request::new(bytes), path, RawCodec)
         .await?
         .into_inner()
         .message()
-        .in_time("a message")
+        .with_timeout("a message")
         .await
         .map(drop)
 }
 
 /// Replaces every occurrence of `part` with `by`, provided that both have the same length.
-fn replaced(bytes: &[u8], part: &[u8], by: &[u8]) -> Vec<u8> {
+fn replace_bytes(bytes: &[u8], part: &[u8], by: &[u8]) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
     if part.len() == by.len() {
         while let Some(at) = bytes.windows(part.len()).position(|window| window == part) {
@@ -82,21 +83,21 @@ fn replaced(bytes: &[u8], part: &[u8], by: &[u8]) -> Vec<u8> {
     bytes
 }
 
-static RUNNING: LazyLock<(Runtime, Mutex<Option<Running>>)> =
+static SERVICE: LazyLock<(Runtime, Mutex<Option<FuzzedService>>)> =
     LazyLock::new(|| (Runtime::new().expect("a runtime"), Mutex::default()));
 
 /// Sends one request. The service is reused for the next input as long as it has an open table with at least three
 /// players.
 pub fn requests(data: &[u8]) {
-    let (runtime, running) = &*RUNNING;
+    let (runtime, running) = &*SERVICE;
     let mut running = running.lock().unwrap_or_else(PoisonError::into_inner);
     runtime.block_on(async {
         // Take the service out of the slot, so that it is not reused after a panic.
-        let mut now = match running.take().filter(|running| !running.is_over()) {
-            Some(now) => now,
-            None => Running::start().await,
+        let mut service = match running.take().filter(|running| !running.needs_restart()) {
+            Some(service) => service,
+            None => FuzzedService::start().await,
         };
-        now.send(data).await;
-        *running = Some(now);
+        service.send(data).await;
+        *running = Some(service);
     });
 }

@@ -3,14 +3,14 @@
 use razz_dealer::engine::{LeaveCause, Micros};
 use razz_dealer::history::{GameEvent, KnownCards, What};
 use razz_dealer::pb::{self, GameEventType as Type, LeaveReason};
-use support::house::{chips, player, seat};
 use support::requests::{TABLE, close_table, leave_seat, settings, take_seat};
-use support::scene::Scene;
-use support::wait::InTime;
+use support::test_dealer::{chips, player, seat};
+use support::test_server::TestServer;
+use support::wait::WithTimeout;
 use tonic::Streaming;
 
 #[test]
-fn events_say_why_a_seat_is_lost() {
+fn event_text_explains_why_player_leaves() {
     let out = LeaveCause::Eliminated { hand: 12, stack: chips(340) };
     let cases = [
         (What::SeatLeft(chips(5)), "leaves with 5"),
@@ -28,21 +28,21 @@ fn events_say_why_a_seat_is_lost() {
 }
 
 /// Reads a stream until the table is closed.
-async fn events(mut stream: Streaming<pb::WatchTableResponse>) -> Vec<pb::GameEvent> {
+async fn read_until_closed(mut stream: Streaming<pb::WatchTableResponse>) -> Vec<pb::GameEvent> {
     let mut events: Vec<pb::GameEvent> = Vec::new();
     let wait = async {
         while !events.iter().any(|event| event.r#type() == Type::TableClosed) {
             events.extend(stream.message().await.expect("an update").expect("no end").events);
         }
     };
-    wait.in_time("the table to close").await;
+    wait.with_timeout("the table to close").await;
     events
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_player_who_leaves_is_named() {
-    let mut s = Scene::start().await;
-    s.create(settings(pb::RulesPreset::Pokerstars)).await;
+async fn seat_left_event_has_display_name_and_reason() {
+    let mut s = TestServer::start().await;
+    s.create_table(settings(pb::RulesPreset::Pokerstars)).await;
     for (number, name) in [(1, "Jürgen"), (2, "Big C")] {
         s.deposit(number, 100).await;
         let sit = pb::TakeSeatRequest { display_name: name.to_owned(), ..take_seat(number, 100) };
@@ -50,12 +50,14 @@ async fn a_player_who_leaves_is_named() {
     }
     let watch = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     let mut live = s.client.watch.watch_table(watch.clone()).await.expect("a stream").into_inner();
-    let resume_token = live.message().in_time("a message").await.expect("an update").expect("the table").resume_token;
+    let resume_token =
+        live.message().with_timeout("a message").await.expect("an update").expect("the table").resume_token;
     s.client.tables.leave_seat(leave_seat(1)).await.expect("a free seat");
     s.client.tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() }).await.expect("closing");
 
-    let live = events(live).await;
-    let found: Vec<_> = live.iter().map(|it| (it.r#type(), it.display_name.as_str(), it.leave_reason())).collect();
+    let live = read_until_closed(live).await;
+    let found: Vec<_> =
+        live.iter().map(|event| (event.r#type(), event.display_name.as_str(), event.leave_reason())).collect();
     let expected = [
         (Type::SeatLeft, "Jürgen", LeaveReason::Requested),
         (Type::ClosesAfterHand, "", LeaveReason::Unspecified),
@@ -64,6 +66,6 @@ async fn a_player_who_leaves_is_named() {
     ];
     assert_eq!(found, expected);
     let resumed = s.client.watch.watch_table(pb::WatchTableRequest { resume_token, ..watch }).await;
-    assert_eq!(events(resumed.expect("a stream").into_inner()).await, live);
+    assert_eq!(read_until_closed(resumed.expect("a stream").into_inner()).await, live);
     s.stop().await;
 }

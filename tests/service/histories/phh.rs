@@ -6,13 +6,13 @@ use razz_dealer::engine::Preset;
 use razz_dealer::history::EndedHand;
 use razz_dealer::history::phh::{self, RecordedHand};
 use razz_dealer::lab::playback::{Service, play};
-use support::phh::{SHOWDOWN, STOLEN, TABLED, eight_players, read};
-use support::played::{SEED, hands, randoms, recorded};
+use support::engine_hands::{SEED, export_sample_size, play_recorded, random_hands};
+use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, parse_hand};
 
 /// Exports a hand and replays it through the real service. Returns a description of any difference.
-async fn difference(service: &mut Service, ended: &EndedHand) -> Option<String> {
+async fn replay_difference(service: &mut Service, ended: &EndedHand) -> Option<String> {
     let text = phh::write(ended).expect("it was settled");
-    let difference = match read(&text) {
+    let difference = match parse_hand(&text) {
         Ok(hand) => match play(service, &hand).await {
             Ok(replayed) if replayed.compared => replayed.difference,
             Ok(_) => Some("nothing was compared".to_owned()),
@@ -25,12 +25,12 @@ async fn difference(service: &mut Service, ended: &EndedHand) -> Option<String> 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs an optimised build: tests/run"]
-async fn random_hands_survive_a_replay() {
+async fn random_hands_replay_identically_through_service() {
     // The preset applies only to hands that specify no rules, and all of these hands specify theirs.
     let mut service = Service::start(Preset::Romanian).await.expect("a service");
-    let (mut replayed, count) = (0, hands(100));
-    for played in randoms(SEED, true, count) {
-        assert_eq!(difference(&mut service, &played.ended).await, None);
+    let (mut replayed, count) = (0, export_sample_size(100));
+    for played in random_hands(SEED, true, count) {
+        assert_eq!(replay_difference(&mut service, &played.ended).await, None);
         replayed += 1;
     }
     assert_eq!(replayed, count);
@@ -38,17 +38,17 @@ async fn random_hands_survive_a_replay() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sample_hands_survive_an_export() {
-    let mut texts = [STOLEN, SHOWDOWN, TABLED].map(str::to_owned).to_vec();
-    texts.push(eight_players("d db Qh"));
-    survive_an_export(texts).await;
+async fn sample_hands_are_unchanged_by_export_and_replay() {
+    let mut texts = [ANTE_STEAL, SHOWDOWN, ALL_IN_SHOWN].map(str::to_owned).to_vec();
+    texts.push(eight_player_hand("d db Qh"));
+    assert_export_round_trip(texts).await;
 }
 
 /// `RAZZ_RECORDED_HANDS` is a colon-separated list of folders with `.phh` files. The exports are written to
 /// `target/tmp/recorded.phhs` for `PokerKit` to read.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs recorded hands: tests/run"]
-async fn recorded_hands_survive_an_export() {
+async fn recorded_hands_are_unchanged_by_export_and_replay() {
     let mut texts = Vec::new();
     let folders = std::env::var_os("RAZZ_RECORDED_HANDS").expect("RAZZ_RECORDED_HANDS is set");
     for folder in std::env::split_paths(&folders).filter(|folder| !folder.as_os_str().is_empty()) {
@@ -57,24 +57,24 @@ async fn recorded_hands_survive_an_export() {
         texts.extend(files.map(|path| std::fs::read_to_string(path).expect("a file")));
     }
     assert!(!texts.is_empty(), "RAZZ_RECORDED_HANDS names no folder with hands");
-    let exports = survive_an_export(texts).await;
+    let exports = assert_export_round_trip(texts).await;
     std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/recorded.phhs"), exports).expect("written");
 }
 
 /// Checks that each hand is unchanged by an export and a replay. Returns all exports as the text of one file.
-async fn survive_an_export(texts: Vec<String>) -> String {
+async fn assert_export_round_trip(texts: Vec<String>) -> String {
     let mut exports = String::new();
     let mut service = Service::start(Preset::Romanian).await.expect("a service");
     for (index, text) in (1..).zip(texts) {
-        let hand = read(&text).expect("a hand");
-        let played = recorded(&hand, Preset::Pokerstars);
+        let hand = parse_hand(&text).expect("a hand");
+        let played = play_recorded(&hand, Preset::Pokerstars);
         let stacks: Vec<i64> = played.ended.hand.stacks().iter().map(|(_, stack)| stack.units()).collect();
         assert_eq!(Some(&stacks), hand.expected.stacks.as_ref(), "{text}");
-        assert_eq!(difference(&mut service, &played.ended).await, None);
+        assert_eq!(replay_difference(&mut service, &played.ended).await, None);
         let written = phh::write(&played.ended).expect("it was settled");
         // These hands all have the same ID, so name them by index in the file.
         writeln!(exports, "[{index}]\n{written}").expect("a text");
-        let again = read(&written).expect("a hand");
+        let again = parse_hand(&written).expect("a hand");
         // Compare only the cards that were dealt, because a file does not contain the rest of the deck.
         let cards = |hand: &RecordedHand| {
             let dealt = played.ended.hand.players().map(|(_, player)| player.down().count() + player.board().count());

@@ -3,15 +3,15 @@
 use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
-use support::command::{Running, command, run};
-use support::house::{self, Ground, House, settings};
+use support::command::{Process, command, run};
 use support::requests::{TABLE, player};
-use support::scene::{Scene, seat};
-use support::wait::PATIENCE;
+use support::test_dealer::{self, TestDb, TestDealer, settings};
+use support::test_server::{TestServer, seat};
+use support::wait::TIMEOUT;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hand_is_told_street_by_street() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+async fn show_prints_hand_by_street_with_result() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let hand = s.deal().await;
     let id = s.play_out(hand).await.hand_id;
     let address = s.address().to_string();
@@ -36,42 +36,46 @@ async fn a_hand_is_told_street_by_street() {
 
 /// R38: the dealer acts for a player who leaves, so the history shows them as away and not as timed out.
 #[tokio::test(flavor = "multi_thread")]
-async fn who_leaves_does_not_run_out_of_time() {
-    let house = House::seated(&Ground::file(), settings(), 3).await;
-    let hand = house.deal().await;
+async fn r38_leaving_player_is_away_not_timed_out() {
+    let dealer = TestDealer::with_table(&TestDb::sqlite(), settings(), 3).await;
+    let hand = dealer.deal().await;
     let seat = hand.view.legal.seat.expect("a turn");
-    let player = house::player(seat.number());
-    house.change(TableCommand::LeaveSeat { player, after_hand: true }).await.expect("it leaves after the hand");
-    while house.dealer.do_due().await > 0 {}
-    let history = house.dealer.hand_history(hand.id, &Viewer::Public).await.expect("a history");
+    let player = test_dealer::player(seat.number());
+    dealer.change(TableCommand::LeaveSeat { player, after_hand: true }).await.expect("it leaves after the hand");
+    while dealer.dealer.do_due().await > 0 {}
+    let history = dealer.dealer.hand_history(hand.id, &Viewer::Public).await.expect("a history");
     let last = history.events.last().expect("an event").text(&history.known);
     assert!(last.starts_with(&format!("Seat {seat} is away and ")), "{last}");
-    house.close().await;
+    dealer.close().await;
 }
 
 /// With `--database`, the command needs the keys only to show a player's cards.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hand_is_shown_from_a_database() {
-    let ground = Ground::file();
-    let mut house = House::seated(&ground, settings(), 3).await;
-    let id = house.whole_hand().await.id.to_string();
-    house.close().await;
-    let url = ground.url();
+async fn show_reads_hand_from_database_without_keys() {
+    let db = TestDb::sqlite();
+    let mut dealer = TestDealer::with_table(&db, settings(), 3).await;
+    let id = dealer.play_hand().await.id.to_string();
+    dealer.close().await;
+    let url = db.url();
     let shown = run(&["show", &id, "--database", &url]);
     assert_eq!((shown.err.as_str(), shown.code), ("", Some(0)));
     assert!(shown.out.starts_with("Hand 1 of table ") && shown.out.contains("\nRESULT\n"), "{}", shown.out);
-    let nobody = run(&["show", "0198c0de-0000-7000-8000-0000000000bb", "--database", &url]);
-    assert!(nobody.err.contains("0198c0de-0000-7000-8000-0000000000bb") && nobody.code == Some(2), "{}", nobody.err);
+    let unknown_hand = run(&["show", "0198c0de-0000-7000-8000-0000000000bb", "--database", &url]);
+    assert!(
+        unknown_hand.err.contains("0198c0de-0000-7000-8000-0000000000bb") && unknown_hand.code == Some(2),
+        "{}",
+        unknown_hand.err
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_auditor_sees_all_cards_by_player() {
-    let mut s = Scene::seated(pb::RulesPreset::Pokerstars, true).await;
+async fn show_open_lists_all_cards_and_records_opening() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let (hand, address) = (s.deal().await, s.address().to_string());
     let show = |more: &[&str]| {
         let mut show = command(&[&["show", &hand.hand_id, "--connect", &address, "--open"], more].concat());
         show.env("USER", "ida");
-        tokio::task::block_in_place(|| Running::spawn(show).ended(PATIENCE))
+        tokio::task::block_in_place(|| Process::spawn(show).finish(TIMEOUT))
     };
     let early = show(&["--reason", "too early"]);
     assert!(early.code == Some(2) && early.out.is_empty() && early.err.contains("hand 1"), "{}", early.err);
@@ -92,7 +96,8 @@ async fn an_auditor_sees_all_cards_by_player() {
     let (_, rows) = all.split_once("FROM THE TOP\n").expect("the deck");
     assert!(rows.split_whitespace().eq(deck(11, 1).order().iter().map(ToString::to_string)), "{rows}");
     let listed = s.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await.expect("a list");
-    let openings = listed.get_ref().openings.iter().map(|it| (&it.opened_by[..], &it.reason[..], it.quiet));
+    let openings =
+        listed.get_ref().openings.iter().map(|opening| (&opening.opened_by[..], &opening.reason[..], opening.quiet));
     assert_eq!(openings.collect::<Vec<_>>(), [("ida", "complaint 17", false), ("ida", "collusion", true)]);
     s.stop().await;
 }

@@ -2,10 +2,10 @@
 
 use razz_dealer::pb::CallerRole::{self, Auditor, Cashier, Platform, Player, TableManager};
 use serde_json::{Value, json};
-use support::command::Serve;
+use support::command::ServeProcess;
 
-use super::guarded::now;
-use super::provider::{Provider, RsaKey, caller};
+use super::auth_server::now_micros;
+use super::provider::{Provider, RsaKey, get_server_info};
 
 const UUID: &str = "f1c4f64e-2c0c-4cda-8c9f-9f3f8f3a2b0e";
 
@@ -14,46 +14,46 @@ const UUID: &str = "f1c4f64e-2c0c-4cda-8c9f-9f3f8f3a2b0e";
 type Case = (Value, Result<&'static [CallerRole], &'static str>);
 
 /// Starts a dealer with the given options and environment variables, and calls it with a token for each case.
-async fn check(options: &[&str], variables: &[(&str, &str)], usual: &Value, cases: &[Case]) {
+async fn check_claims(options: &[&str], variables: &[(&str, &str)], default_claims: &Value, cases: &[Case]) {
     let (provider, key) = (Provider::start().await, RsaKey::new());
-    let (mut signing, mut encryption) = (key.public("a+b/c="), key.public("enc"));
+    let (mut signing, mut encryption) = (key.public_jwk("a+b/c="), key.public_jwk("enc"));
     (signing["x5c"], signing["x5t"], signing["x5t#S256"]) = (json!(["MIIC"]), json!("AA"), json!("AA"));
     (encryption["use"], encryption["alg"]) = (json!("enc"), json!("RSA-OAEP"));
     provider.publish(&[encryption, signing]);
-    let mut serve = provider.dealer();
+    let mut serve = provider.serve_command();
     serve.args(options).envs(variables.iter().copied());
-    let serve = Serve::spawn(serve);
+    let serve = ServeProcess::spawn(serve);
     for (changes, expected) in cases {
-        let mut claims = usual.as_object().expect("claims").clone();
-        claims.insert("exp".to_owned(), json!(now() / 1_000_000 + 600));
+        let mut claims = default_claims.as_object().expect("claims").clone();
+        claims.insert("exp".to_owned(), json!(now_micros() / 1_000_000 + 600));
         claims.extend(changes.as_object().expect("claims").clone());
         claims.retain(|_, value| !value.is_null());
         let claims = Value::Object(claims);
-        match (caller(&serve, &key.token("a+b/c=", &claims)).await, expected) {
+        match (get_server_info(&serve, &key.sign_token("a+b/c=", &claims)).await, expected) {
             (Ok(caller), Ok(roles)) => {
                 assert_eq!(caller.caller_roles().collect::<Vec<_>>(), *roles, "{changes}");
                 assert_eq!(claims["sub"], caller.caller_name);
-                caller_is_refused(&serve, &key.token("enc", &claims)).await;
+                assert_unauthenticated(&serve, &key.sign_token("enc", &claims)).await;
             }
-            (Err(status), Err(words)) => assert!(status.message().contains(words), "{changes}: {status}"),
-            (answer, _) => panic!("{changes}: {answer:?}"),
+            (Err(status), Err(message)) => assert!(status.message().contains(message), "{changes}: {status}"),
+            (response, _) => panic!("{changes}: {response:?}"),
         }
     }
 }
 
-async fn caller_is_refused(serve: &Serve, token: &str) {
-    let status = caller(serve, token).await.expect_err("a key for encryption signs no token");
+async fn assert_unauthenticated(serve: &ServeProcess, token: &str) {
+    let status = get_server_info(serve, token).await.expect_err("a key for encryption signs no token");
     assert_eq!(status.code(), tonic::Code::Unauthenticated);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn auth0() {
+async fn auth0_token_claims_map_to_roles() {
     const NAMESPACED: &str = "https://poker.example/roles";
     let (issuer, api) = ("https://poker.eu.auth0.example/", "https://dealer.poker.example");
     let options = ["--token-issuer", issuer, "--token-audience", api];
     let options = [&options[..], &["--token-roles-claim", "permissions", "--token-roles-claim", NAMESPACED]].concat();
-    let usual = json!({
+    let default_claims = json!({
         "iss": issuer, "sub": "auth0|5dbc8ddb33c5e20d81912e99", "aud": [api, format!("{issuer}userinfo")],
         "azp": "app", "scope": "openid profile operator",
     });
@@ -74,17 +74,17 @@ async fn auth0() {
         (json!({ "permissions": ["player"], "iss": issuer.trim_end_matches('/') }), Err("another issuer")),
         (json!({ "permissions": ["player"], "aud": null, "client_id": api }), Err("no claim `aud`")),
     ];
-    check(&options, &[], &usual, cases).await;
+    check_claims(&options, &[], &default_claims, cases).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn keycloak() {
+async fn keycloak_token_claims_map_to_roles() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("razz.toml");
     let claims = r#"token-roles-claim = ["realm_access.roles", "resource_access.poker.example.roles"]"#;
     std::fs::write(&file, claims).expect("written");
-    let usual = json!({
+    let default_claims = json!({
         "iss": "https://id.example/realms/poker", "sub": UUID, "aud": ["razz-dealer", "account"], "typ": "Bearer",
         "realm_access": { "roles": ["default-roles-poker", "offline_access", "uma_authorization"] },
         "resource_access": { "account": { "roles": ["manage-account", "operator"] } },
@@ -97,14 +97,15 @@ async fn keycloak() {
         (json!({ "realm_access": ["platform"] }), Err("`realm_access.roles`")),
         (json!({ "realm_access": { "roles": ["player"] }, "aud": "account" }), Err("another audience")),
     ];
-    check(&["--config", &file.display().to_string()], &[("RAZZ_TOKEN_CLIENT_ID", "")], &usual, cases).await;
+    check_claims(&["--config", &file.display().to_string()], &[("RAZZ_TOKEN_CLIENT_ID", "")], &default_claims, cases)
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn cognito() {
+async fn cognito_token_claims_map_to_roles() {
     let variables = [("RAZZ_TOKEN_ROLES_CLAIM", "cognito:groups,scope"), ("RAZZ_TOKEN_CLIENT_ID", "app,lobby,")];
-    let usual = json!({
+    let default_claims = json!({
         "iss": "https://cognito.example/eu-west-1_pool", "sub": UUID, "client_id": "app", "token_use": "access",
         "scope": "aws.cognito.signin.user.admin openid", "cognito:groups": ["eu-west-1_pool_Google", "player"],
     });
@@ -120,5 +121,5 @@ async fn cognito() {
         (json!({ "aud": [] }), Err("another audience")),
         (json!({ "token_use": "id", "aud": "app", "client_id": null }), Err("another audience")),
     ];
-    check(&[], &variables, &usual, cases).await;
+    check_claims(&[], &variables, &default_claims, cases).await;
 }

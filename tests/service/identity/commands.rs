@@ -4,12 +4,12 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 use serde_json::Value;
-use support::command::{Running, Serve, command, run};
-use support::wait::PATIENCE;
+use support::command::{Process, ServeProcess, command, run};
+use support::wait::TIMEOUT;
 
 #[test]
 #[ignore = "needs an idle machine: tests/run"]
-fn an_operator_issues_tokens_and_serves_everybody_who_has_one() {
+fn serve_accepts_tokens_issued_by_the_cli() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = |name: &str| folder.path().join(name).display().to_string();
     let (private, keys, token) = (path("tokens.pem"), path("tokens.json"), path("lobby.token"));
@@ -30,7 +30,7 @@ fn an_operator_issues_tokens_and_serves_everybody_who_has_one() {
     let serve = ["serve", "--listen", "0.0.0.0:0", "--log-json", "--token-keys", &keys, "--database", &path("x.db")];
     let contradiction = run(&[&serve[..], &["--trust-callers"]].concat());
     assert!(contradiction.code == Some(2) && contradiction.err.contains("--trust-callers"), "{}", contradiction.err);
-    let serve = Serve::spawn(command(&serve));
+    let serve = ServeProcess::spawn(command(&serve));
     assert!(!serve.log().contains("no access control"), "{}", serve.log());
     let address = format!("127.0.0.1:{}", serve.addr().port());
     let connected = |command: &'static str| vec![command, "--connect", &address];
@@ -40,7 +40,7 @@ fn an_operator_issues_tokens_and_serves_everybody_who_has_one() {
     assert_eq!(played.code, Some(0), "{}{}", played.out, played.err);
     let mut by_environment = command(&connected("watch"));
     by_environment.env("RAZZ_TOKEN_FILE", path("nothing"));
-    let refused = Running::spawn(by_environment).ended(PATIENCE);
+    let refused = Process::spawn(by_environment).finish(TIMEOUT);
     assert!(refused.code == Some(2) && refused.err.contains("nothing: No such file"), "{}", refused.err);
     let refused = run(&connected("watch"));
     assert!(refused.code == Some(2) && refused.err.contains("add --token-file FILE"), "{}", refused.err);

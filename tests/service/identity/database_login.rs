@@ -3,23 +3,23 @@
 
 use std::net::TcpListener;
 
-use support::command::{Running, command};
+use support::command::{Process, command};
 use support::database::{Cluster, run};
-use support::wait::PATIENCE;
+use support::wait::TIMEOUT;
 
 const PASSWORD: &str = "p@ss/w:rd?#%41 ,&=$(x)+";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn the_password_of_the_database_can_have_any_character() {
+async fn database_password_may_contain_special_characters() {
     let cluster = Cluster::start();
-    let database = cluster.database().await;
+    let database = cluster.create_database().await;
     run(cluster.url(), &format!("ALTER ROLE dealer PASSWORD '{PASSWORD}'; ALTER ROLE owner PASSWORD '{PASSWORD}'"))
         .await;
     let rules = "host all admin all trust\nhost all all all scram-sha-256\n";
     std::fs::write(cluster.folder().join("data/pg_hba.conf"), rules).expect("written");
     cluster.crash();
-    cluster.start_again();
+    cluster.restart();
     let host = cluster.url().split(['@', '/']).nth(3).expect("a host");
     let down = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port");
     for (name, role, hosts, password) in [
@@ -30,7 +30,7 @@ async fn the_password_of_the_database_can_have_any_character() {
     ] {
         let mut command = command(&[name, "--database", &format!("postgres://{hosts}/{}", database.name())]);
         command.env("PGUSER", role).env("PGPASSWORD", password);
-        let ended = Running::spawn(command).ended(PATIENCE);
+        let ended = Process::spawn(command).finish(TIMEOUT);
         assert_eq!(ended.code == Some(0), password == PASSWORD, "{name} at {hosts}: {}", ended.err);
     }
 }

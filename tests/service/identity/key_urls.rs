@@ -2,70 +2,70 @@
 
 use razz_dealer::identity::Role;
 use serde_json::json;
-use support::command::{Running, Serve};
-use support::wait::{PATIENCE, eventually};
+use support::command::{Process, ServeProcess};
+use support::wait::{TIMEOUT, eventually};
 
-use super::guarded::{key, token};
-use super::provider::{Provider, RsaKey, answer, caller};
+use super::auth_server::{issue_token, signing_key};
+use super::provider::{Provider, RsaKey, get_server_info, http_response};
 
 /// Returns a platform token signed with test key `number`.
-fn of_key(number: u8) -> String {
-    token(&key(number), &[Role::Platform], "lobby", 600)
+fn token_signed_by(number: u8) -> String {
+    issue_token(&signing_key(number), &[Role::Platform], "lobby", 600)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn a_new_key_is_fetched_and_invented_ones_cause_few_downloads() {
+async fn unknown_token_key_triggers_rate_limited_download() {
     let provider = Provider::start().await;
-    provider.publish(&[key(1).public()]);
-    let serve = Serve::spawn(provider.dealer());
-    let (old, new) = (of_key(1), of_key(2));
-    caller(&serve, &old).await.expect("the first key");
-    assert_eq!(provider.requests(), 1, "a known key needs no download");
+    provider.publish(&[signing_key(1).public()]);
+    let serve = ServeProcess::spawn(provider.serve_command());
+    let (old, new) = (token_signed_by(1), token_signed_by(2));
+    get_server_info(&serve, &old).await.expect("the first key");
+    assert_eq!(provider.request_count(), 1, "a known key needs no download");
 
-    provider.publish(&[key(2).public()]);
-    caller(&serve, &new).await.expect("the first call with the new key");
-    caller(&serve, &old).await.expect_err("the old key was withdrawn");
+    provider.publish(&[signing_key(2).public()]);
+    get_server_info(&serve, &new).await.expect("the first call with the new key");
+    get_server_info(&serve, &old).await.expect_err("the old key was withdrawn");
 
     let clock = razz_dealer::world::Stopwatch::start();
     for number in 100..150 {
-        caller(&serve, &of_key(number)).await.expect_err("an invented key");
-        caller(&serve, &new).await.expect("a good token");
+        get_server_info(&serve, &token_signed_by(number)).await.expect_err("an invented key");
+        get_server_info(&serve, &new).await.expect("a good token");
     }
     let allowed = 3 + usize::try_from(clock.elapsed().as_secs() / 10).expect("small");
-    assert!(provider.requests() <= allowed, "{} downloads", provider.requests());
+    assert!(provider.request_count() <= allowed, "{} downloads", provider.request_count());
 
     // A token with a new key is rejected during the download cooldown, but accepted after it.
-    provider.publish(&[key(2).public(), key(3).public()]);
-    let third = of_key(3);
-    eventually("the third key", async || caller(&serve, &third).await.is_ok()).await;
+    provider.publish(&[signing_key(2).public(), signing_key(3).public()]);
+    let third = token_signed_by(3);
+    eventually("the third key", async || get_server_info(&serve, &third).await.is_ok()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn a_set_may_end_with_its_connection() {
+async fn key_set_without_content_length_is_accepted() {
     let provider = Provider::start().await;
-    provider.answer_with(&[format!("HTTP/1.0 200 OK\r\n\r\n{}", json!({ "keys": [key(1).public()] }))]);
-    caller(&Serve::spawn(provider.dealer()), &of_key(1)).await.expect("the key");
+    provider.respond_with(&[format!("HTTP/1.0 200 OK\r\n\r\n{}", json!({ "keys": [signing_key(1).public()] }))]);
+    get_server_info(&ServeProcess::spawn(provider.serve_command()), &token_signed_by(1)).await.expect("the key");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn the_last_good_set_stays() {
+async fn failed_download_keeps_previous_key_set() {
     let provider = Provider::start().await;
-    for (answers, words) in [
-        (vec![answer("503 Service Unavailable", "")], "503"),
-        (vec![answer("200 OK", "<html>")], "not a JSON Web Key Set"),
-        (vec![answer("200 OK", r#"{"keys":[]}"#)], "there is no key"),
+    for (responses, expected) in [
+        (vec![http_response("503 Service Unavailable", "")], "503"),
+        (vec![http_response("200 OK", "<html>")], "not a JSON Web Key Set"),
+        (vec![http_response("200 OK", r#"{"keys":[]}"#)], "there is no key"),
         // With no response configured, the provider hangs.
         (vec![], ""),
     ] {
-        provider.publish(&[key(1).public()]);
-        let serve = Serve::spawn(provider.dealer());
-        provider.answer_with(&answers);
-        caller(&serve, &of_key(2)).await.expect_err("an unknown key");
-        eventually("a line in the log", async || serve.log().contains(words)).await;
-        caller(&serve, &of_key(1)).await.expect("the old key stays");
+        provider.publish(&[signing_key(1).public()]);
+        let serve = ServeProcess::spawn(provider.serve_command());
+        provider.respond_with(&responses);
+        get_server_info(&serve, &token_signed_by(2)).await.expect_err("an unknown key");
+        eventually("a line in the log", async || serve.log().contains(expected)).await;
+        get_server_info(&serve, &token_signed_by(1)).await.expect("the old key stays");
         assert_eq!(serve.terminate(), Some(0));
     }
 }
@@ -74,7 +74,7 @@ async fn the_last_good_set_stays() {
 #[ignore = "needs openssl: tests/run"]
 async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
     let (provider, rsa) = (Provider::start().await, RsaKey::new());
-    let mut padded = rsa.public("padded");
+    let mut padded = rsa.public_jwk("padded");
     // Pad the modulus with three leading zero bytes.
     padded["n"] = format!("AAAA{}==", padded["n"].as_str().expect("a modulus")).into();
     let skipped = [
@@ -86,12 +86,12 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
         json!({ "kid": "no-type", "x5c": 7 }),
     ];
     let set = json!({ "keys": ([&skipped[..], &[json!(null), padded]].concat()) }).to_string();
-    provider.answer_with(&[answer("302 Found\r\nlocation: /moved", ""), answer("200 OK", &set)]);
-    let serve = Serve::spawn(provider.dealer());
+    provider.respond_with(&[http_response("302 Found\r\nlocation: /moved", ""), http_response("200 OK", &set)]);
+    let serve = ServeProcess::spawn(provider.serve_command());
     let claims = json!({ "sub": "lobby", "aud": "razz-dealer", "exp": 4_102_444_800_u64, "roles": "platform" });
-    caller(&serve, &rsa.token("padded", &claims)).await.expect("the good key");
-    caller(&serve, &rsa.token("weak", &claims)).await.expect_err("a skipped key");
-    assert_eq!(provider.requests(), 2, "a skipped key is not an unknown one");
+    get_server_info(&serve, &rsa.sign_token("padded", &claims)).await.expect("the good key");
+    get_server_info(&serve, &rsa.sign_token("weak", &claims)).await.expect_err("a skipped key");
+    assert_eq!(provider.request_count(), 2, "a skipped key is not an unknown one");
     for key in skipped {
         let warning = format!(r#"skipped key \"{}\""#, key["kid"].as_str().expect("an id"));
         eventually(&warning, async || serve.log().contains(&warning)).await;
@@ -101,30 +101,30 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
 /// The exit code is 3 if a restart may fix the error, and 2 otherwise.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn a_dealer_does_not_start_without_keys() {
-    let (provider, stranger) = (Provider::start().await, Provider::start().await);
+async fn serve_exits_if_key_set_cannot_be_loaded() {
+    let (provider, untrusted) = (Provider::start().await, Provider::start().await);
     let (url, plain) = (&provider.url, provider.url.replace("https", "http"));
-    let good = answer("200 OK", &json!({ "keys": [key(1).public()] }).to_string());
+    let good = http_response("200 OK", &json!({ "keys": [signing_key(1).public()] }).to_string());
     let weak = json!({ "keys": [{ "kid": "weak", "kty": "RSA", "n": "_".repeat(172), "e": "AQAB" }] });
-    for (url, answer, code, words) in [
-        (url, answer("503 Service Unavailable", ""), 3, "HTTP status 503"),
+    for (url, response, code, expected) in [
+        (url, http_response("503 Service Unavailable", ""), 3, "HTTP status 503"),
         (url, String::new(), 3, "cannot be reached"),
-        (url, answer("404 Not Found", ""), 2, "HTTP status 404"),
-        (url, answer("200 OK", r#"{"jwks_uri":"/keys"}"#), 2, "not a JSON Web Key Set"),
-        (url, answer("200 OK", &weak.to_string()), 2, "2048"),
-        (url, answer("200 OK", &" ".repeat(1024 * 1024 + 1)), 2, "longer than"),
-        (url, answer(&format!("302 Found\r\nlocation: {plain}"), ""), 2, "not https"),
-        (url, answer("302 Found\r\nlocation: /again", ""), 2, "more than 3 times"),
-        (&format!("{url}?key=SECRET"), answer("403 Forbidden", ""), 2, "HTTP status 403"),
+        (url, http_response("404 Not Found", ""), 2, "HTTP status 404"),
+        (url, http_response("200 OK", r#"{"jwks_uri":"/keys"}"#), 2, "not a JSON Web Key Set"),
+        (url, http_response("200 OK", &weak.to_string()), 2, "2048"),
+        (url, http_response("200 OK", &" ".repeat(1024 * 1024 + 1)), 2, "longer than"),
+        (url, http_response(&format!("302 Found\r\nlocation: {plain}"), ""), 2, "not https"),
+        (url, http_response("302 Found\r\nlocation: /again", ""), 2, "more than 3 times"),
+        (&format!("{url}?key=SECRET"), http_response("403 Forbidden", ""), 2, "HTTP status 403"),
         (&url.replace("//", "//me:SECRET@"), good.clone(), 2, "password"),
         (&plain, good.clone(), 2, "must begin with https://"),
-        (&stranger.url, good, 2, "SSL_CERT_FILE"),
+        (&untrusted.url, good, 2, "SSL_CERT_FILE"),
     ] {
-        provider.answer_with(&[answer]);
-        let mut serve = provider.dealer();
+        provider.respond_with(&[response]);
+        let mut serve = provider.serve_command();
         serve.args(["--token-keys", url]);
-        let ended = Running::spawn(serve).ended(PATIENCE);
-        assert_eq!(ended.code, Some(code), "{words}: {}", ended.err);
-        assert!(ended.err.contains(words) && !ended.err.contains("SECRET"), "{words}: {}", ended.err);
+        let ended = Process::spawn(serve).finish(TIMEOUT);
+        assert_eq!(ended.code, Some(code), "{expected}: {}", ended.err);
+        assert!(ended.err.contains(expected) && !ended.err.contains("SECRET"), "{expected}: {}", ended.err);
     }
 }

@@ -1,16 +1,16 @@
 //! Tests authentication and authorisation: tokens, roles, and which players' data each caller may access.
 
 mod actors;
+pub mod auth_server;
 mod certificates;
 mod claims;
 mod commands;
 mod database_login;
-pub mod guarded;
 mod guests;
 mod key_urls;
 mod manager;
-mod outgoing;
-mod own;
+mod outgoing_https;
+mod player_data;
 mod presence;
 mod provider;
 mod requests;

@@ -8,28 +8,28 @@ use razz_dealer::dealer::RequestContext;
 use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
-use support::house::{AN_HOUR, context, seat};
 use support::relay::Relay;
-use support::sixes::{millis, player_id, table_id};
-use support::wait::{InTime, eventually};
+use support::six_max::{duration_ms, player_id, table_id};
+use support::test_dealer::{HOUR_MS, context, seat};
+use support::wait::{WithTimeout, eventually};
 use tokio::time::timeout;
 use tonic::Streaming;
 
-use super::guarded::{Guarded, TABLE, key, token};
+use super::auth_server::{AuthServer, TABLE, issue_token, signing_key};
 
 type Updates = Streaming<pb::WatchTableResponse>;
 
 /// Opens a stream, and waits for its first message.
-async fn watch(client: &mut Client, as_player: &str) -> Updates {
+async fn open_stream(client: &mut Client, as_player: &str) -> Updates {
     let (table_id, as_player) = (TABLE.to_owned(), as_player.to_owned());
     let request = pb::WatchTableRequest { table_id, as_player, resume_token: String::new() };
     let mut updates = client.watch.watch_table(request).await.expect("a stream").into_inner();
-    updates.message().in_time("a message").await.expect("the table");
+    updates.message().with_timeout("a message").await.expect("the table");
     updates
 }
 
 /// Checks that the next events on the stream have the `expected` texts.
-async fn expect(updates: &mut Updates, expected: &[&str]) {
+async fn expect_events(updates: &mut Updates, expected: &[&str]) {
     let mut texts = Vec::new();
     let read = async {
         while texts.len() < expected.len() {
@@ -37,16 +37,16 @@ async fn expect(updates: &mut Updates, expected: &[&str]) {
             texts.extend(update.events.into_iter().map(|event| event.text));
         }
     };
-    read.in_time("the events").await;
+    read.with_timeout("the events").await;
     assert_eq!(texts, expected);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn r38_a_player_is_connected_while_they_watch() {
-    let scene = Guarded::start().await;
-    scene.deal().await;
-    let mut platform = scene.client(&[Role::Platform], "lobby").await;
-    let hour = millis(AN_HOUR);
+async fn r38_player_is_connected_while_their_stream_is_open() {
+    let server = AuthServer::start().await;
+    server.deal().await;
+    let mut platform = server.client(&[Role::Platform], "lobby").await;
+    let hour = duration_ms(HOUR_MS);
     let update = pb::UpdateTableRequest {
         table_id: TABLE.to_owned(),
         settings: Some(pb::TableSettings { time_to_act: hour, reconnect_time: hour, ..Default::default() }),
@@ -54,44 +54,44 @@ async fn r38_a_player_is_connected_while_they_watch() {
         request_id: "clock".to_owned(),
     };
     platform.tables.update_table(update).await.expect("a clock");
-    let mut table = watch(&mut platform, "").await;
-    let (mut ann, mut bob) = (scene.client(&[Role::Player], "ann").await, scene.client(&[Role::Player], "bob").await);
+    let mut table = open_stream(&mut platform, "").await;
+    let (mut ann, mut bob) = (server.client(&[Role::Player], "ann").await, server.client(&[Role::Player], "bob").await);
 
     // Closing these streams disconnects nobody: the platform's stream does not count for ann, and bob has a second
     // stream.
-    drop(watch(&mut platform, "ann").await);
-    let of_bob = watch(&mut bob, "").await;
-    drop(watch(&mut bob, "").await);
+    drop(open_stream(&mut platform, "ann").await);
+    let bob_stream = open_stream(&mut bob, "").await;
+    drop(open_stream(&mut bob, "").await);
     assert!(timeout(Duration::from_secs(3), table.message()).await.is_err(), "nobody has disconnected");
 
-    drop(watch(&mut ann, "").await);
-    expect(&mut table, &["Seat 1 has disconnected"]).await;
-    let of_ann = watch(&mut ann, "").await;
-    expect(&mut table, &["Seat 1 has reconnected"]).await;
+    drop(open_stream(&mut ann, "").await);
+    expect_events(&mut table, &["Seat 1 has disconnected"]).await;
+    let ann_stream = open_stream(&mut ann, "").await;
+    expect_events(&mut table, &["Seat 1 has reconnected"]).await;
 
     // Simulate a late disconnect report from ann's previous dealer. Her stream is still open, so she is reconnected.
-    let (dealer, id) = (scene.dealer.clone(), table_id(TABLE));
-    let of_dealer = RequestContext { actor: "dealer".to_owned(), ..context() };
+    let (dealer, id) = (server.dealer.clone(), table_id(TABLE));
+    let dealer_context = RequestContext { actor: "dealer".to_owned(), ..context() };
     let gone = TableCommand::SetConnected { player: player_id("ann"), connected: false };
-    dealer.change_table(id, gone, &of_dealer).await.expect("reported");
-    expect(&mut table, &["Seat 1 has disconnected", "Seat 1 has reconnected"]).await;
+    dealer.change_table(id, gone, &dealer_context).await.expect("reported");
+    expect_events(&mut table, &["Seat 1 has disconnected", "Seat 1 has reconnected"]).await;
 
     // The platform may know that an open stream is dead, so after its report only a new stream reconnects bob.
     let (table_id, player_id, request_id) = (TABLE.to_owned(), "bob".to_owned(), "late".to_owned());
     let late = pb::SetConnectedRequest { table_id, player_id, connected: Some(false), request_id };
     platform.tables.set_connected(late).await.expect("reported");
-    expect(&mut table, &["Seat 2 has disconnected"]).await;
+    expect_events(&mut table, &["Seat 2 has disconnected"]).await;
     assert!(timeout(Duration::from_secs(3), table.message()).await.is_err(), "bob stays disconnected");
-    let relay = Relay::start(scene.address().to_string()).await;
-    let mut bob = scene.client_at(relay.addr, &token(&key(1), &[Role::Player], "bob", 3600)).await;
-    drop(of_bob);
-    let of_bob = watch(&mut bob, "").await;
-    expect(&mut table, &["Seat 2 has reconnected"]).await;
+    let relay = Relay::start(server.address().to_string()).await;
+    let mut bob = server.client_at(relay.addr, &issue_token(&signing_key(1), &[Role::Player], "bob", 3600)).await;
+    drop(bob_stream);
+    let bob_stream = open_stream(&mut bob, "").await;
+    expect_events(&mut table, &["Seat 2 has reconnected"]).await;
 
     // On shutdown, players are expected to move to another dealer. Only bob, whose client does not respond, is reported
     // as disconnected.
     relay.stall();
-    let _folder = scene.stop().await;
+    let _folder = server.stop().await;
     tokio::time::sleep(Duration::from_secs(3)).await;
     let disconnected = async || {
         let seats = dealer.table(id, &Viewer::Public).await.expect("the table").state.seats;
@@ -99,5 +99,5 @@ async fn r38_a_player_is_connected_while_they_watch() {
     };
     eventually("the report about bob", async || disconnected().await[1]).await;
     assert_eq!(disconnected().await, [false, true]);
-    drop((of_ann, of_bob));
+    drop((ann_stream, bob_stream));
 }

@@ -11,7 +11,7 @@ use ring::rand::SystemRandom;
 use ring::rsa::{KeyPair, PublicKeyComponents};
 use ring::signature::RSA_PKCS1_SHA256;
 use serde_json::{Value, json};
-use support::command::{OutputInTime, Serve, command};
+use support::command::{OutputWithTimeout, ServeProcess, command};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -21,25 +21,25 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs
 use tokio_rustls::rustls::{ServerConfig, crypto};
 use tonic::{Request, Status};
 
-use super::tokens::{base64, signed};
+use super::tokens::{base64, build_jwt};
 
 /// A 2048-bit RSA key pair, as identity providers use for signing.
 pub struct RsaKey(KeyPair);
 
 impl RsaKey {
     pub fn new() -> RsaKey {
-        let pem = openssl(Path::new("."), "genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048");
+        let pem = run_openssl(Path::new("."), "genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048");
         let key = PrivatePkcs8KeyDer::from_pem_slice(&pem).expect("a key");
         RsaKey(KeyPair::from_pkcs8(key.secret_pkcs8_der()).expect("a key"))
     }
 
-    pub fn public(&self, id: &str) -> Value {
+    pub fn public_jwk(&self, id: &str) -> Value {
         let PublicKeyComponents::<Vec<u8>> { n, e } = self.0.public().into();
         json!({ "kty": "RSA", "use": "sig", "alg": "RS256", "kid": id, "n": base64(n), "e": base64(e) })
     }
 
-    pub fn token(&self, id: &str, claims: &Value) -> String {
-        signed(&json!({ "alg": "RS256", "typ": "JWT", "kid": id }), claims, |message| {
+    pub fn sign_token(&self, id: &str, claims: &Value) -> String {
+        build_jwt(&json!({ "alg": "RS256", "typ": "JWT", "kid": id }), claims, |message| {
             let mut signature = vec![0; self.0.public().modulus_len()];
             self.0.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), message, &mut signature).expect("signed");
             signature
@@ -47,23 +47,23 @@ impl RsaKey {
     }
 }
 
-pub fn openssl(folder: &Path, arguments: &str) -> Vec<u8> {
+pub fn run_openssl(folder: &Path, arguments: &str) -> Vec<u8> {
     let ended =
-        Command::new("openssl").args(arguments.split(' ')).current_dir(folder).output_in_time().expect("openssl");
+        Command::new("openssl").args(arguments.split(' ')).current_dir(folder).output_with_timeout().expect("openssl");
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
     ended.stdout
 }
 
 /// Formats an HTTP response. `head` is the status, optionally followed by extra headers.
-pub fn answer(head: &str, body: &str) -> String {
+pub fn http_response(head: &str, body: &str) -> String {
     format!("HTTP/1.1 {head}\r\ncontent-length: {}\r\n\r\n{body}", body.len())
 }
 
 #[derive(Default)]
-struct State {
+struct ProviderState {
     /// The queued responses. Each request consumes the first, but the last is reused. If the queue is empty, the
     /// provider hangs.
-    answers: Mutex<Vec<String>>,
+    responses: Mutex<Vec<String>>,
     requests: AtomicUsize,
 }
 
@@ -71,13 +71,13 @@ struct State {
 pub struct Provider {
     pub url: String,
     folder: TempDir,
-    state: Arc<State>,
+    state: Arc<ProviderState>,
 }
 
 impl Provider {
     pub async fn start() -> Provider {
         let folder = tempfile::tempdir().expect("a folder");
-        openssl(
+        run_openssl(
             folder.path(),
             "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=provider \
              -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE \
@@ -95,7 +95,7 @@ impl Provider {
         let tls = TlsAcceptor::from(Arc::new(tls.with_single_cert(vec![certificate], key).expect("TLS")));
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let url = format!("https://{}/.well-known/jwks.json", listener.local_addr().expect("an address"));
-        let state = Arc::<State>::default();
+        let state = Arc::<ProviderState>::default();
         let shared = Arc::clone(&state);
         tokio::spawn(async move {
             while let Ok((socket, _)) = listener.accept().await {
@@ -105,20 +105,20 @@ impl Provider {
         Provider { url, folder, state }
     }
 
-    pub fn answer_with(&self, answers: &[String]) {
-        *self.state.answers.lock().expect("nobody panics here") = answers.to_vec();
+    pub fn respond_with(&self, responses: &[String]) {
+        *self.state.responses.lock().expect("nobody panics here") = responses.to_vec();
     }
 
     pub fn publish(&self, keys: &[Value]) {
-        self.answer_with(&[answer("200 OK", &json!({ "keys": keys }).to_string())]);
+        self.respond_with(&[http_response("200 OK", &json!({ "keys": keys }).to_string())]);
     }
 
-    pub fn requests(&self) -> usize {
+    pub fn request_count(&self) -> usize {
         self.state.requests.load(Ordering::SeqCst)
     }
 
     /// Builds a `serve` command that downloads its token keys from this provider.
-    pub fn dealer(&self) -> Command {
+    pub fn serve_command(&self) -> Command {
         let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", "sqlite:x.db"]);
         serve.current_dir(self.folder.path()).env("RAZZ_TOKEN_KEYS", &self.url);
         serve.env("SSL_CERT_FILE", "tls.crt").env_remove("SSL_CERT_DIR");
@@ -126,22 +126,22 @@ impl Provider {
     }
 }
 
-async fn respond(tls: TlsAcceptor, socket: TcpStream, state: Arc<State>) -> std::io::Result<()> {
+async fn respond(tls: TlsAcceptor, socket: TcpStream, state: Arc<ProviderState>) -> std::io::Result<()> {
     let mut socket = BufReader::new(tls.accept(socket).await?);
     while socket.read_line(&mut String::new()).await? > 2 {}
-    let answer = {
-        let mut answers = state.answers.lock().expect("nobody panics here");
-        if answers.len() > 1 { Some(answers.remove(0)) } else { answers.first().cloned() }
+    let response = {
+        let mut responses = state.responses.lock().expect("nobody panics here");
+        if responses.len() > 1 { Some(responses.remove(0)) } else { responses.first().cloned() }
     };
     state.requests.fetch_add(1, Ordering::SeqCst);
-    let Some(answer) = answer else { return std::future::pending().await };
-    socket.write_all(answer.as_bytes()).await?;
+    let Some(response) = response else { return std::future::pending().await };
+    socket.write_all(response.as_bytes()).await?;
     // Close the connection without a TLS `close_notify`, as many simple servers do.
     socket.flush().await
 }
 
 /// Calls `GetServerInfo` with `token`. The response shows the identity that the dealer read from the token.
-pub async fn caller(serve: &Serve, token: &str) -> Result<pb::GetServerInfoResponse, Status> {
+pub async fn get_server_info(serve: &ServeProcess, token: &str) -> Result<pb::GetServerInfoResponse, Status> {
     let channel = tonic::transport::Endpoint::from_shared(format!("http://{}", serve.addr())).expect("an address");
     let mut client = ServerServiceClient::new(channel.connect().await.expect("serve listens"));
     let mut request = Request::new(pb::GetServerInfoRequest {});

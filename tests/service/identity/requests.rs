@@ -7,18 +7,18 @@ use razz_dealer::pb;
 use razz_dealer::record::{HandRecord, Seq, TableRecord};
 use uuid::Uuid;
 
-use super::guarded::{Guarded, TABLE};
+use super::auth_server::{AuthServer, TABLE};
 
-fn bytes(id: &str) -> [u8; 16] {
+fn uuid_bytes(id: &str) -> [u8; 16] {
     Uuid::parse_str(id).expect("an id").into_bytes()
 }
 
 /// All platforms share one namespace of request IDs, so that a new service account can retry the old one's requests.
 /// Each player has a separate namespace, even if the player has the same name as a platform.
 #[tokio::test]
-async fn request_ids_count_for_all_platforms_and_for_each_player() {
-    let scene = Guarded::start().await;
-    let hand = scene.deal().await;
+async fn request_ids_are_shared_by_platforms_but_not_players() {
+    let server = AuthServer::start().await;
+    let hand = server.deal().await;
     let turn = hand.turn.as_ref().expect("a turn");
     let act = pb::ActRequest {
         hand_id: hand.hand_id.clone(),
@@ -28,10 +28,10 @@ async fn request_ids_count_for_all_platforms_and_for_each_player() {
         request_id: "deal".to_owned(),
         as_player: String::new(),
     };
-    let mut lobby = scene.client(&[Role::Platform], "another-lobby").await;
+    let mut lobby = server.client(&[Role::Platform], "another-lobby").await;
     let reused = lobby.dealer.act(act.clone()).await.expect_err("the platform has dealt with this id");
     assert_eq!(reason(&reused), "REQUEST_ID_REUSED");
-    let mut player = scene.client(&[Role::Player], &turn.player_id).await;
+    let mut player = server.client(&[Role::Player], &turn.player_id).await;
     let acted = player.dealer.act(act.clone()).await.expect("the id is new for the player").into_inner().hand;
     let again = player.dealer.act(act).await.expect("a repeat").into_inner().hand;
     assert_eq!(acted.expect("a hand").seq, again.expect("a hand").seq, "it is carried out once");
@@ -43,18 +43,18 @@ async fn request_ids_count_for_all_platforms_and_for_each_player() {
         ..Default::default()
     };
     for name in ["cashier-1", "cashier-2"] {
-        let mut cashier = scene.client(&[Role::Cashier], name).await;
+        let mut cashier = server.client(&[Role::Cashier], name).await;
         let wallet = cashier.wallets.deposit(deposit("payment-1")).await.expect("a deposit").into_inner().wallet;
         assert_eq!(wallet.expect("a wallet").balance, 70, "{name}");
     }
 
-    let records = scene.store.hand(HandId(bytes(&hand.hand_id))).await.expect("a hand").records;
+    let records = server.store.hand(HandId(uuid_bytes(&hand.hand_id))).await.expect("a hand").records;
     let origins = records.iter().map(|record| HandRecord::decode(&record.bytes).expect("a record").origin);
     let names: Vec<(String, String)> = origins.map(|origin| (origin.actor, origin.caller)).collect();
-    let of_player = format!("player:{}", turn.player_id);
-    assert_eq!(names, [("platform".to_owned(), "lobby".to_owned()), (of_player, String::new())]);
-    let first = scene.store.table_records(TableId(bytes(TABLE)), Seq(0), 1).await.expect("records");
+    let player_actor = format!("player:{}", turn.player_id);
+    assert_eq!(names, [("platform".to_owned(), "lobby".to_owned()), (player_actor, String::new())]);
+    let first = server.store.table_records(TableId(uuid_bytes(TABLE)), Seq(0), 1).await.expect("records");
     let origin = TableRecord::decode(&first[0].record.bytes).expect("a record").origin;
     assert_eq!((&origin.actor[..], &origin.caller[..]), ("platform", "lobby"));
-    scene.stop().await;
+    server.stop().await;
 }

@@ -8,25 +8,25 @@ use razz_dealer::client::reason;
 use razz_dealer::grpc::ROLES;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
-use support::codec::Raw;
+use support::codec::RawCodec;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
-use super::guarded::{Guarded, TABLE, key, token};
-use crate::json::{Http, descriptor};
+use super::auth_server::{AuthServer, TABLE, issue_token, signing_key};
+use crate::json::{HttpClient, method_descriptor};
 
 const PACKAGE: &str = "razz.dealer.v1";
 /// An ID that belongs to no table or hand.
-const NOTHING: &str = "0198c0de-0000-7000-8000-0000000000ff";
+const UNKNOWN_ID: &str = "0198c0de-0000-7000-8000-0000000000ff";
 
 /// The request fields that identify a player. A platform may set them to any player.
-const PLAYERS: [&str; 2] = ["player_id", "as_player"];
+const PLAYER_FIELDS: [&str; 2] = ["player_id", "as_player"];
 /// The methods that return a hand to a player only if the player was dealt into it.
-const OWN_HANDS: [&str; 2] = ["HistoryService/GetHandHistory", "LogService/GetEvidence"];
+const OWN_HAND_METHODS: [&str; 2] = ["HistoryService/GetHandHistory", "LogService/GetEvidence"];
 
 /// Returns every API method with the descriptor of its request.
-pub fn methods() -> BTreeMap<String, MessageDescriptor> {
+pub fn api_methods() -> BTreeMap<String, MessageDescriptor> {
     let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
     let services = pool.services().filter(|service| service.package_name() == PACKAGE).collect::<Vec<_>>();
     let methods = services.iter().flat_map(|service| {
@@ -36,7 +36,7 @@ pub fn methods() -> BTreeMap<String, MessageDescriptor> {
 }
 
 /// Returns the roles that may call a method according to the `Callers:` line in its proto comment.
-fn promised(name: &str) -> Vec<Role> {
+fn documented_roles(name: &str) -> Vec<Role> {
     let (service, method) = name.split_once('/').expect("a service");
     let file = service.trim_end_matches("Service").to_lowercase();
     let path = format!("{}/proto/razz/dealer/v1/{file}_service.proto", support::root().display());
@@ -49,15 +49,19 @@ fn promised(name: &str) -> Vec<Role> {
 }
 
 #[test]
-fn the_table_is_that_of_the_contract() {
+fn role_table_matches_proto_comments() {
     let table: BTreeMap<&str, &[Role]> = ROLES.iter().copied().collect();
     assert_eq!(table.len(), ROLES.len(), "a method is there twice");
-    let methods = methods();
+    let methods = api_methods();
     for name in methods.keys() {
         let roles = table.get(&name[..]).unwrap_or_else(|| panic!("{name} is missing in the table of roles"));
-        let (found, promised) = (|role| roles.contains(&role), promised(name));
-        for (role, word) in Role::every() {
-            assert_eq!(found(role), promised.contains(&role), "{name}: may a caller with the role {word} call it?");
+        let (found, documented) = (|role| roles.contains(&role), documented_roles(name));
+        for (role, role_name) in Role::every() {
+            assert_eq!(
+                found(role),
+                documented.contains(&role),
+                "{name}: may a caller with the role {role_name} call it?"
+            );
         }
     }
     assert_eq!(table.keys().find(|name| !methods.contains_key(**name)), None, "there is no such method");
@@ -65,20 +69,20 @@ fn the_table_is_that_of_the_contract() {
 
 /// Builds a request in which only the table, hand and player IDs are set. Also returns whether the request has a field
 /// that identifies a player.
-fn request(kind: &MessageDescriptor, hand: &str, player: &str) -> (DynamicMessage, bool) {
+fn build_request(kind: &MessageDescriptor, hand: &str, player: &str) -> (DynamicMessage, bool) {
     let (mut message, mut is_about_player) = (DynamicMessage::new(kind.clone()), false);
     for field in kind.fields() {
         let id = match field.name() {
-            name if PLAYERS.contains(&name) => {
+            name if PLAYER_FIELDS.contains(&name) => {
                 is_about_player = true;
                 player
             }
             "hand_id" => hand,
-            "table_id" if hand == NOTHING => NOTHING,
+            "table_id" if hand == UNKNOWN_ID => UNKNOWN_ID,
             "table_id" => TABLE,
             "filter" => {
                 let Kind::Message(filter) = field.kind() else { panic!("{field:?}") };
-                let (filter, inner) = request(&filter, hand, player);
+                let (filter, inner) = build_request(&filter, hand, player);
                 is_about_player |= inner;
                 message.set_field(&field, Value::Message(filter));
                 continue;
@@ -92,8 +96,8 @@ fn request(kind: &MessageDescriptor, hand: &str, player: &str) -> (DynamicMessag
 
 /// Calls a method, and returns the error reason if access is denied or the method does not exist. Any other error means
 /// that the caller was authorised. Also checks that the JSON call has the same outcome.
-async fn refusal(
-    (channel, http): &(Channel, Http),
+async fn denial_reason(
+    (channel, http): &(Channel, HttpClient),
     name: &str,
     message: &DynamicMessage,
     token: &str,
@@ -105,21 +109,21 @@ async fn refusal(
     if !token.is_empty() {
         request.metadata_mut().insert("authorization", format!("Bearer {token}").parse().expect("a header"));
     }
-    let answer = raw.server_streaming(request, path, Raw).await;
-    let error = answer.err();
+    let response = raw.server_streaming(request, path, RawCodec).await;
+    let error = response.err();
     compare_json(http, name, message, token, error.as_ref()).await;
     let reason = error.map(|status| reason(&status));
     reason.filter(|reason| ["NOT_ALLOWED", "NOT_AUTHENTICATED", "METHOD_NOT_FOUND"].contains(&&reason[..]))
 }
 
-async fn compare_json(http: &Http, name: &str, message: &DynamicMessage, token: &str, error: Option<&Status>) {
+async fn compare_json(http: &HttpClient, name: &str, message: &DynamicMessage, token: &str, error: Option<&Status>) {
     let (json, bearer) = (serde_json::to_string(message).expect("JSON"), format!("Bearer {token}"));
     let headers = [("content-type", "application/json"), ("authorization", &bearer)];
     let reply = http.post(name, &headers[..if token.is_empty() { 1 } else { 2 }], json).await;
-    let method = descriptor(name);
+    let method = method_descriptor(name);
     match error {
-        _ if method.is_server_streaming() => reply.is_error(415, "gRPC or gRPC-Web, or receive webhooks"),
-        Some(error) => reply.is_same_as(error),
+        _ if method.is_server_streaming() => reply.assert_error(415, "gRPC or gRPC-Web, or receive webhooks"),
+        Some(error) => reply.assert_matches_grpc(error),
         None => _ = reply.message(method.output()),
     }
 }
@@ -140,52 +144,54 @@ fn is_allowed(name: &str, role: Role, names_player: bool, is_own: bool, is_platf
 /// same response, so that callers cannot discover which IDs exist.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn every_method_with_every_role_about_oneself_and_others() {
-    let scene = Guarded::start().await;
-    let hand = scene.deal().await.hand_id;
-    let channel = (scene.channel().await, Http::new(scene.address(), false));
-    let tokens = Role::every().map(|(role, word)| {
-        let name = if role == Role::Player { "ann" } else { word };
-        (role, word, token(&key(1), &[role], name, 3600))
+async fn every_method_enforces_roles_and_player_identity() {
+    let server = AuthServer::start().await;
+    let hand = server.deal().await.hand_id;
+    let channel = (server.channel().await, HttpClient::new(server.address(), false));
+    let tokens = Role::every().map(|(role, role_name)| {
+        let name = if role == Role::Player { "ann" } else { role_name };
+        (role, role_name, issue_token(&signing_key(1), &[role], name, 3600))
     });
     let tokens: Vec<_> = tokens.collect();
-    for (name, kind) in methods() {
-        for (hand, player) in [(&hand[..], "ann"), (&hand, "bob"), (NOTHING, "ann"), (NOTHING, "bob"), (&hand, "")] {
-            let (message, names_player) = request(&kind, hand, player);
-            let told = refusal(&channel, &name, &message, "").await;
-            assert_eq!(told.as_deref(), Some("NOT_AUTHENTICATED"), "{name} without a token");
+    for (name, kind) in api_methods() {
+        for (hand, player) in
+            [(&hand[..], "ann"), (&hand, "bob"), (UNKNOWN_ID, "ann"), (UNKNOWN_ID, "bob"), (&hand, "")]
+        {
+            let (message, names_player) = build_request(&kind, hand, player);
+            let denial = denial_reason(&channel, &name, &message, "").await;
+            assert_eq!(denial.as_deref(), Some("NOT_AUTHENTICATED"), "{name} without a token");
             let sets_viewer = !player.is_empty() && kind.get_field_by_name("as_player").is_some();
-            for (role, word, token) in &tokens {
+            for (role, role_name, token) in &tokens {
                 let is_own = player != "bob";
                 let mut allowed = is_allowed(&name, *role, names_player, is_own, sets_viewer);
                 // Players may request only their own hands, and a hand that does not exist is not one of them.
-                allowed &= !(OWN_HANDS.contains(&&name[..]) && (*role, hand) == (Role::Player, NOTHING));
+                allowed &= !(OWN_HAND_METHODS.contains(&&name[..]) && (*role, hand) == (Role::Player, UNKNOWN_ID));
                 let expected = (!allowed).then_some("NOT_ALLOWED");
-                let told = refusal(&channel, &name, &message, token).await;
-                assert_eq!(told.as_deref(), expected, "{name} by a {word}, about {player:?} in hand {hand}");
+                let denial = denial_reason(&channel, &name, &message, token).await;
+                assert_eq!(denial.as_deref(), expected, "{name} by a {role_name}, about {player:?} in hand {hand}");
             }
         }
     }
     drop(channel);
-    scene.stop().await;
+    server.stop().await;
 }
 
 /// Only an operator can withdraw the rake, and an operator cannot withdraw from any other wallet.
 #[tokio::test]
-async fn the_wallet_of_the_house_belongs_to_the_operator() {
-    let scene = Guarded::start().await;
-    scene.deal().await;
+async fn only_operator_can_withdraw_from_house_wallet() {
+    let server = AuthServer::start().await;
+    server.deal().await;
     for (role, player, expected) in [
         (Role::Cashier, "ann", ""),
         (Role::Cashier, "house", "NOT_ALLOWED"),
         (Role::Operator, "ann", "NOT_ALLOWED"),
         (Role::Operator, "house", "BALANCE_TOO_LOW"),
     ] {
-        let mut client = scene.client(&[role], "somebody").await;
+        let mut client = server.client(&[role], "somebody").await;
         let (player_id, request_id) = (player.to_owned(), format!("{role:?}"));
         let withdraw = pb::WithdrawRequest { player_id, amount: 10, request_id, ..Default::default() };
         let refused = client.wallets.withdraw(withdraw).await.err().map(|status| reason(&status)).unwrap_or_default();
         assert_eq!(refused, expected, "{role:?} takes chips from {player}");
     }
-    scene.stop().await;
+    server.stop().await;
 }

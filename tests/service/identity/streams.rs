@@ -7,73 +7,73 @@ use prost::bytes::{Buf, Bytes, BytesMut};
 use razz_dealer::client::reason;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
-use support::http2::{Raw, framed};
-use support::wait::InTime;
+use support::http2::{RawClient, grpc_frame};
+use support::wait::WithTimeout;
 use tonic::{Code, Status};
 
-use super::guarded::{Guarded, TABLE, key, token};
+use super::auth_server::{AuthServer, TABLE, issue_token, signing_key};
 
 const WATCH: &str = "razz.dealer.v1.WatchService/WatchTable";
 
 /// Also checks that a caller with a new token can resume the stream where it ended.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn a_stream_ends_when_its_token_expires() {
-    let scene = Guarded::start().await;
-    scene.deal().await;
-    let mut ask = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
-    let mut client = scene.client_with(&token(&key(1), &[Role::Player], "ann", 3)).await;
-    let mut updates = client.watch.watch_table(ask.clone()).await.expect("a stream").into_inner();
+async fn stream_ends_when_its_token_expires() {
+    let server = AuthServer::start().await;
+    server.deal().await;
+    let mut request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
+    let mut client = server.client_with_token(&issue_token(&signing_key(1), &[Role::Player], "ann", 3)).await;
+    let mut updates = client.watch.watch_table(request.clone()).await.expect("a stream").into_inner();
     let ended = async {
         loop {
             match updates.message().await {
-                Ok(update) => ask.resume_token = update.expect("no end without an error").resume_token,
+                Ok(update) => request.resume_token = update.expect("no end without an error").resume_token,
                 Err(status) => return status,
             }
         }
     };
     let status = tokio::time::timeout(Duration::from_secs(6), ended).await.expect("it ends in time");
     assert_eq!(reason(&status), "NOT_AUTHENTICATED", "{status}");
-    let refused = client.watch.watch_table(ask.clone()).await.expect_err("the token has expired");
+    let refused = client.watch.watch_table(request.clone()).await.expect_err("the token has expired");
     assert_eq!(reason(&refused), "NOT_AUTHENTICATED", "{refused}");
 
-    assert_ne!(ask.resume_token, "", "there was a message");
-    let mut client = scene.client(&[Role::Player], "ann").await;
-    let mut updates = client.watch.watch_table(ask.clone()).await.expect("a stream").into_inner();
-    let first = updates.message().in_time("a message").await.expect("a message").expect("a table");
+    assert_ne!(request.resume_token, "", "there was a message");
+    let mut client = server.client(&[Role::Player], "ann").await;
+    let mut updates = client.watch.watch_table(request.clone()).await.expect("a stream").into_inner();
+    let first = updates.message().with_timeout("a message").await.expect("a message").expect("a table");
     assert_eq!(first.events, [], "nothing has happened meanwhile");
     let cards = |table: Option<pb::Table>| table.and_then(|table| table.hand).is_some_and(|hand| hand.confidential);
     assert!(cards(first.table), "ann sees her own cards");
 
     // A resume token grants no access, so an auditor who uses ann's sees no hidden cards.
-    let mut auditor = scene.client(&[Role::Auditor], "board").await;
-    let mut updates = auditor.watch.watch_table(ask).await.expect("a stream").into_inner();
-    let first = updates.message().in_time("a message").await.expect("a message").expect("a table");
+    let mut auditor = server.client(&[Role::Auditor], "board").await;
+    let mut updates = auditor.watch.watch_table(request).await.expect("a stream").into_inner();
+    let first = updates.message().with_timeout("a message").await.expect("a message").expect("a table");
     assert!(!cards(first.table), "an auditor sees only what everybody sees");
     drop((updates, client, auditor));
-    scene.stop().await;
+    server.stop().await;
 }
 
 /// Reading slowly must not extend a stream: events that happen after the token expires are never sent.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
-    let scene = Guarded::start().await;
-    scene.deal().await;
+async fn unread_stream_ends_when_its_token_expires() {
+    let server = AuthServer::start().await;
+    server.deal().await;
     for window in [0, 20] {
-        let mut raw = Raw::connect(scene.address(), window).await;
-        let bearer = format!("Bearer {}", token(&key(1), &[Role::Player], "ann", 3));
-        let mut call = raw.begin(WATCH, &[("authorization", &bearer)]).await.expect("a call");
-        let ask = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
-        call.request.send_data(framed(&ask), true).expect("sent");
-        let mut body = call.answer.in_time("an answer").await.expect("an answer").into_body();
+        let mut raw = RawClient::connect(server.address(), window).await;
+        let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[Role::Player], "ann", 3));
+        let mut call = raw.start_call(WATCH, &[("authorization", &bearer)]).await.expect("a call");
+        let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
+        call.request.send_data(grpc_frame(&request), true).expect("sent");
+        let mut body = call.response.with_timeout("an answer").await.expect("an answer").into_body();
         tokio::time::sleep(Duration::from_millis(3_500)).await;
-        let mut platform = scene.client(&[Role::Platform], "lobby").await;
+        let mut platform = server.client(&[Role::Platform], "lobby").await;
         let (table_id, player_id) = (TABLE.to_owned(), "bob".to_owned());
         let change = pb::SitOutRequest { table_id, player_id, request_id: format!("late {window}") };
         platform.tables.sit_out(change).await.expect("bob sits out");
 
-        raw.open_window(100_000).await;
+        raw.set_window(100_000).await;
         let mut bytes = BytesMut::new();
         let wait = async {
             while let Some(data) = body.data().await {
@@ -82,7 +82,7 @@ async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
                 body.flow_control().release_capacity(data.len()).expect("it was received");
             }
         };
-        wait.in_time("the end of the stream").await;
+        wait.with_timeout("the end of the stream").await;
         let mut messages = 0;
         while bytes.remaining() > 0 {
             assert_eq!(bytes.get_u8(), 0, "it is not compressed");
@@ -95,24 +95,24 @@ async fn a_stream_that_nobody_reads_ends_with_its_token_too() {
         let end = body.trailers().await.expect("an end").expect("trailers");
         assert_eq!(end["grpc-status"], "16", "{end:?}");
     }
-    scene.stop().await;
+    server.stop().await;
 }
 
 /// Sending the request slowly does not extend the life of a token.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn the_time_of_a_token_runs_before_the_request_is_complete() {
-    let scene = Guarded::start().await;
-    scene.deal().await;
-    let mut raw = Raw::connect(scene.address(), 100_000).await;
+async fn slow_request_does_not_extend_token_lifetime() {
+    let server = AuthServer::start().await;
+    server.deal().await;
+    let mut raw = RawClient::connect(server.address(), 100_000).await;
     // The token's expiry is rounded down to a whole second, so 3 to 4 seconds remain when the request is complete.
-    let bearer = format!("Bearer {}", token(&key(1), &[Role::Player], "ann", 9));
-    let mut call = raw.begin(WATCH, &[("authorization", &bearer)]).await.expect("a call");
+    let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[Role::Player], "ann", 9));
+    let mut call = raw.start_call(WATCH, &[("authorization", &bearer)]).await.expect("a call");
     tokio::time::sleep(Duration::from_secs(5)).await;
-    let ask = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
-    call.request.send_data(framed(&ask), true).expect("sent");
+    let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
+    call.request.send_data(grpc_frame(&request), true).expect("sent");
     let ended = async {
-        let (mut body, mut received) = (call.answer.await.expect("an answer").into_body(), 0);
+        let (mut body, mut received) = (call.response.await.expect("an answer").into_body(), 0);
         while let Some(data) = body.data().await {
             received += data.expect("no reset").len();
         }
@@ -122,5 +122,5 @@ async fn the_time_of_a_token_runs_before_the_request_is_complete() {
     let trailers = tokio::time::timeout(Duration::from_secs(7), ended).await.expect("it ends with the token");
     let status = Status::from_header_map(&trailers).expect("a status");
     assert_eq!((status.code(), reason(&status).as_str()), (Code::Unauthenticated, "NOT_AUTHENTICATED"), "{status}");
-    scene.stop().await;
+    server.stop().await;
 }

@@ -16,22 +16,22 @@ use serde_json::{Value, json};
 use support::wait::eventually_within;
 use tonic::Status;
 
-use super::guarded::{Guarded, key, now, rules, token};
+use super::auth_server::{AuthServer, issue_token, now_micros, signing_key, token_rules};
 
 pub fn base64(bytes: impl AsRef<[u8]>) -> String {
     URL_SAFE_NO_PAD.encode(bytes)
 }
 
 /// Builds a JWT from `header` and `claims`, and signs it with `sign`.
-pub fn signed(header: &Value, claims: &Value, sign: impl FnOnce(&[u8]) -> Vec<u8>) -> String {
+pub fn build_jwt(header: &Value, claims: &Value, sign: impl FnOnce(&[u8]) -> Vec<u8>) -> String {
     let message = format!("{}.{}", base64(header.to_string()), base64(claims.to_string()));
     let signature = sign(message.as_bytes());
     format!("{message}.{}", base64(signature))
 }
 
 /// Returns claims that the test server accepts.
-fn claims() -> Value {
-    let exp = now() / 1_000_000 + 3600;
+fn valid_claims() -> Value {
+    let exp = now_micros() / 1_000_000 + 3600;
     json!({ "sub": "lobby", "iss": "tests", "aud": "razz-dealer", "exp": exp, "roles": ["platform", "other"] })
 }
 
@@ -40,107 +40,112 @@ fn ring_key() -> Ed25519KeyPair {
 }
 
 /// Returns a correctly signed token whose valid default claims are overridden by `changes`.
-pub fn with_all(changes: &Value) -> String {
-    let mut claims = claims();
+pub fn token_with_claims(changes: &Value) -> String {
+    let mut claims = valid_claims();
     for (name, value) in changes.as_object().expect("claims") {
         claims[name] = value.clone();
     }
-    signed(&json!({ "alg": "EdDSA" }), &claims, |message| ring_key().sign(message).as_ref().to_vec())
+    build_jwt(&json!({ "alg": "EdDSA" }), &claims, |message| ring_key().sign(message).as_ref().to_vec())
 }
 
-fn with(name: &str, value: impl Into<Value>) -> String {
-    with_all(&json!({ name: value.into() }))
+fn token_with(name: &str, value: impl Into<Value>) -> String {
+    token_with_claims(&json!({ name: value.into() }))
 }
 
-fn signed_as_player(name: &str) -> String {
-    with_all(&json!({ "sub": name, "roles": ["player"] }))
+fn player_token(name: &str) -> String {
+    token_with_claims(&json!({ "sub": name, "roles": ["player"] }))
 }
 
-async fn info(client: &mut Client) -> Result<pb::GetServerInfoResponse, Status> {
+async fn server_info(client: &mut Client) -> Result<pb::GetServerInfoResponse, Status> {
     Ok(client.server.get_server_info(pb::GetServerInfoRequest {}).await?.into_inner())
 }
 
 #[tokio::test]
-async fn wrong_tokens_are_refused() {
-    let scene = Guarded::start().await;
-    let seconds = now() / 1_000_000;
-    let no_change = with("sub", "lobby");
-    let public = URL_SAFE_NO_PAD.decode(key(1).public()["x"].as_str().expect("a key")).expect("bytes");
+async fn invalid_tokens_are_rejected() {
+    let server = AuthServer::start().await;
+    let seconds = now_micros() / 1_000_000;
+    let no_change = token_with("sub", "lobby");
+    let public = URL_SAFE_NO_PAD.decode(signing_key(1).public()["x"].as_str().expect("a key")).expect("bytes");
     let hs256 = |secret: &[u8]| {
         let secret = hmac::Key::new(hmac::HMAC_SHA256, secret);
-        signed(&json!({ "alg": "HS256" }), &claims(), |message| hmac::sign(&secret, message).as_ref().to_vec())
+        build_jwt(&json!({ "alg": "HS256" }), &valid_claims(), |message| hmac::sign(&secret, message).as_ref().to_vec())
     };
     let (_, end) = no_change.rsplit_once('.').expect("a signature");
     let rows = [
-        ("expired", with("exp", seconds - 1), "has expired"),
-        ("without an end", with("exp", Value::Null), "needs the claims"),
-        ("not valid yet", with("nbf", seconds + 3600), "not valid yet"),
-        ("for another service", with("aud", "other"), "\"razz-dealer\""),
-        ("for nobody", with("aud", Value::Null), "needs the claims"),
-        ("of another issuer", with("iss", "other"), "\"tests\""),
-        ("without an issuer", with("iss", Value::Null), "\"tests\""),
-        ("without a name", with("sub", Value::Null), "needs the claims"),
-        ("without roles", with("roles", json!([])), "none of the roles"),
-        ("with an unknown role", with("roles", json!(["admin"])), "none of the roles"),
-        ("of a player who is more", with("roles", json!(["player", "platform"])), "cannot have another role"),
-        ("of a player without an id", signed_as_player("not an id"), "must be the player_id"),
-        ("of the house", signed_as_player("house"), "must be the player_id"),
-        ("unsigned", signed(&json!({ "alg": "none" }), &claims(), |_| Vec::new()), "not a JWT"),
+        ("expired", token_with("exp", seconds - 1), "has expired"),
+        ("without an end", token_with("exp", Value::Null), "needs the claims"),
+        ("not valid yet", token_with("nbf", seconds + 3600), "not valid yet"),
+        ("for another service", token_with("aud", "other"), "\"razz-dealer\""),
+        ("for nobody", token_with("aud", Value::Null), "needs the claims"),
+        ("of another issuer", token_with("iss", "other"), "\"tests\""),
+        ("without an issuer", token_with("iss", Value::Null), "\"tests\""),
+        ("without a name", token_with("sub", Value::Null), "needs the claims"),
+        ("without roles", token_with("roles", json!([])), "none of the roles"),
+        ("with an unknown role", token_with("roles", json!(["admin"])), "none of the roles"),
+        ("of a player who is more", token_with("roles", json!(["player", "platform"])), "cannot have another role"),
+        ("of a player without an id", player_token("not an id"), "must be the player_id"),
+        ("of the house", player_token("house"), "must be the player_id"),
+        ("unsigned", build_jwt(&json!({ "alg": "none" }), &valid_claims(), |_| Vec::new()), "not a JWT"),
         ("with the public key as a secret", hs256(&public), "not signed with a key"),
-        ("with the key set as a secret", hs256(&fs::read(scene.keys()).expect("keys")), "not signed with a key"),
-        ("of a foreign key", token(&key(2), &[Role::Platform], "lobby", 60), "not signed with a key"),
-        ("with another's signature", format!("{}.{end}", with("sub", "x").rsplit_once('.').expect("").0), ""),
+        (
+            "with the key set as a secret",
+            hs256(&fs::read(server.key_set_path()).expect("keys")),
+            "not signed with a key",
+        ),
+        ("of a foreign key", issue_token(&signing_key(2), &[Role::Platform], "lobby", 60), "not signed with a key"),
+        ("with another's signature", format!("{}.{end}", token_with("sub", "x").rsplit_once('.').expect("").0), ""),
         ("cut off", no_change[..no_change.len() - 5].to_owned(), ""),
         ("no token", "lobby".to_owned(), "not a JWT"),
     ];
-    for (what, token, words) in rows {
-        let answer = info(&mut scene.client_with(&token).await).await;
-        let status = answer.expect_err(what);
+    for (what, token, expected) in rows {
+        let response = server_info(&mut server.client_with_token(&token).await).await;
+        let status = response.expect_err(what);
         assert_eq!(reason(&status), "NOT_AUTHENTICATED", "a token {what}: {status}");
-        assert!(status.message().contains(words), "a token {what}: {}", status.message());
+        assert!(status.message().contains(expected), "a token {what}: {}", status.message());
     }
-    scene.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test]
-async fn callers_learn_who_they_are() {
-    let scene = Guarded::start().await;
-    let expiry = now() / 1_000_000 + 1234;
-    let told = info(&mut scene.client_with(&with("exp", expiry)).await).await.expect("an answer");
-    assert_eq!((&told.caller_name[..], &told.player_id[..]), ("lobby", ""));
-    assert_eq!(told.caller_roles, [i32::from(pb::CallerRole::Platform)]);
-    assert_eq!(told.expire_time.expect("an end").seconds, expiry);
-    let told = info(&mut scene.client(&[Role::Player], "ann").await).await.expect("an answer");
-    assert_eq!((&told.caller_name[..], &told.player_id[..]), ("ann", "ann"));
-    scene.stop().await;
+async fn server_info_reports_caller_identity() {
+    let server = AuthServer::start().await;
+    let expiry = now_micros() / 1_000_000 + 1234;
+    let response =
+        server_info(&mut server.client_with_token(&token_with("exp", expiry)).await).await.expect("an answer");
+    assert_eq!((&response.caller_name[..], &response.player_id[..]), ("lobby", ""));
+    assert_eq!(response.caller_roles, [i32::from(pb::CallerRole::Platform)]);
+    assert_eq!(response.expire_time.expect("an end").seconds, expiry);
+    let response = server_info(&mut server.client(&[Role::Player], "ann").await).await.expect("an answer");
+    assert_eq!((&response.caller_name[..], &response.player_id[..]), ("ann", "ann"));
+    server.stop().await;
 }
 
 /// A new key set takes effect without a restart, and an invalid one is ignored.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn a_changed_key_set_is_read_again() {
-    let scene = Guarded::start().await;
+async fn changed_key_set_is_reloaded() {
+    let server = AuthServer::start().await;
     let (mut old, token) =
-        (scene.client(&[Role::Platform], "old").await, token(&key(2), &[Role::Platform], "new", 3600));
-    let mut new = scene.client_with(&token).await;
-    info(&mut old).await.expect("the old key is known");
-    info(&mut new).await.expect_err("the new key is not known");
-    fs::write(scene.keys(), "{").expect("written");
+        (server.client(&[Role::Platform], "old").await, issue_token(&signing_key(2), &[Role::Platform], "new", 3600));
+    let mut new = server.client_with_token(&token).await;
+    server_info(&mut old).await.expect("the old key is known");
+    server_info(&mut new).await.expect_err("the new key is not known");
+    fs::write(server.key_set_path(), "{").expect("written");
     tokio::time::sleep(Duration::from_secs(3)).await;
-    info(&mut old).await.expect("the old key stays");
-    fs::write(scene.keys(), json!({ "keys": [key(2).public()] }).to_string()).expect("written");
-    eventually_within(Duration::from_secs(10), "the new key", async || info(&mut new).await.is_ok()).await;
-    info(&mut old).await.expect_err("the old key was taken away, and its tokens are forgotten");
-    scene.stop().await;
+    server_info(&mut old).await.expect("the old key stays");
+    fs::write(server.key_set_path(), json!({ "keys": [signing_key(2).public()] }).to_string()).expect("written");
+    eventually_within(Duration::from_secs(10), "the new key", async || server_info(&mut new).await.is_ok()).await;
+    server_info(&mut old).await.expect_err("the old key was taken away, and its tokens are forgotten");
+    server.stop().await;
 }
 
-/// The modulus of the RSA key that signed the token `RS256`, which is valid until 2100.
+/// The modulus of the RSA key that signed the token `RS256_TOKEN`, which is valid until 2100.
 const MODULUS: &str = "\
     wiJzftwOrUtTDCMtHiJL-cDbAjd-NI-VQKkgDe9E3c430xHBKpxdIMNNUHbczu85wVlqeYpYH0g8OB0Sfg6XaRxOgmhxClJ1BHN6YV1OM_i0\
     X-9vZdVnHl7SC-o9skCv7aQY1Gr8XzhQkQ16Rix4N4eu_GBBITi-XlqBgO3XFyMsq-SI1UUqFqIWxG3VfuRhfZ7QqTZRhh7THeMCKTabknHm\
     semVnd5mEZADyoLiK5_hOIgfoNGmQ5vGwSpT9oHmKIcQaq8oKH-aZlhudio-WqzZjz_jYl4g1_6qk06tFO3Gf9qePOyo_-JwkR-zwkfLlhv5\
     HaHvhVKctZT6rCCFQQ";
-const RS256: &str = "\
+const RS256_TOKEN: &str = "\
     eyJhbGciOiJSUzI1NiIsImtpZCI6InJzYSJ9.eyJzdWIiOiJsb2JieSIsImF1ZCI6WyJvdGhlciIsInJhenotZGVhbGVyIl0sImV4cCI6NDEw\
     MjQ0NDgwMCwicm9sZXMiOlsicGxhdGZvcm0iXX0.vYUo0KJN2N5Z0IO2W571-eo6Z624wRX_vQKSJyWMDRrjrleBgkvzbrOvs3mH_l_nBIDx6\
     fUv8LiX9y5OVKRrW_OM0Wlz7_7ZbOsJi-4L6WJD_zx-9SXFYYZoDsjtO14v6ZnmudzdWyCP2GGlKPszguC6hL3kOO0JQYo6puRId5HJ0PxA4C\
@@ -150,7 +155,7 @@ const RS256: &str = "\
 /// Identity providers also sign with ES256 and RS256. One key set can mix all these algorithms, and can include keys
 /// for other purposes.
 #[test]
-fn tokens_of_identity_providers_are_accepted() {
+fn es256_rs256_and_eddsa_tokens_are_accepted() {
     let random = SystemRandom::new();
     let pkcs8 = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &random).expect("a key");
     let pair = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, pkcs8.as_ref(), &random).expect("a key");
@@ -161,42 +166,42 @@ fn tokens_of_identity_providers_are_accepted() {
         { "kty": "RSA", "kid": "for encryption", "alg": "RSA-OAEP", "use": "enc", "n": MODULUS, "e": "AQAB" },
         { "kty": "EC", "crv": "P-521", "kid": "unknown curve", "x": "AA", "y": "AA" },
         { "kty": "oct", "kid": "secret", "k": "c2VjcmV0" },
-        key(1).public(),
+        signing_key(1).public(),
     ] });
     let keys = TokenKeys::read(set.to_string().as_bytes()).expect("keys");
     let es256 = |kid: &str| {
         let header = json!({ "alg": "ES256", "kid": kid });
-        signed(&header, &claims(), |message| pair.sign(&random, message).expect("signed").as_ref().to_vec())
+        build_jwt(&header, &valid_claims(), |message| pair.sign(&random, message).expect("signed").as_ref().to_vec())
     };
-    let of_anybody = TokenRules { issuer: None, ..rules() };
-    let verify = |token: &str| of_anybody.verify(&keys, token, Micros(now())).map(|caller| caller.name);
+    let any_issuer = TokenRules { issuer: None, ..token_rules() };
+    let verify = |token: &str| any_issuer.verify(&keys, token, Micros(now_micros())).map(|caller| caller.name);
     assert_eq!(verify(&es256("ec")), Ok("lobby".to_owned()));
     assert_eq!(verify(&es256("rsa")), Err(Unverified::WrongSignature), "a key has one algorithm");
-    assert_eq!(verify(RS256), Ok("lobby".to_owned()));
-    assert_eq!(verify(&RS256.replace("MjQ0", "MjQ1")), Err(Unverified::WrongSignature), "a changed claim");
-    assert_eq!(verify(&token(&key(1), &[Role::Auditor], "board", 60)), Ok("board".to_owned()));
+    assert_eq!(verify(RS256_TOKEN), Ok("lobby".to_owned()));
+    assert_eq!(verify(&RS256_TOKEN.replace("MjQ0", "MjQ1")), Err(Unverified::WrongSignature), "a changed claim");
+    assert_eq!(verify(&issue_token(&signing_key(1), &[Role::Auditor], "board", 60)), Ok("board".to_owned()));
 }
 
 /// A key set without a usable key would lock out every caller, so it is rejected at startup.
 #[test]
-fn broken_key_sets_are_refused() {
+fn unusable_key_sets_are_rejected() {
     let short = json!({ "kty": "OKP", "crv": "Ed25519", "kid": "short", "x": "AAAA" });
     let secret = json!({ "kty": "oct", "k": "c2VjcmV0" });
-    for (text, words) in [
+    for (text, expected) in [
         (String::new(), "not a JSON Web Key Set"),
         (json!({ "keys": [] }).to_string(), "no key"),
         (json!({ "keys": [secret] }).to_string(), "no key"),
         (json!({ "keys": [short] }).to_string(), "\"short\""),
     ] {
         let error = TokenKeys::read(text.as_bytes()).expect_err(&text).to_string();
-        assert!(error.contains(words), "{text}: {error}");
+        assert!(error.contains(expected), "{text}: {error}");
     }
 }
 
 /// A key's ID is its RFC 7638 thumbprint, so other tools compute the same ID.
 #[test]
-fn a_key_survives_its_file() {
-    let key = key(7);
+fn signing_key_round_trips_through_pem() {
+    let key = signing_key(7);
     let read = SigningKey::read(key.pem().as_bytes()).expect("a key");
     assert_eq!(read.public(), key.public());
     let parts = format!(r#"{{"crv":"Ed25519","kty":"OKP","x":{}}}"#, key.public()["x"]);

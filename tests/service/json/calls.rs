@@ -6,55 +6,56 @@ use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use serde_json::json;
 use support::command::free_address;
-use support::wait::InTime;
+use support::wait::WithTimeout;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use super::{DEPOSIT, Http, JSON, deposit, descriptor, serve};
-use crate::identity::guarded::{Guarded, key, token};
-use crate::telemetry::prometheus::{ask, value};
+use super::{DEPOSIT, HttpClient, JSON, deposit_request, method_descriptor, start_server};
+use crate::identity::auth_server::{AuthServer, issue_token, signing_key};
+use crate::telemetry::prometheus::{http_request, metric_value};
 
 #[tokio::test]
-async fn a_deposit_is_booked_once_in_every_spelling_and_protocol() {
+async fn deposit_retried_across_encodings_is_booked_once() {
     let metrics = free_address();
-    let (_folder, serve) = serve(&["--http-json", "--metrics-listen", &metrics.to_string()]);
+    let (_folder, serve) = start_server(&["--http-json", "--metrics-listen", &metrics.to_string()]);
     let headers = [("content-type", "Application/JSON; charset=utf-8"), ("connect-timeout-ms", "9999999999")];
-    for http in Http::both_versions(serve.addr()) {
+    for http in HttpClient::both_versions(serve.addr()) {
         for amount in ["1000", "\"1000\"", "1000.0", "1e3", "0.1E+4", "10000e-1"] {
             let fields = format!(r#""player_id": "ann", "amount": {amount}, "requestId": "pay-17", "currency": null"#);
             let reply = http.post(DEPOSIT, &headers, format!("\u{feff}{{{fields}}}\r\n")).await;
             assert_eq!(reply.json()["wallet"]["balance"], "1000", "{reply:?}");
         }
-        let reply = http.post(DEPOSIT, &[("content-type", "application/proto")], deposit().encode_to_vec()).await;
-        let retried = serve.client().await.wallets.deposit(deposit()).await.expect("a retry").into_inner();
+        let reply =
+            http.post(DEPOSIT, &[("content-type", "application/proto")], deposit_request().encode_to_vec()).await;
+        let retried = serve.client().await.wallets.deposit(deposit_request()).await.expect("a retry").into_inner();
         assert_eq!(pb::DepositResponse::decode(reply.body), Ok(retried));
         for (player, balance) in [("ann", "1000"), ("bob", "0")] {
             let reply = http.post("WalletService/GetWallet", &[JSON], json!({"playerId": player}).to_string()).await;
             assert_eq!(reply.json()["wallet"]["balance"], balance, "{reply:?}");
         }
         assert_eq!(http.post("grpc.health.v1.Health/Check", &[JSON], "{}").await.json()["status"], "SERVING");
-        http.post(DEPOSIT, &[JSON], "{").await.is_error(400, "JSON");
+        http.post(DEPOSIT, &[JSON], "{").await.assert_error(400, "JSON");
     }
-    let (_, metrics) = ask(metrics, "GET /metrics").await;
+    let (_, metrics) = http_request(metrics, "GET /metrics").await;
     for (status, count) in [("OK", 16), ("INVALID_ARGUMENT", 2)] {
         let labels = [("rpc_method", "razz.dealer.v1.WalletService/Deposit"), ("rpc_response_status_code", status)];
-        assert_eq!(value(&metrics, "rpc_server_call_duration_seconds_count", &labels), Some(count), "{metrics}");
+        assert_eq!(metric_value(&metrics, "rpc_server_call_duration_seconds_count", &labels), Some(count), "{metrics}");
     }
 }
 
 #[tokio::test]
-async fn views_and_refusals_are_those_of_grpc() {
-    let scene = Guarded::start().await;
-    let (hand, http) = (scene.deal().await, Http::new(scene.address(), true));
+async fn json_views_and_errors_match_grpc() {
+    let server = AuthServer::start().await;
+    let (hand, http) = (server.deal().await, HttpClient::new(server.address(), true));
     for (role, name) in [(Role::Player, "ann"), (Role::Player, "bob"), (Role::Platform, "lobby")] {
-        let bearer = format!("Bearer {}", token(&key(1), &[role], name, 3600));
-        let (headers, mut client) = ([JSON, ("authorization", &bearer)], scene.client(&[role], name).await);
+        let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[role], name, 3600));
+        let (headers, mut client) = ([JSON, ("authorization", &bearer)], server.client(&[role], name).await);
         let post = async |method: &str, request: Vec<u8>| {
-            let request = DynamicMessage::decode(descriptor(method).input(), &request[..]).expect("a request");
+            let request = DynamicMessage::decode(method_descriptor(method).input(), &request[..]).expect("a request");
             http.post(method, &headers, serde_json::to_string(&request).expect("JSON")).await
         };
         let get = pb::GetHandRequest { hand_id: hand.hand_id.clone(), ..Default::default() };
         let view = post("DealerService/GetHand", get.encode_to_vec()).await;
-        let view = view.message(descriptor("DealerService/GetHand").output()).transcode_to();
+        let view = view.message(method_descriptor("DealerService/GetHand").output()).transcode_to();
         assert_eq!(view, Ok(client.dealer.get_hand(get).await.expect("a view").into_inner()));
         let act = pb::ActRequest {
             hand_id: hand.hand_id.clone(),
@@ -65,19 +66,20 @@ async fn views_and_refusals_are_those_of_grpc() {
             ..Default::default()
         };
         let reply = post("DealerService/Act", act.encode_to_vec()).await;
-        reply.is_same_as(&client.dealer.act(act).await.expect_err("refused"));
+        reply.assert_matches_grpc(&client.dealer.act(act).await.expect_err("refused"));
     }
 }
 
 /// Many clients send the body after the headers, so it may arrive after the dealer has rejected the request.
 #[tokio::test]
-async fn a_refusal_keeps_the_connection_or_says_that_it_closes() {
-    let scene = Guarded::start().await;
-    let mut socket = tokio::net::TcpStream::connect(scene.address()).await.expect("connected");
+async fn rejected_request_keeps_connection_or_announces_close() {
+    let server = AuthServer::start().await;
+    let mut socket = tokio::net::TcpStream::connect(server.address()).await.expect("connected");
     let head = format!("POST /razz.dealer.v1.{DEPOSIT} HTTP/1.1\r\ncontent-type: {}\r\ncontent-length: 2\r\n", JSON.1);
     socket.write_all(format!("{head}\r\n{{}}{head}\r\n").as_bytes()).await.expect("sent");
     let mut text = String::new();
-    socket.read_to_string(&mut text).in_time("the end").await.expect("text");
-    let counts = ["HTTP/1.1 401", "www-authenticate: Bearer", "connection: close"].map(|it| text.matches(it).count());
+    socket.read_to_string(&mut text).with_timeout("the end").await.expect("text");
+    let counts =
+        ["HTTP/1.1 401", "www-authenticate: Bearer", "connection: close"].map(|pattern| text.matches(pattern).count());
     assert_eq!(counts, [2, 2, 1], "{text}");
 }

@@ -1,7 +1,7 @@
 //! Tests unary calls as JSON over HTTP. `identity::roles` compares JSON with gRPC for every method and role.
 
 mod calls;
-mod refusals;
+mod rejected_requests;
 
 use std::net::SocketAddr;
 use std::sync::LazyLock;
@@ -19,15 +19,15 @@ use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, MethodDes
 use razz_dealer::client::reason;
 use razz_dealer::pb;
 use serde_json::Value;
-use support::command::{Serve, command};
-use support::wait::InTime;
+use support::command::{ServeProcess, command};
+use support::wait::WithTimeout;
 use tonic::body::Body;
 use tonic::{Code, Status};
 
 const JSON: (&str, &str) = ("content-type", "application/json");
 const DEPOSIT: &str = "WalletService/Deposit";
 
-pub fn descriptor(name: &str) -> MethodDescriptor {
+pub fn method_descriptor(name: &str) -> MethodDescriptor {
     static POOL: LazyLock<DescriptorPool> =
         LazyLock::new(|| DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors"));
     let (service, name) = name.split_once('/').expect("a service");
@@ -35,58 +35,58 @@ pub fn descriptor(name: &str) -> MethodDescriptor {
     service.methods().find(|method| method.name() == name).expect(name)
 }
 
-fn serve(options: &[&str]) -> (tempfile::TempDir, Serve) {
+fn start_server(options: &[&str]) -> (tempfile::TempDir, ServeProcess) {
     let folder = tempfile::tempdir().expect("a folder");
     let database = folder.path().join("x.db").display().to_string();
     let arguments = [&["serve", "--listen", "127.0.0.1:0", "--database", &database, "--log-json"], options].concat();
-    (folder, Serve::spawn(command(&arguments)))
+    (folder, ServeProcess::spawn(command(&arguments)))
 }
 
-fn deposit() -> pb::DepositRequest {
+fn deposit_request() -> pb::DepositRequest {
     pb::DepositRequest { player_id: "ann".into(), amount: 1000, request_id: "pay-17".into(), ..Default::default() }
 }
 
-async fn nothing_was_booked(serve: &Serve) {
+async fn assert_no_wallets(serve: &ServeProcess) {
     let list = serve.client().await.wallets.list_wallets(pb::ListWalletsRequest::default()).await;
     assert_eq!(list.expect("a list").into_inner().wallets, []);
 }
 
-pub struct Http(Client<HttpConnector, Body>, SocketAddr);
+pub struct HttpClient(Client<HttpConnector, Body>, SocketAddr);
 
 #[derive(Debug)]
-pub struct Reply {
+pub struct HttpResponse {
     status: u16,
     headers: HeaderMap,
     body: Bytes,
 }
 
-impl Http {
-    pub fn new(address: SocketAddr, is_http2: bool) -> Http {
+impl HttpClient {
+    pub fn new(address: SocketAddr, is_http2: bool) -> HttpClient {
         let mut connector = HttpConnector::new();
         connector.set_nodelay(true);
-        Http(Client::builder(TokioExecutor::new()).http2_only(is_http2).build(connector), address)
+        HttpClient(Client::builder(TokioExecutor::new()).http2_only(is_http2).build(connector), address)
     }
 
-    fn both_versions(address: SocketAddr) -> [Http; 2] {
-        [false, true].map(|is_http2| Http::new(address, is_http2))
+    fn both_versions(address: SocketAddr) -> [HttpClient; 2] {
+        [false, true].map(|is_http2| HttpClient::new(address, is_http2))
     }
 
-    pub async fn post(&self, name: &str, headers: &[(&str, &str)], body: impl Into<Bytes>) -> Reply {
+    pub async fn post(&self, name: &str, headers: &[(&str, &str)], body: impl Into<Bytes>) -> HttpResponse {
         self.send("POST", name, headers, Body::new(Full::new(body.into()))).await
     }
 
-    async fn send(&self, verb: &str, name: &str, headers: &[(&str, &str)], body: Body) -> Reply {
+    async fn send(&self, verb: &str, name: &str, headers: &[(&str, &str)], body: Body) -> HttpResponse {
         let package = if name.contains('.') { "" } else { "razz.dealer.v1." };
         let request = Request::builder().method(verb).uri(format!("http://{}/{package}{name}", self.1));
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
-        let response = self.0.request(request.body(body).expect("a request")).in_time("a response").await;
+        let response = self.0.request(request.body(body).expect("a request")).with_timeout("a response").await;
         let (head, body) = response.expect("a response").into_parts();
-        let body = body.collect().in_time("a body").await.expect("a body").to_bytes();
-        Reply { status: head.status.as_u16(), headers: head.headers, body }
+        let body = body.collect().with_timeout("a body").await.expect("a body").to_bytes();
+        HttpResponse { status: head.status.as_u16(), headers: head.headers, body }
     }
 }
 
-impl Reply {
+impl HttpResponse {
     fn json(&self) -> Value {
         assert_eq!(self.headers[JSON.0], JSON.1, "{self:?}");
         serde_json::from_slice(&self.body).expect("JSON")
@@ -98,14 +98,14 @@ impl Reply {
     }
 
     #[track_caller]
-    pub fn is_error(&self, status: u16, words: &str) {
-        let has_words = self.json()["message"].as_str().is_some_and(|message| message.contains(words));
-        assert!(self.status == status && has_words, "expected {status} and {words:?}: {self:?}");
+    pub fn assert_error(&self, status: u16, expected_text: &str) {
+        let has_text = self.json()["message"].as_str().is_some_and(|message| message.contains(expected_text));
+        assert!(self.status == status && has_text, "expected {status} and {expected_text:?}: {self:?}");
         assert!(self.headers.contains_key("razz-reason") && self.body.len() < 4096, "{self:?}");
     }
 
     /// Asserts that this response has the same code, message and details as the gRPC `error`.
-    pub fn is_same_as(&self, error: &Status) {
+    pub fn assert_matches_grpc(&self, error: &Status) {
         let (code, status) = match error.code() {
             Code::InvalidArgument => ("invalid_argument", 400),
             Code::FailedPrecondition => ("failed_precondition", 400),
@@ -116,7 +116,7 @@ impl Reply {
             Code::Unimplemented => ("unimplemented", 501),
             _ => panic!("{error:?}"),
         };
-        self.is_error(status, error.message());
+        self.assert_error(status, error.message());
         let json = self.json();
         assert_eq!(json["code"], code);
         assert_eq!(self.headers["razz-reason"], reason(error));

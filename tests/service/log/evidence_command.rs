@@ -10,58 +10,58 @@ use razz_dealer::keyfile::load_or_create;
 use razz_dealer::pb;
 use razz_dealer::record::{HandRecord, Sealed, Stream};
 use razz_dealer::world::World;
-use support::command::{Ended, Running, command_of, run};
+use support::command::{Process, RunOutput, command_for, run};
 use support::database::tamper;
-use support::house::{Ground, House, key, settings};
-use support::wait::PATIENCE;
+use support::test_dealer::{TestDb, TestDealer, sealing_key, settings};
+use support::wait::TIMEOUT;
 use tokio::task::block_in_place;
 
-use super::evidence::{checked, folded_hand, list, served, signer, signing};
+use super::evidence::{as_list, parse_and_check_evidence, play_folded_hand, signer, signing_dealer, start_server};
 
 /// An SQLite database whose dealer stopped before signing its only hand. The deck key and the log key are stored next
 /// to the database.
-struct Stopped {
-    ground: Ground,
+struct StoppedDealer {
+    db: TestDb,
     hand: HandAnswer,
     records: Vec<Sealed>,
 }
 
-impl Stopped {
-    async fn new() -> Stopped {
-        let ground = Ground::file();
-        let beside = |extension: &str| PathBuf::from(format!("{}.{extension}", ground.url()));
+impl StoppedDealer {
+    async fn new() -> StoppedDealer {
+        let db = TestDb::sqlite();
+        let beside = |extension: &str| PathBuf::from(format!("{}.{extension}", db.url()));
         fs::write(beside("tlog-key"), signer().to_secret_text().as_bytes()).expect("written");
         fs::set_permissions(beside("tlog-key"), fs::Permissions::from_mode(0o600)).expect("private");
-        let house = signing(&ground, load_or_create(&beside("key"), &World::system()).expect("a key")).await;
-        house.sit(settings(), 3).await;
-        let hand = folded_hand(&house).await;
-        let records = house.store.hand(hand.id).await.expect("the hand").records;
-        house.close().await;
-        Stopped { ground, hand, records }
+        let dealer = signing_dealer(&db, load_or_create(&beside("key"), &World::system()).expect("a key")).await;
+        dealer.set_up_table(settings(), 3).await;
+        let hand = play_folded_hand(&dealer).await;
+        let records = dealer.store.hand(hand.id).await.expect("the hand").records;
+        dealer.close().await;
+        StoppedDealer { db, hand, records }
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        PathBuf::from(self.ground.url()).with_file_name(name)
+        PathBuf::from(self.db.url()).with_file_name(name)
     }
 
-    fn evidence(&self, out: &str, more: &[&str]) -> Ended {
+    fn run_evidence(&self, out: &str, more: &[&str]) -> RunOutput {
         let out = if out == "-" { out.to_owned() } else { self.path(out).display().to_string() };
-        let (hand, url) = (self.hand.id.to_string(), self.ground.url());
+        let (hand, url) = (self.hand.id.to_string(), self.db.url());
         run(&[&["evidence", &hand, "--database", &url, "--out", &out], more].concat())
     }
 
-    fn openings(&self) -> String {
-        let listed = run(&["openings", "--database", &self.ground.url()]);
+    fn list_openings(&self) -> String {
+        let listed = run(&["openings", "--database", &self.db.url()]);
         assert_eq!(listed.code, Some(0), "{}", listed.err);
         listed.out
     }
 }
 
-const OPEN: &[&str] = &["--open", "--reason", "complaint 17"];
+const OPEN_DECK_ARGS: &[&str] = &["--open", "--reason", "complaint 17"];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_command_signs_what_a_stopped_dealer_has_left() {
-    let stopped = Stopped::new().await;
+async fn evidence_command_signs_hand_left_unsigned_by_dealer() {
+    let stopped = StoppedDealer::new().await;
     // Create an ordinary file to learn the default permissions under the current umask.
     fs::write(stopped.path("any"), "").expect("written");
     let mode = |name: &str| fs::metadata(stopped.path(name)).expect("a file").permissions().mode() & 0o777;
@@ -69,33 +69,33 @@ async fn the_command_signs_what_a_stopped_dealer_has_left() {
     let cases: [(&str, &[&str], usize, bool, u32); 4] = [
         ("public.json", &[], 0, false, mode("any")),
         ("player.json", &["--as-player", "p2"], 2, false, 0o600),
-        ("open.json", OPEN, 0, true, 0o600),
+        ("open.json", OPEN_DECK_ARGS, 0, true, 0o600),
         ("quiet.json", quiet, 0, true, 0o600),
     ];
     for (name, options, cards, has_deck, expected) in cases {
-        let ended = stopped.evidence(name, options);
+        let ended = stopped.run_evidence(name, options);
         assert_eq!((ended.code, ended.out.as_str()), (Some(0), ""), "{name}: {}", ended.err);
         let hint = format!("razz-dealer verify {} --verifier-key", stopped.path(name).display());
         assert!(ended.err.contains(&hint) && ended.err.contains(&signer().verifier().to_string()), "{}", ended.err);
-        let file = checked(&fs::read_to_string(stopped.path(name)).expect("the file"), &stopped.hand);
-        assert_eq!((list(&file["cards"]).len(), file["deck"].is_object(), mode(name)), (cards, has_deck, expected));
+        let file = parse_and_check_evidence(&fs::read_to_string(stopped.path(name)).expect("the file"), &stopped.hand);
+        assert_eq!((as_list(&file["cards"]).len(), file["deck"].is_object(), mode(name)), (cards, has_deck, expected));
     }
-    checked(&stopped.evidence("-", &[]).out, &stopped.hand);
-    let openings = stopped.openings();
+    parse_and_check_evidence(&stopped.run_evidence("-", &[]).out, &stopped.hand);
+    let openings = stopped.list_openings();
     let lines: Vec<&str> = openings.lines().collect();
     let newest = format!(r#"hand 1 ({}) opened quietly by "board" (caller not checked): "collusion""#, stopped.hand.id);
     assert!(lines.len() == 2 && lines[0].ends_with(&newest) && lines[1].ends_with(r#": "complaint 17""#), "{openings}");
-    stopped.ground.reconcile().await;
+    stopped.db.reconcile().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_refused_command_leaves_no_file_and_no_record() {
-    let stopped = Stopped::new().await;
+async fn failed_evidence_command_leaves_no_file_or_record() {
+    let stopped = StoppedDealer::new().await;
     fs::write(stopped.path("old.json"), "kept").expect("written");
     let long = "x".repeat(201);
     let cases: [(&str, &[&str], &str); 8] = [
-        ("old.json", OPEN, "File exists"),
-        ("no/folder.json", OPEN, "No such file"),
+        ("old.json", OPEN_DECK_ARGS, "File exists"),
+        ("no/folder.json", OPEN_DECK_ARGS, "No such file"),
         ("new.json", &["--open"], "--reason"),
         ("new.json", &["--reason", "why"], "--open"),
         ("new.json", &["--quiet"], "--open"),
@@ -103,27 +103,27 @@ async fn a_refused_command_leaves_no_file_and_no_record() {
         ("new.json", &["--open", "--reason", "why", "--auditor", ""], "1 to 64 characters"),
         ("new.json", &["--open", "--reason", "why", "--as-player", "cat"], "not dealt into this hand"),
     ];
-    for (name, options, words) in cases {
-        let ended = stopped.evidence(name, options);
-        assert!(ended.code == Some(2) && ended.err.contains(words), "{options:?}: {}", ended.err);
+    for (name, options, message) in cases {
+        let ended = stopped.run_evidence(name, options);
+        assert!(ended.code == Some(2) && ended.err.contains(message), "{options:?}: {}", ended.err);
     }
-    let without_key = Stopped::new().await;
+    let without_key = StoppedDealer::new().await;
     let elsewhere = stopped.path("x.db.other-key").display().to_string();
     fs::rename(without_key.path("x.db.tlog-key"), &elsewhere).expect("moved");
-    let ended = without_key.evidence("new.json", OPEN);
+    let ended = without_key.run_evidence("new.json", OPEN_DECK_ARGS);
     assert!(ended.code == Some(3) && ended.err.contains("--tlog-key-file"), "{}", ended.err);
-    checked(&without_key.evidence("-", &["--tlog-key-file", &elsewhere]).out, &without_key.hand);
+    parse_and_check_evidence(&without_key.run_evidence("-", &["--tlog-key-file", &elsewhere]).out, &without_key.hand);
     for stopped in [&stopped, &without_key] {
         let names = fs::read_dir(stopped.path("")).expect("a folder").map(|entry| entry.expect("a name").file_name());
         let others: Vec<_> =
             names.filter(|name| !name.to_string_lossy().starts_with("x.db") && name != "old.json").collect();
-        assert!(others.is_empty() && stopped.openings().is_empty(), "{others:?}");
+        assert!(others.is_empty() && stopped.list_openings().is_empty(), "{others:?}");
     }
     assert_eq!(fs::read_to_string(stopped.path("old.json")).expect("the file"), "kept");
 }
 
 /// Formats `bytes` as an SQLite blob literal.
-fn blob(bytes: &[u8]) -> String {
+fn blob_literal(bytes: &[u8]) -> String {
     let digits: Vec<String> = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     format!("x'{}'", digits.concat())
 }
@@ -131,16 +131,16 @@ fn blob(bytes: &[u8]) -> String {
 /// Checks that tampered records yield no evidence (promise 5), but that `GetHandRecords` still returns them as stored.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn changed_records_give_no_evidence() {
-    let stopped = Stopped::new().await;
-    assert_eq!(stopped.evidence("-", &[]).code, Some(0));
-    let (database, original) = (PathBuf::from(stopped.ground.url()), stopped.path("original"));
+async fn evidence_command_fails_on_tampered_records() {
+    let stopped = StoppedDealer::new().await;
+    assert_eq!(stopped.run_evidence("-", &[]).code, Some(0));
+    let (database, original) = (PathBuf::from(stopped.db.url()), stopped.path("original"));
     fs::copy(&database, &original).expect("a copy");
     let [.., before, last] = &stopped.records[..] else { panic!("two records") };
     let mut record = HandRecord::decode(&last.bytes).expect("a record");
     record.origin.caller = "somebody else".to_owned();
     let forged = Sealed::next(&Stream::Hand(stopped.hand.id), before.tip(), record.encode());
-    let (hash, bytes, seq) = (blob(&forged.hash.0), blob(&forged.bytes), last.seq.0);
+    let (hash, bytes, seq) = (blob_literal(&forged.hash.0), blob_literal(&forged.bytes), last.seq.0);
     let rehashed = format!("UPDATE hand_records SET hash = {hash}, bytes = {bytes} WHERE seq = {seq}");
     let of_hand = "WHERE substr(leaf, 1, 1) = x'45'";
     let leaf_too = format!(
@@ -155,30 +155,31 @@ async fn changed_records_give_no_evidence() {
         (format!("DELETE FROM tlog_leaves {of_hand}"), "does not match the log"),
         (leaf_too, "the log has forked"),
     ];
-    for (change, words) in cases {
+    for (change, message) in cases {
         fs::copy(&original, &database).expect("a copy");
         tamper(&database, &change).await;
-        let ended = stopped.evidence("hand.json", OPEN);
-        assert!(ended.code == Some(1) && ended.err.contains(words), "{change}: {}", ended.err);
-        assert!(!stopped.path("hand.json").exists() && stopped.openings().is_empty(), "{change}");
+        let ended = stopped.run_evidence("hand.json", OPEN_DECK_ARGS);
+        assert!(ended.code == Some(1) && ended.err.contains(message), "{change}: {}", ended.err);
+        assert!(!stopped.path("hand.json").exists() && stopped.list_openings().is_empty(), "{change}");
 
-        let house = House::over(&stopped.ground, key(1)).await;
-        let stored = house.store.hand(stopped.hand.id).await.expect("the hand").records;
-        let (mut scene, mut given) = (served(&house).await, Vec::new());
-        let mut ask =
+        let dealer = TestDealer::open(&stopped.db, sealing_key(1)).await;
+        let stored = dealer.store.hand(stopped.hand.id).await.expect("the hand").records;
+        let (mut server, mut returned) = (start_server(&dealer).await, Vec::new());
+        let mut request =
             pb::GetHandRecordsRequest { hand_id: stopped.hand.id.to_string(), page_size: 2, ..Default::default() };
         loop {
-            let page = scene.client.audits.get_hand_records(ask.clone()).await.expect("a page").into_inner();
+            let page = server.client.audits.get_hand_records(request.clone()).await.expect("a page").into_inner();
             assert!((1..=2).contains(&page.records.len()));
-            given.extend(page.records.into_iter().map(|it| (it.seq.unsigned_abs().into(), it.record_hash, it.record)));
-            ask.page_token = page.next_page_token;
-            if ask.page_token.is_empty() {
+            returned
+                .extend(page.records.into_iter().map(|it| (it.seq.unsigned_abs().into(), it.record_hash, it.record)));
+            request.page_token = page.next_page_token;
+            if request.page_token.is_empty() {
                 break;
             }
         }
         let stored: Vec<_> = stored.into_iter().map(|it| (it.seq.0, it.hash.0.to_vec(), it.bytes)).collect();
-        assert_eq!(given, stored, "{change}");
-        scene.stop().await;
+        assert_eq!(returned, stored, "{change}");
+        server.stop().await;
     }
 }
 
@@ -186,32 +187,32 @@ async fn changed_records_give_no_evidence() {
 /// evidence.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn the_command_waits_until_the_hand_is_signed() {
-    let ground = Ground::server().await;
-    let house = signing(&ground, key(1)).await;
-    house.sit(settings(), 2).await;
-    let hand = folded_hand(&house).await;
-    let scene = served(&House::over(&ground, key(1)).await).await;
-    let (id, address, url) = (hand.id.to_string(), scene.address().to_string(), ground.dealer_url());
-    let start = |source: [&str; 2]| Running::start(&["evidence", &id, "--out", "-", source[0], source[1]]);
+async fn evidence_command_waits_until_hand_is_signed() {
+    let db = TestDb::postgres().await;
+    let dealer = signing_dealer(&db, sealing_key(1)).await;
+    dealer.set_up_table(settings(), 2).await;
+    let hand = play_folded_hand(&dealer).await;
+    let server = start_server(&TestDealer::open(&db, sealing_key(1)).await).await;
+    let (id, address, url) = (hand.id.to_string(), server.address().to_string(), db.dealer_url());
+    let start = |source: [&str; 2]| Process::start(&["evidence", &id, "--out", "-", source[0], source[1]]);
     let mut commands = [["--connect", &address], ["--database", &url]].map(start);
     tokio::time::sleep(Duration::from_secs(1)).await;
-    assert!(commands.iter_mut().all(Running::is_running));
-    house.dealer.log().catch_up().await.expect("signed");
+    assert!(commands.iter_mut().all(Process::is_running));
+    dealer.dealer.log().catch_up().await.expect("signed");
     for command in commands {
-        let ended = block_in_place(|| command.ended(PATIENCE));
+        let ended = block_in_place(|| command.finish(TIMEOUT));
         assert_eq!(ended.code, Some(0), "{}", ended.err);
-        checked(&ended.out, &hand);
+        parse_and_check_evidence(&ended.out, &hand);
     }
-    scene.stop().await;
-    house.close().await;
+    server.stop().await;
+    dealer.close().await;
 }
 
 /// Runs the commands from `docs/audit/investigate.md`, substituting only the test's names and address.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_manual_leads_from_a_complaint_to_a_verified_file() {
-    let stopped = Stopped::new().await;
-    let (serve, hand) = (stopped.ground.serve(), stopped.hand.id.to_string());
+async fn documented_investigation_commands_produce_verified_evidence() {
+    let stopped = StoppedDealer::new().await;
+    let (serve, hand) = (stopped.db.serve(), stopped.hand.id.to_string());
     let page = fs::read_to_string(support::root().join("docs/audit/investigate.md")).expect("the page");
     let (steps, _) = page.split_once("## The verdict").expect("a verdict");
     let lines = steps.split("```sh\n").skip(1).flat_map(|block| block.lines().take_while(|line| *line != "```"));
@@ -222,9 +223,9 @@ async fn the_manual_leads_from_a_complaint_to_a_verified_file() {
         let is_offline = line.starts_with("cp ") || line.starts_with("razz-dealer verify ");
         let connect = if is_offline { String::new() } else { format!(" --connect {}", serve.addr()) };
         let line = line.replace("razz-dealer ", "\"$RAZZ_DEALER\" ") + &connect;
-        let mut shell = command_of("sh", &["-c", &line]);
+        let mut shell = command_for("sh", &["-c", &line]);
         shell.current_dir(stopped.path("")).env("RAZZ_DEALER", support::command::program());
-        let ended = Running::spawn(shell).ended(PATIENCE);
+        let ended = Process::spawn(shell).finish(TIMEOUT);
         assert_eq!(ended.code, Some(0), "{line}: {}{}", ended.out, ended.err);
         outputs.push(ended.out);
     }

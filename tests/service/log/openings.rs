@@ -6,62 +6,62 @@ use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::ledger::TableId;
 use razz_dealer::pb;
 use support::database::tamper;
-use support::house::{Ground, House, TABLE, chips, context, key, player, settings};
+use support::test_dealer::{TABLE, TestDb, TestDealer, chips, context, player, sealing_key, settings};
 
-use super::evidence::{folded_hand, served};
+use super::evidence::{play_folded_hand, start_server};
 
-support::on_both! {
-    each_opening_is_listed_once,
+support::on_both_stores! {
+    deck_openings_are_listed_once_for_any_filter,
 }
 
-const OTHER: TableId = TableId([4; 16]);
+const OTHER_TABLE: TableId = TableId([4; 16]);
 
 /// Lists all matching deck openings, and returns their reasons, grouped by page.
-async fn pages(client: &mut Client, table_id: &str, hand_id: &str, page_size: i32) -> Vec<Vec<String>> {
+async fn list_reasons_by_page(client: &mut Client, table_id: &str, hand_id: &str, page_size: i32) -> Vec<Vec<String>> {
     let (table_id, hand_id, mut pages) = (table_id.to_owned(), hand_id.to_owned(), Vec::new());
-    let mut ask = pb::ListDeckOpeningsRequest { table_id, hand_id, page_size, page_token: String::new() };
+    let mut request = pb::ListDeckOpeningsRequest { table_id, hand_id, page_size, page_token: String::new() };
     loop {
-        let page = client.audits.list_deck_openings(ask.clone()).await.expect("a page").into_inner();
+        let page = client.audits.list_deck_openings(request.clone()).await.expect("a page").into_inner();
         pages.push(page.openings.into_iter().map(|opening| opening.reason).collect());
         if page.next_page_token.is_empty() {
             return pages;
         }
-        ask.page_token = page.next_page_token;
+        request.page_token = page.next_page_token;
     }
 }
 
-async fn open(house: &House, table: TableId, hand: u64, reason: &str) {
-    house.dealer.open_deck(table, hand, "board".into(), reason.into(), &context()).await.expect("opened");
+async fn open_deck(dealer: &TestDealer, table: TableId, hand: u64, reason: &str) {
+    dealer.dealer.open_deck(table, hand, "board".into(), reason.into(), &context()).await.expect("opened");
 }
 
 /// Creates a second table with one voided hand.
-async fn other_table(house: &House) {
-    house.dealer.create_table(OTHER, settings().into(), &context()).await.expect("a table");
+async fn create_other_table(dealer: &TestDealer) {
+    dealer.dealer.create_table(OTHER_TABLE, settings().into(), &context()).await.expect("a table");
     for number in 1..=2 {
         let take = TableCommand::TakeSeat { seat: None, player: player(number), chips: chips(100) };
-        house.dealer.change_table(OTHER, take, &context()).await.expect("a seat");
+        dealer.dealer.change_table(OTHER_TABLE, take, &context()).await.expect("a seat");
     }
     for request in [TableRequest::Deal { hand: 1 }, TableRequest::Void { hand: 1, reason: "misdeal".into() }] {
-        house.dealer.play(OTHER, &context(), &request, &Viewer::Public).await.expect("done");
+        dealer.dealer.play(OTHER_TABLE, &context(), &request, &Viewer::Public).await.expect("done");
     }
 }
 
 /// This dealer has no log key, because listing the openings does not need one.
-async fn each_opening_is_listed_once(ground: &Ground) {
-    let house = House::seated(ground, settings(), 2).await;
-    let first = folded_hand(&house).await.id.to_string();
-    open(&house, TABLE, 1, "a").await;
-    let second = folded_hand(&house).await.id.to_string();
-    other_table(&house).await;
-    let mut scene = served(&house).await;
-    open(&house, TABLE, 2, "b").await;
-    open(&house, OTHER, 1, "c").await;
+async fn deck_openings_are_listed_once_for_any_filter(db: &TestDb) {
+    let dealer = TestDealer::with_table(db, settings(), 2).await;
+    let first = play_folded_hand(&dealer).await.id.to_string();
+    open_deck(&dealer, TABLE, 1, "a").await;
+    let second = play_folded_hand(&dealer).await.id.to_string();
+    create_other_table(&dealer).await;
+    let mut server = start_server(&dealer).await;
+    open_deck(&dealer, TABLE, 2, "b").await;
+    open_deck(&dealer, OTHER_TABLE, 1, "c").await;
     let quiet = TableCommand::OpenDeckQuietly { hand: 1, auditor: "Eve".into(), reason: "d".into() };
     let context = RequestContext { caller: "audit-tool".to_owned(), ..context() };
-    house.dealer.change_table(TABLE, quiet, &context).await.expect("opened");
+    dealer.dealer.change_table(TABLE, quiet, &context).await.expect("opened");
 
-    let page = scene.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await.expect("a page");
-    let records = house.table_records().await;
+    let page = server.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await.expect("a page");
+    let records = dealer.table_records().await;
     let at = records.last().expect("a record").origin.at.0;
     let expected = pb::DeckOpening {
         hand_id: first.clone(),
@@ -80,7 +80,7 @@ async fn each_opening_is_listed_once(ground: &Ground) {
     };
     assert_eq!((&page.get_ref().openings[0], page.get_ref().quiet_available), (&expected, true));
 
-    let (table, other) = (TABLE.to_string(), OTHER.to_string());
+    let (table, other) = (TABLE.to_string(), OTHER_TABLE.to_string());
     let cases: [(&str, &str, &str); 7] = [
         ("", "", "dcba"),
         (&table, "", "dba"),
@@ -92,29 +92,29 @@ async fn each_opening_is_listed_once(ground: &Ground) {
     ];
     for (table, hand, expected) in cases {
         for size in [1, 2, 3, 1000] {
-            let pages = pages(&mut scene.client, table, hand, size).await;
+            let pages = list_reasons_by_page(&mut server.client, table, hand, size).await;
             let count = expected.len().div_ceil(size.unsigned_abs() as usize).max(1);
             assert_eq!((pages.concat().concat(), pages.len()), (expected.to_owned(), count), "{table} {hand} {size}");
         }
     }
-    scene.stop().await;
+    server.stop().await;
 }
 
 /// Simulates a long log with a gap in the leaf indexes. Neither the gap nor a damaged record may hide earlier openings.
 #[tokio::test(flavor = "multi_thread")]
-async fn one_call_searches_a_limited_part_of_the_log() {
-    let ground = Ground::file();
-    let house = House::seated(&ground, settings(), 2).await;
-    folded_hand(&house).await;
+async fn list_deck_openings_scans_limited_range_per_call() {
+    let db = TestDb::sqlite();
+    let dealer = TestDealer::with_table(&db, settings(), 2).await;
+    play_folded_hand(&dealer).await;
     for reason in ["old", "damaged", "new"] {
-        open(&house, TABLE, 1, reason).await;
+        open_deck(&dealer, TABLE, 1, reason).await;
     }
-    house.close().await;
+    dealer.close().await;
     let changes = "UPDATE table_records SET bytes = x'00' WHERE instr(bytes, CAST('damaged' AS BLOB)); \
                    UPDATE tlog_leaves SET n = n + 120000 WHERE n = (SELECT max(n) FROM tlog_leaves)";
-    tamper(ground.url().as_ref(), changes).await;
-    let mut scene = served(&House::over(&ground, key(1)).await).await;
-    assert_eq!(pages(&mut scene.client, "", "", 0).await, [vec!["new"], vec![], vec!["old"]]);
-    assert_eq!(pages(&mut scene.client, &TABLE.to_string(), "", 0).await, [["new", "old"]]);
-    scene.stop().await;
+    tamper(db.url().as_ref(), changes).await;
+    let mut server = start_server(&TestDealer::open(&db, sealing_key(1)).await).await;
+    assert_eq!(list_reasons_by_page(&mut server.client, "", "", 0).await, [vec!["new"], vec![], vec!["old"]]);
+    assert_eq!(list_reasons_by_page(&mut server.client, &TABLE.to_string(), "", 0).await, [["new", "old"]]);
+    server.stop().await;
 }

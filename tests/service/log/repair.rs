@@ -5,27 +5,27 @@ use razz_dealer::evidence::{Leaf, Signer};
 use razz_dealer::tlog::{Log, LogError};
 use support::command;
 use support::database::{run, tamper};
-use support::house::{Ground, House, chips, context, key, player};
+use support::test_dealer::{TestDb, TestDealer, chips, context, player, sealing_key};
 use support::witness::{KEY, start_log};
 
-support::on_both!(only_a_key_of_a_new_name_repairs_the_log);
+support::on_both_stores!(log_repair_requires_key_with_new_name);
 
 /// Enough leaves to fill more than one tile of 256.
 const LEAVES: u64 = 260;
 
-async fn as_owner(ground: &Ground, sql: &str) {
-    match ground {
-        Ground::File(_) => tamper(ground.url().as_ref(), sql).await,
-        Ground::Server(_) => {
+async fn run_as_owner(db: &TestDb, sql: &str) {
+    match db {
+        TestDb::Sqlite(_) => tamper(db.url().as_ref(), sql).await,
+        TestDb::Postgres(_) => {
             let guards = |switch| format!("ALTER TABLE tlog_leaves {switch} TRIGGER USER");
-            run(&ground.url(), &[guards("DISABLE"), sql.to_owned(), guards("ENABLE")].join(";")).await;
+            run(&db.url(), &[guards("DISABLE"), sql.to_owned(), guards("ENABLE")].join(";")).await;
         }
     }
 }
 
-async fn deposit(house: &House, count: u64) {
+async fn make_deposits(dealer: &TestDealer, count: u64) {
     for _ in 0..count {
-        house.dealer.deposit(player(1), chips(5), &context()).await.expect("play goes on");
+        dealer.dealer.deposit(player(1), chips(5), &context()).await.expect("play goes on");
     }
 }
 
@@ -35,62 +35,62 @@ fn is_forked<T>(result: &Result<T, LogError>) -> bool {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_running_dealer_does_not_forget_a_fork() {
-    let ground = Ground::server().await;
-    let house = House::over(&ground, key(1)).await;
-    let log = Log::new(house.store.clone(), vec![KEY.clone()]);
-    deposit(&house, LEAVES).await;
+async fn running_dealer_reports_fork_until_log_is_restored() {
+    let db = TestDb::postgres().await;
+    let dealer = TestDealer::open(&db, sealing_key(1)).await;
+    let log = Log::new(dealer.store.clone(), vec![KEY.clone()]);
+    make_deposits(&dealer, LEAVES).await;
     log.start().await.expect("started");
     let first = Leaf::decode(&log.leaves(0..1).await.expect("a leaf")[0]).expect("a leaf");
 
     // Advancing the log does not reread old leaves, so the damage goes unnoticed until a reader fails on the damaged
     // leaf.
     let flip = "UPDATE tlog_leaves SET leaf = set_byte(leaf, 20, 255 - get_byte(leaf, 20)) WHERE n = 7";
-    as_owner(&ground, flip).await;
+    run_as_owner(&db, flip).await;
     log.catch_up().await.expect("nothing to do");
     assert!(is_forked(&log.prove(&first).await) && is_forked(&log.turn().await) && log.status().is_forked);
     assert!(is_forked(&log.checkpoint(LEAVES).await) && log.checkpoint(0).await.is_ok(), "a watcher hears of it");
-    as_owner(&ground, flip).await;
+    run_as_owner(&db, flip).await;
     log.catch_up().await.expect("the true log is back");
 
     // Delete the last leaf. The fork must still be reported after new leaves have filled the gap.
-    as_owner(&ground, &format!("DELETE FROM tlog_leaves WHERE n = {LEAVES} - 1")).await;
+    run_as_owner(&db, &format!("DELETE FROM tlog_leaves WHERE n = {LEAVES} - 1")).await;
     for count in [0, 1, 2] {
-        deposit(&house, count).await;
+        make_deposits(&dealer, count).await;
         assert!(is_forked(&log.turn().await), "after {count} more");
     }
     assert_eq!(log.status().signed_size, LEAVES);
-    house.close().await;
+    dealer.close().await;
 }
 
-async fn only_a_key_of_a_new_name_repairs_the_log(ground: &Ground) {
+async fn log_repair_requires_key_with_new_name(db: &TestDb) {
     let folder = tempfile::tempdir().expect("a folder");
     let [old, new] = ["old", "new"].map(|name| folder.path().join(name).display().to_string());
-    let house = House::over(ground, key(1)).await;
-    deposit(&house, LEAVES).await;
-    house.close().await;
-    start_log(ground.store().await, old.as_ref()).await;
-    as_owner(ground, "DELETE FROM tlog_leaves WHERE n IN (7, 257)").await;
+    let dealer = TestDealer::open(db, sealing_key(1)).await;
+    make_deposits(&dealer, LEAVES).await;
+    dealer.close().await;
+    start_log(db.store().await, old.as_ref()).await;
+    run_as_owner(db, "DELETE FROM tlog_leaves WHERE n IN (7, 257)").await;
     assert_eq!(command::run(&["tlog", "new-key", &new, "--name", "next"]).code, Some(0));
 
-    let url = ground.url();
+    let url = db.url();
     let steps =
         [(&new, &[][..], 1, "--repair"), (&old, &["--repair"], 2, "new name"), (&new, &["--repair"], 0, "started")];
-    for (key, more, code, says) in steps {
+    for (key, more, code, message) in steps {
         let ended = command::run(&[&["tlog", "start", "--database", &url, "--tlog-key-file", key], more].concat());
         assert!(
-            ended.code == Some(code) && [&ended.out, &ended.err].iter().any(|it| it.contains(says)),
+            ended.code == Some(code) && [&ended.out, &ended.err].iter().any(|it| it.contains(message)),
             "{}",
             ended.err
         );
     }
-    let house = House::over(ground, key(1)).await;
+    let dealer = TestDealer::open(db, sealing_key(1)).await;
     let key: Signer = std::fs::read_to_string(&new).expect("a key").trim().parse().expect("a key");
-    let log = Log::new(house.store.clone(), vec![key]);
-    deposit(&house, 1).await;
+    let log = Log::new(dealer.store.clone(), vec![key]);
+    make_deposits(&dealer, 1).await;
     log.catch_up().await.expect("signed");
     assert_eq!(log.status().signed_size, LEAVES - 1);
-    house.close().await;
+    dealer.close().await;
     let found = command::run(&["reconcile", "--database", &url]).out;
     assert!(found.contains("wallet of p1, record 8") && found.contains("wallet of p1, record 258"), "{found}");
 }

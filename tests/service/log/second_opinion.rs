@@ -2,7 +2,7 @@
 //! damaged files.
 //!
 //! To test another verifier on the same files, write them with [`Cases::write`], and pass its command to
-//! [`Cases::check`].
+//! [`Cases::assert_verdicts`].
 
 mod damage;
 mod forgery;
@@ -14,7 +14,7 @@ use std::process::Command;
 
 use razz_dealer::evidence::Signer;
 use serde_json::Value;
-use support::command::{OutputInTime, command, command_of};
+use support::command::{OutputWithTimeout, command, command_for};
 use tempfile::TempDir;
 
 const PROVED: &str = "PROVED";
@@ -42,13 +42,13 @@ fn from_hex(text: &str) -> [u8; 32] {
 }
 
 /// A file name, and the first word of the expected verdict.
-type Expected = (String, &'static str);
+type ExpectedVerdict = (String, &'static str);
 
 /// A folder of evidence files, each with the verdict that the specification requires.
 pub struct Cases {
     folder: TempDir,
     /// The files and their expected verdicts. The first file is genuine evidence.
-    files: Vec<Expected>,
+    files: Vec<ExpectedVerdict>,
 }
 
 impl Cases {
@@ -66,32 +66,32 @@ impl Cases {
         };
         let case = |name: &str, file: &Value, expected| (name.to_owned(), file.to_string().into_bytes(), expected);
         let whole = real.iter().map(|(name, file)| case(name, file, PROVED));
-        let files = whole.chain(damage::cases(&real)).chain(forgery::cases(&real)).map(write).collect();
+        let files = whole.chain(damage::damaged_cases(&real)).chain(forgery::forged_cases(&real)).map(write).collect();
         Cases { folder, files }
     }
 
     /// Runs a verifier on all files, and asserts that its verdicts are correct. The verifier must accept
     /// `FILE... --verifier-key KEY --card-key FILE`.
-    pub fn check(&self, verifier: impl Fn() -> Command) {
+    pub fn assert_verdicts(&self, verifier: impl Fn() -> Command) {
         let key = signer(1).verifier().to_string();
         let options = ["--verifier-key", &key, "--card-key", "card.key"];
-        let with_key = |files: &[Expected], code| self.run(verifier().args(options), files, code);
+        let with_key = |files: &[ExpectedVerdict], code| self.collect_mismatches(verifier().args(options), files, code);
         let mut wrong = Vec::new();
         for code in 0..=2 {
-            let files: Vec<_> = self.files.iter().filter(|(_, word)| code_of(word) == code).cloned().collect();
+            let files: Vec<_> = self.files.iter().filter(|(_, word)| exit_code_for(word) == code).cloned().collect();
             // Verify the valid files one at a time. They come from different logs with the same name, so they
             // contradict each other.
             wrong.extend(files.chunks(if code == 0 { 1 } else { files.len() }).flat_map(|files| with_key(files, code)));
         }
         let unchecked: Vec<_> = self.files[..2].iter().map(|(name, _)| (name.clone(), "UNCHECKED")).collect();
-        wrong.extend(self.run(&mut verifier(), &unchecked, 2));
+        wrong.extend(self.collect_mismatches(&mut verifier(), &unchecked, 2));
         assert!(wrong.is_empty(), "{:?}:\n{}", verifier(), wrong.join("\n"));
     }
 
     /// Runs `verifier` on `files`, and returns a message for each wrong verdict and for a wrong exit code.
-    fn run(&self, verifier: &mut Command, files: &[Expected], code: i32) -> Vec<String> {
+    fn collect_mismatches(&self, verifier: &mut Command, files: &[ExpectedVerdict], code: i32) -> Vec<String> {
         verifier.env_remove("RAZZ_VERIFIER_KEY").current_dir(self.folder.path());
-        let ended = verifier.args(files.iter().map(|(name, _)| name)).output_in_time().expect("it runs");
+        let ended = verifier.args(files.iter().map(|(name, _)| name)).output_with_timeout().expect("it runs");
         let (out, err) = (String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
         let mut wrong = Vec::new();
         for (name, expected) in files {
@@ -108,7 +108,7 @@ impl Cases {
     }
 }
 
-fn code_of(word: &str) -> i32 {
+fn exit_code_for(word: &str) -> i32 {
     match word {
         PROVED => 0,
         UNREADABLE => 2,
@@ -116,38 +116,39 @@ fn code_of(word: &str) -> i32 {
     }
 }
 
-pub fn python(script: &str) -> Command {
+pub fn python_example(script: &str) -> Command {
     let path = support::root().join("docs/examples").join(script);
-    command_of("python3", &["-BS", &path.display().to_string()])
+    command_for("python3", &["-BS", &path.display().to_string()])
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Python: tests/run"]
-async fn both_verifiers_give_the_answers_of_the_specification() {
+async fn rust_and_python_verifiers_give_specified_verdicts() {
     let cases = Box::pin(Cases::write()).await;
-    cases.check(|| python("verify_evidence.py"));
-    cases.check(|| command(&["verify"]));
+    cases.assert_verdicts(|| python_example("verify_evidence.py"));
+    cases.assert_verdicts(|| command(&["verify"]));
     for (name, expected) in &cases.files {
         let file = fs::read(cases.folder.path().join(name)).expect("a file");
         // Like the players' page, this verifier has no card key, so it cannot detect damage to sealed cards.
-        let (word, _) = support::verifiers::answer_with(&file, signer(1).verifier());
+        let (word, _) = support::verifiers::verify_with_key(&file, signer(1).verifier());
         assert!(word == *expected || (name.contains("sealed") && word == PROVED), "{name}: {word}");
     }
 
     // `verify_proof.py` must delegate an evidence file to the evidence verifier.
     let key = signer(1).verifier().to_string();
     let file = cases.folder.path().join(&cases.files[0].0);
-    let ended = python("verify_proof.py").args(["--verifier-key", &key, "--proof"]).arg(file).output_in_time();
+    let ended =
+        python_example("verify_proof.py").args(["--verifier-key", &key, "--proof"]).arg(file).output_with_timeout();
     let out = String::from_utf8(ended.expect("it runs").stdout).expect("text");
     assert!(out.starts_with(PROVED) && out.contains("signed with the key"), "{out}");
 }
 
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn python_says_that_a_lone_card_proves_no_seat() {
+fn python_verifiers_warn_that_card_proof_omits_seat() {
     let proof = support::root().join("tests/compat/00c8bfa/proofs/card.json");
     for script in [&["verify_proof.py", "--proof"][..], &["verify_evidence.py"]] {
-        let ended = python(script[0]).args(&script[1..]).arg(&proof).output_in_time().expect("it runs");
+        let ended = python_example(script[0]).args(&script[1..]).arg(&proof).output_with_timeout().expect("it runs");
         let out = String::from_utf8_lossy(&ended.stdout);
         assert!(out.starts_with(PROVED) && out.contains("The seat was not checked"), "{out}");
     }

@@ -4,54 +4,57 @@
 use razz_dealer::evidence::tree::{consistency_ranges, inclusion_ranges};
 use razz_dealer::evidence::{Checkpoint, Frontier, Head, Inclusion, SignatureError, Signer, TreeHash, Verifier};
 
-fn split(size: usize) -> usize {
+fn split_point(size: usize) -> usize {
     size.next_power_of_two() / 2
 }
 
 /// Computes `MTH` as defined in section 2.1 of RFC 6962.
-pub fn root(leaves: &[Vec<u8>]) -> TreeHash {
+pub fn reference_root(leaves: &[Vec<u8>]) -> TreeHash {
     match leaves {
         [] => Head::default().root,
         [leaf] => TreeHash::of_leaf(leaf),
-        _ => TreeHash::of_pair(root(&leaves[..split(leaves.len())]), root(&leaves[split(leaves.len())..])),
+        _ => TreeHash::of_pair(
+            reference_root(&leaves[..split_point(leaves.len())]),
+            reference_root(&leaves[split_point(leaves.len())..]),
+        ),
     }
 }
 
 /// Computes `PATH` as defined in section 2.1.1 of RFC 6962.
-fn path(index: usize, leaves: &[Vec<u8>]) -> Vec<TreeHash> {
-    let (left, right) = leaves.split_at(split(leaves.len()));
+fn reference_path(index: usize, leaves: &[Vec<u8>]) -> Vec<TreeHash> {
+    let (left, right) = leaves.split_at(split_point(leaves.len()));
     match leaves {
         [_] => Vec::new(),
-        _ if index < left.len() => [path(index, left), vec![root(right)]].concat(),
-        _ => [path(index - left.len(), right), vec![root(left)]].concat(),
+        _ if index < left.len() => [reference_path(index, left), vec![reference_root(right)]].concat(),
+        _ => [reference_path(index - left.len(), right), vec![reference_root(left)]].concat(),
     }
 }
 
 /// Computes `SUBPROOF` as defined in section 2.1.2 of RFC 6962.
-fn subproof(old: usize, leaves: &[Vec<u8>], is_whole: bool) -> Vec<TreeHash> {
-    let (left, right) = leaves.split_at(split(leaves.len()));
+fn reference_subproof(old: usize, leaves: &[Vec<u8>], is_whole: bool) -> Vec<TreeHash> {
+    let (left, right) = leaves.split_at(split_point(leaves.len()));
     match is_whole {
         true if old == leaves.len() => Vec::new(),
-        false if old == leaves.len() => vec![root(leaves)],
-        _ if old <= left.len() => [subproof(old, left, is_whole), vec![root(right)]].concat(),
-        _ => [subproof(old - left.len(), right, false), vec![root(left)]].concat(),
+        false if old == leaves.len() => vec![reference_root(leaves)],
+        _ if old <= left.len() => [reference_subproof(old, left, is_whole), vec![reference_root(right)]].concat(),
+        _ => [reference_subproof(old - left.len(), right, false), vec![reference_root(left)]].concat(),
     }
 }
 
 /// Returns every copy of `proof` with one hash changed or removed, and a copy with an extra hash.
-fn damaged(proof: &[TreeHash]) -> Vec<Vec<TreeHash>> {
+fn damaged_proofs(proof: &[TreeHash]) -> Vec<Vec<TreeHash>> {
     let with = |at: usize, new: &[TreeHash]| [&proof[..at], new, &proof[at + 1..]].concat();
     let other = [TreeHash([9; 32])];
     (0..proof.len()).flat_map(|at| [with(at, &other), with(at, &[])]).chain([[proof, &other].concat()]).collect()
 }
 
 #[test]
-fn proofs_are_those_of_the_rfc_and_no_other_passes() {
+fn merkle_proofs_match_rfc_6962_and_damaged_proofs_fail() {
     let leaves: Vec<Vec<u8>> = (0..35).map(|byte| vec![byte]).collect();
-    let head = |size: usize| Head { size: size as u64, root: root(&leaves[..size]) };
+    let head = |size: usize| Head { size: size as u64, root: reference_root(&leaves[..size]) };
     let hashes = |ranges: Vec<std::ops::Range<u64>>| -> Vec<TreeHash> {
         let index = |number| usize::try_from(number).expect("small");
-        ranges.into_iter().map(|range| root(&leaves[index(range.start)..index(range.end)])).collect()
+        ranges.into_iter().map(|range| reference_root(&leaves[index(range.start)..index(range.end)])).collect()
     };
     let mut tree = Frontier::default();
     for size in 1..=leaves.len() {
@@ -60,24 +63,24 @@ fn proofs_are_those_of_the_rfc_and_no_other_passes() {
         assert_eq!(tree.head(), new);
         assert!(new.extends(head(0), &[]) && !head(size - 1).extends(new, &[]));
         for (at, leaf) in all.iter().enumerate() {
-            let (index, proof) = (at as u64, path(at, all));
+            let (index, proof) = (at as u64, reference_path(at, all));
             assert_eq!(hashes(inclusion_ranges(index, new.size)), proof);
             assert!(new.includes(index, leaf, &proof), "leaf {at} of {size}");
             assert!(!new.includes(index, b"other", &proof) && !new.includes(index + 1, leaf, &proof));
-            assert!(!damaged(&proof).iter().any(|proof| new.includes(index, leaf, proof)));
+            assert!(!damaged_proofs(&proof).iter().any(|proof| new.includes(index, leaf, proof)));
 
-            let (old, proof) = (head(at + 1), subproof(at + 1, all, true));
+            let (old, proof) = (head(at + 1), reference_subproof(at + 1, all, true));
             assert_eq!(hashes(consistency_ranges(old.size, new.size)), proof);
             assert!(new.extends(old, &proof), "from {old:?} to {size}");
             let forged = |head| Head { root: TreeHash([9; 32]), ..head };
             assert!(!new.extends(forged(old), &proof) && !forged(new).extends(old, &proof));
-            assert!(!damaged(&proof).iter().any(|proof| new.extends(old, proof)));
+            assert!(!damaged_proofs(&proof).iter().any(|proof| new.extends(old, proof)));
         }
     }
 }
 
 #[test]
-fn a_checkpoint_counts_only_with_a_true_signature_of_its_own_log() {
+fn checkpoint_needs_valid_signature_from_its_own_log() {
     let key = |name, seed| Signer::new(name, &[seed; 32]).expect("a key");
     let keys = [key("log", 1), key("log", 2), key("log", 3), key("other", 1)];
     let note = Checkpoint::sign(Head { size: 12, root: TreeHash([5; 32]) }, &keys[..2]).expect("a note");
@@ -98,7 +101,7 @@ fn a_checkpoint_counts_only_with_a_true_signature_of_its_own_log() {
 }
 
 #[test]
-fn each_text_has_one_spelling() {
+fn keys_and_proofs_reject_non_canonical_text() {
     let key = Signer::new("poker.example/razz/1", &[7; 32]).expect("a key");
     let (secret, public) = (key.to_secret_text(), key.verifier().to_string());
     assert_eq!(secret.parse::<Signer>().expect("a key").verifier(), &public.parse().expect("a key"));

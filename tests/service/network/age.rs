@@ -7,33 +7,33 @@ use std::time::Duration;
 use razz_dealer::client::{Client, follow, reason};
 use razz_dealer::pb;
 use razz_dealer::world::Stopwatch;
-use support::command::{Serve, command};
-use support::house::AN_HOUR;
-use support::http2::Raw;
-use support::sixes::{Request, Sixes};
-use support::wait::{InTime, eventually};
+use support::command::{ServeProcess, command};
+use support::http2::RawClient;
+use support::six_max::{Request, SixMaxTable};
+use support::test_dealer::HOUR_MS;
+use support::wait::{WithTimeout, eventually};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-const LONG_ENOUGH: Duration = Duration::from_secs(5);
+const RUN_TIME: Duration = Duration::from_secs(5);
 
 /// Sends calls back to back, and returns how many succeeded and how many were never sent. If the connection closes
 /// before a call is sent, this client reports an error without a reason, whereas other gRPC clients retry
 /// automatically.
-async fn calls(mut client: Client) -> [u32; 2] {
-    let (time, mut answered, mut unsent) = (Stopwatch::start(), 0, 0);
-    while time.elapsed() < LONG_ENOUGH {
+async fn call_continuously(mut client: Client) -> [u32; 2] {
+    let (time, mut succeeded, mut unsent) = (Stopwatch::start(), 0, 0);
+    while time.elapsed() < RUN_TIME {
         match client.tables.list_tables(pb::ListTablesRequest::default()).await {
-            Ok(_) => answered += 1,
+            Ok(_) => succeeded += 1,
             Err(status) if reason(&status).is_empty() => unsent += 1,
             Err(status) => panic!("{status:?}"),
         }
     }
-    [answered, unsent]
+    [succeeded, unsent]
 }
 
 /// Sends a command. If the connection closes at that moment, retries it once, as the manual advises.
-async fn send(client: &mut Client, request: &Request) {
+async fn send_with_one_retry(client: &mut Client, request: &Request) {
     if let Err(status) = request.send(client).await {
         assert!(reason(&status).is_empty(), "{status:?}");
         request.send(client).await.expect("the next connection works");
@@ -42,43 +42,43 @@ async fn send(client: &mut Client, request: &Request) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn no_call_fails_because_its_connection_is_old() {
+async fn max_connection_age_loses_no_calls_or_events() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
     let args = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--max-connection-age", "1", "--database", &url];
-    let serve = Serve::spawn(command(&args));
+    let serve = ServeProcess::spawn(command(&args));
     let mut client = serve.client().await;
-    let mut table = Sixes::new(1, 500, AN_HOUR);
-    for request in table.set_up() {
-        send(&mut client, &request).await;
+    let mut table = SixMaxTable::new(1, 500, HOUR_MS);
+    for request in table.setup_requests() {
+        send_with_one_retry(&mut client, &request).await;
     }
     let mut updates = follow(&Client::lazy(serve.addr()), &table.id, "");
-    updates.recv().in_time("an update").await.expect("a stream").expect("the table as it is");
+    updates.recv().with_timeout("an update").await.expect("a stream").expect("the table as it is");
     let mut callers = JoinSet::new();
     for _ in 0..4 {
         let client = serve.client().await;
         for _ in 0..8 {
-            callers.spawn(calls(client.clone()));
+            callers.spawn(call_continuously(client.clone()));
         }
     }
     // Each change must reach the watcher exactly once, however often it reconnects.
     let changes = tokio::spawn(async move {
         let (time, mut changes) = (Stopwatch::start(), 0);
-        while time.elapsed() < LONG_ENOUGH {
-            send(&mut client, &table.add_chips(1, 1)).await;
+        while time.elapsed() < RUN_TIME {
+            send_with_one_retry(&mut client, &table.add_chips(1, 1)).await;
             changes += 1;
             sleep(Duration::from_millis(50)).await;
         }
         changes
     });
-    let (heard, breaks) = (Cell::new(0), Cell::new(0));
+    let (received, reconnects) = (Cell::new(0), Cell::new(0));
     let mut read = || {
         while let Ok(update) = updates.try_recv() {
             match update {
-                Ok(update) => heard.set(heard.get() + update.events.len()),
+                Ok(update) => received.set(received.get() + update.events.len()),
                 Err(failed) => {
                     assert_eq!((failed.reason.as_str(), failed.again), ("STREAM_CLOSED", true), "{failed}");
-                    breaks.set(breaks.get() + 1);
+                    reconnects.set(reconnects.get() + 1);
                 }
             }
         }
@@ -91,16 +91,16 @@ async fn no_call_fails_because_its_connection_is_old() {
     let changes: usize = changes.await.expect("joined");
     eventually("all events, and three more connections", async || {
         read();
-        heard.get() >= changes && breaks.get() >= 3
+        received.get() >= changes && reconnects.get() >= 3
     })
     .await;
     // Leave time for a duplicate event to arrive.
     sleep(Duration::from_secs(2)).await;
     read();
-    assert_eq!(heard.get(), changes, "no event is missing, and none comes twice");
+    assert_eq!(received.get(), changes, "no event is missing, and none comes twice");
     let counts = callers.join_all().await.into_iter().fold([0, 0], |sum, one| [sum[0] + one[0], sum[1] + one[1]]);
     println!("calls that were answered, and that were not sent at first: {counts:?}");
-    let idle = Raw::connect(serve.addr(), 65_535).await;
-    timeout(Duration::from_secs(9), idle.ended).await.expect("an idle connection ends too").expect("ended");
+    let idle = RawClient::connect(serve.addr(), 65_535).await;
+    timeout(Duration::from_secs(9), idle.closed).await.expect("an idle connection ends too").expect("ended");
     assert_eq!(serve.terminate(), Some(0));
 }

@@ -11,22 +11,22 @@ use razz_dealer::client::Client;
 use razz_dealer::grpc::MAX_CONNECTION_BYTES;
 use razz_dealer::pb;
 use razz_dealer::world::Stopwatch;
-use support::command::{OutputInTime, Serve};
-use support::http2::{Call, Raw, Way, deaf, framed, silent_after};
+use support::command::{OutputWithTimeout, ServeProcess};
+use support::http2::{Call, RawClient, Route, grpc_frame, ping_without_reading, send_then_idle};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::{GET, LIST, page, resident, thousand_tables};
+use super::{GET_TABLE, LIST_TABLES, create_thousand_tables, full_page_request, resident_bytes};
 
 /// The address of all attackers.
 pub const ATTACKER: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 66));
 /// How many connections each kind of attacker keeps open.
 const CONNECTIONS: usize = 4;
 /// How many calls a flooding attacker has in progress over one connection.
-const AT_ONCE: usize = 64;
+const FLOOD_CONCURRENCY: usize = 64;
 /// How many calls the other attackers keep open. The server accepts 128 at a time. Further calls never leave the
 /// attacker, and would only use its own memory and CPU.
-const HELD: usize = 160;
+const HELD_CALLS: usize = 160;
 
 /// An attacker's behaviour on one connection.
 #[derive(Clone, Copy, Debug)]
@@ -44,11 +44,11 @@ enum Attack {
     /// Makes as many calls as it can.
     Flooding,
     /// Sends small compressed messages that would decompress to a huge size.
-    Packed,
+    Compressed,
 }
 
 /// The environment variable that passes the dealer's address to the attackers' process.
-const TARGET: &str = "RAZZ_ATTACK_TARGET";
+const TARGET_VARIABLE: &str = "RAZZ_ATTACK_TARGET";
 
 const ATTACKS: [Attack; 7] = [
     Attack::Silent,
@@ -57,58 +57,61 @@ const ATTACKS: [Attack; 7] = [
     Attack::Pinging,
     Attack::Resetting,
     Attack::Flooding,
-    Attack::Packed,
+    Attack::Compressed,
 ];
 
 /// Returns a gRPC frame that holds 64 MiB of zeros, compressed with gzip.
-fn bomb() -> Bytes {
-    let packed =
-        Command::new("sh").args(["-c", "head -c 67108864 /dev/zero | gzip"]).output_in_time().expect("gzip").stdout;
-    let length = u32::try_from(packed.len()).expect("a short message");
-    [&[1], &length.to_be_bytes()[..], &packed].concat().into()
+fn gzip_bomb() -> Bytes {
+    let compressed = Command::new("sh")
+        .args(["-c", "head -c 67108864 /dev/zero | gzip"])
+        .output_with_timeout()
+        .expect("gzip")
+        .stdout;
+    let length = u32::try_from(compressed.len()).expect("a short message");
+    [&[1], &length.to_be_bytes()[..], &compressed].concat().into()
 }
 
 impl Attack {
     /// Attacks over one connection until the server closes it.
-    async fn run(self, way: Way, bomb: Bytes) {
+    async fn run(self, transport: Route, bomb: Bytes) {
         let mut calls: Vec<Call> = Vec::new();
         match self {
-            Attack::Silent => return silent_after(way, b"").await,
-            Attack::Pinging => return deaf(way).await,
+            Attack::Silent => return send_then_idle(transport, b"").await,
+            Attack::Pinging => return ping_without_reading(transport).await,
             _ => {}
         }
         let window = if matches!(self, Attack::NeverReading) { 0 } else { 65_535 };
-        let mut raw = Raw::connect(way, window).await;
+        let mut raw = RawClient::connect(transport, window).await;
         for count in 1_u64.. {
-            if raw.ended.is_finished() {
+            if raw.closed.is_finished() {
                 return;
             }
             let begun = match self {
-                Attack::Slow => raw.call(GET, Bytes::from_static(&[0, 0, 0])).await,
-                Attack::Packed => raw.begin(GET, &[("grpc-encoding", "gzip")]).await,
-                _ => raw.begin(LIST, &[]).await,
+                Attack::Slow => raw.start_padded_call(GET_TABLE, Bytes::from_static(&[0, 0, 0])).await,
+                Attack::Compressed => raw.start_call(GET_TABLE, &[("grpc-encoding", "gzip")]).await,
+                _ => raw.start_call(LIST_TABLES, &[]).await,
             };
             let Some(mut call) = begun else { continue };
             // The server may have ended the call or the connection already.
             let _ = match self {
                 Attack::Slow => Ok(()),
-                Attack::Packed => call.request.send_data(bomb.clone(), true),
-                _ => call.request.send_data(framed(&page()), true),
+                Attack::Compressed => call.request.send_data(bomb.clone(), true),
+                _ => call.request.send_data(grpc_frame(&full_page_request()), true),
             };
             match self {
                 // Occasionally wait for a response, or unsent frames would fill the attacker's own memory.
-                Attack::Resetting if count.is_multiple_of(50) => drop(call.answer.await),
+                Attack::Resetting if count.is_multiple_of(50) => drop(call.response.await),
                 Attack::Resetting => call.request.send_reset(h2::Reason::CANCEL),
-                Attack::Flooding | Attack::Packed if calls.len() >= AT_ONCE => {
-                    drop(calls.remove(0).answer.await);
+                Attack::Flooding | Attack::Compressed if calls.len() >= FLOOD_CONCURRENCY => {
+                    drop(calls.remove(0).response.await);
                     calls.push(call);
                 }
-                Attack::Slow if calls.len() >= HELD => {
+                Attack::Slow if calls.len() >= HELD_CALLS => {
                     let oldest = calls.remove(0);
-                    drop(oldest.answer.await);
+                    drop(oldest.response.await);
                     calls.push(call);
                 }
-                Attack::NeverReading if calls.len() >= HELD => return drop(raw.ended.await),
+                Attack::NeverReading if calls.len() >= HELD_CALLS => return drop(raw.closed.await),
                 _ => calls.push(call),
             }
             tokio::task::yield_now().await;
@@ -124,7 +127,7 @@ impl Attackers {
     fn start(target: SocketAddr) -> Attackers {
         let mut command = Command::new("chrt");
         command.args(["--idle", "0"]).arg(std::env::current_exe().expect("this test"));
-        command.args(["--exact", "network::attacks::attack", "--ignored"]).env(TARGET, target.to_string());
+        command.args(["--exact", "network::attacks::attack", "--ignored"]).env(TARGET_VARIABLE, target.to_string());
         Attackers(command.stdout(Stdio::null()).spawn().expect("they start"))
     }
 }
@@ -138,20 +141,20 @@ impl Drop for Attackers {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "helper of attackers_take_nothing_from_others"]
+#[ignore = "helper of clients_are_served_with_bounded_memory_under_attack"]
 async fn attack() {
-    let target: SocketAddr = std::env::var(TARGET).expect("a target").parse().expect("an address");
+    let target: SocketAddr = std::env::var(TARGET_VARIABLE).expect("a target").parse().expect("an address");
     let only = std::env::var("RAZZ_ATTACK").ok();
-    let (way, bomb) = (Way { from: ATTACKER, ..target.into() }, bomb());
+    let (transport, bomb) = (Route { from: ATTACKER, ..target.into() }, gzip_bomb());
     let mut attackers = JoinSet::new();
     for attack in
         ATTACKS.into_iter().filter(|attack| only.as_ref().is_none_or(|only| only.contains(&format!("{attack:?}"))))
     {
         for _ in 0..CONNECTIONS {
-            let (way, bomb) = (way.clone(), bomb.clone());
+            let (transport, bomb) = (transport.clone(), bomb.clone());
             attackers.spawn(async move {
                 loop {
-                    attack.run(way.clone(), bomb.clone()).await;
+                    attack.run(transport.clone(), bomb.clone()).await;
                 }
             });
         }
@@ -160,7 +163,7 @@ async fn attack() {
 }
 
 /// Sends deposits for the given time, and returns their median and 99th-percentile latency in microseconds.
-async fn times(clients: &[Client], length: Duration) -> [u128; 2] {
+async fn measure_latency(clients: &[Client], length: Duration) -> [u128; 2] {
     let mut callers = JoinSet::new();
     for (number, client) in clients.iter().enumerate() {
         let mut client = client.clone();
@@ -170,8 +173,8 @@ async fn times(clients: &[Client], length: Duration) -> [u128; 2] {
                 let (time, player_id) = (Stopwatch::start(), format!("player-{number}"));
                 let request_id = format!("{}-{}", begun.elapsed().as_micros(), times.len());
                 let deposit = pb::DepositRequest { player_id, amount: 1, request_id, ..Default::default() };
-                let answer = timeout(Duration::from_secs(10), client.wallets.deposit(deposit)).await;
-                answer.expect("others do not wait").expect("others are answered");
+                let response = timeout(Duration::from_secs(10), client.wallets.deposit(deposit)).await;
+                response.expect("others do not wait").expect("others are answered");
                 times.push(time.elapsed().as_micros());
                 sleep(Duration::from_millis(5)).await;
             }
@@ -185,20 +188,20 @@ async fn times(clients: &[Client], length: Duration) -> [u128; 2] {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn attackers_take_nothing_from_others() {
+async fn clients_are_served_with_bounded_memory_under_attack() {
     let seconds = std::env::var("RAZZ_ATTACK_SECONDS").map_or(3, |text| text.parse().expect("a number"));
     let length = Duration::from_secs(seconds);
     let folder = tempfile::tempdir().expect("a folder");
-    let serve = Serve::start(&folder.path().join("x.db"));
+    let serve = ServeProcess::start(&folder.path().join("x.db"));
     let mut clients = Vec::new();
     for _ in 0..4 {
         clients.push(serve.client().await);
     }
-    thousand_tables(&clients[0]).await;
-    let (calm, before) = (times(&clients, length).await, resident(&serve));
+    create_thousand_tables(&clients[0]).await;
+    let (calm, before) = (measure_latency(&clients, length).await, resident_bytes(&serve));
     let mut attackers = Attackers::start(serve.addr());
-    let attacked = times(&clients, length).await;
-    let held = resident(&serve).saturating_sub(before);
+    let attacked = measure_latency(&clients, length).await;
+    let held = resident_bytes(&serve).saturating_sub(before);
     println!("half of the calls and 99 of 100 take {calm:?} us, and {attacked:?} us during the attack");
     println!("the attackers hold {held} bytes");
     assert!(attackers.0.try_wait().expect("a process").is_none(), "the attackers have given up");

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use razz_dealer::client::{Address, Client, Tls};
-use support::command::OutputInTime;
+use support::command::OutputWithTimeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::CertificateDer;
@@ -13,28 +13,31 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 /// A certificate authority for tests.
-pub struct Authority(Pair);
+pub struct Authority(CertificatePair);
 
 /// A certificate and its key, as PEM files.
 #[derive(Clone)]
-pub struct Pair {
+pub struct CertificatePair {
     pub certificate: PathBuf,
     pub key: PathBuf,
 }
 
 fn openssl(args: &[&str]) {
-    let ended = Command::new("openssl").args(args).output_in_time().expect("openssl");
+    let ended = Command::new("openssl").args(args).output_with_timeout().expect("openssl");
     assert!(ended.status.success(), "openssl {args:?}: {}", String::from_utf8_lossy(&ended.stderr));
 }
 
-impl Pair {
+impl CertificatePair {
     /// Runs `openssl req` with `options` to create a new key and a certificate or signing request.
-    fn request(folder: &Path, name: &str, options: &[&str]) -> Pair {
-        let pair = Pair { certificate: folder.join(format!("{name}.pem")), key: folder.join(format!("{name}.key")) };
-        let (out, key) = (text(&pair.certificate), text(&pair.key));
-        let made = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-out", &out];
+    fn generate(folder: &Path, name: &str, options: &[&str]) -> CertificatePair {
+        let pair = CertificatePair {
+            certificate: folder.join(format!("{name}.pem")),
+            key: folder.join(format!("{name}.key")),
+        };
+        let (out, key) = (path_string(&pair.certificate), path_string(&pair.key));
+        let key_args = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-out", &out];
         let subject = format!("/CN={name}");
-        openssl(&[&["req", "-keyout", &key, "-subj", &subject][..], &made, options].concat());
+        openssl(&[&["req", "-keyout", &key, "-subj", &subject][..], &key_args, options].concat());
         pair
     }
 
@@ -44,42 +47,50 @@ impl Pair {
     }
 
     /// Overwrites the files of `other` with this pair's, starting with the certificate.
-    pub fn copy_to(&self, other: &Pair) {
+    pub fn copy_to(&self, other: &CertificatePair) {
         std::fs::copy(&self.certificate, &other.certificate).expect("copied");
         std::fs::copy(&self.key, &other.key).expect("copied");
     }
 
     /// Returns the `serve` options that select this certificate and key.
-    pub fn options(&self) -> [String; 4] {
-        ["--tls-certificate".to_owned(), text(&self.certificate), "--tls-key".to_owned(), text(&self.key)]
+    pub fn serve_options(&self) -> [String; 4] {
+        ["--tls-certificate".to_owned(), path_string(&self.certificate), "--tls-key".to_owned(), path_string(&self.key)]
     }
 }
 
 impl Authority {
     pub fn new(folder: &Path, name: &str) -> Authority {
-        Authority(Pair::request(folder, name, &["-x509", "-days", "2", "-addext", "keyUsage=critical,keyCertSign"]))
+        Authority(CertificatePair::generate(
+            folder,
+            name,
+            &["-x509", "-days", "2", "-addext", "keyUsage=critical,keyCertSign"],
+        ))
     }
 
     /// Issues a certificate that is valid for `days` days from now.
-    pub fn sign(&self, name: &str, days: i32) -> Pair {
+    pub fn sign(&self, name: &str, days: i32) -> CertificatePair {
         let folder = self.0.certificate.parent().expect("a folder");
         // Include both a URI and an IP address, so that the certificate works for a client or a server.
         let names = format!("subjectAltName=IP:127.0.0.1,URI:razz://platform+operator/{name}");
-        let pair = Pair::request(folder, name, &["-addext", &names]);
-        let (path, days) = (text(&pair.certificate), days.to_string());
-        let signs = ["-CA", &self.certificate(), "-CAkey", &text(&self.0.key), "-days", &days];
+        let pair = CertificatePair::generate(folder, name, &["-addext", &names]);
+        let (path, days) = (path_string(&pair.certificate), days.to_string());
+        let signs = ["-CA", &self.certificate(), "-CAkey", &path_string(&self.0.key), "-days", &days];
         openssl(&[&["x509", "-req", "-in", &path, "-out", &path, "-copy_extensions", "copyall"][..], &signs].concat());
         pair
     }
 
     /// Returns the path of the CA certificate.
     pub fn certificate(&self) -> String {
-        text(&self.0.certificate)
+        path_string(&self.0.certificate)
     }
 
     /// Connects to a service whose certificate this authority has signed.
-    pub async fn client(&self, address: impl Into<Address>, own: Option<&Pair>) -> anyhow::Result<Client> {
-        let tls = Tls { ca: Some(self.0.read().0), identity: own.map(Pair::read) };
+    pub async fn client(
+        &self,
+        address: impl Into<Address>,
+        identity: Option<&CertificatePair>,
+    ) -> anyhow::Result<Client> {
+        let tls = Tls { ca: Some(self.0.read().0), identity: identity.map(CertificatePair::read) };
         Ok(Client::connect(address.into().over(&tls)?).await?)
     }
 
@@ -95,6 +106,6 @@ impl Authority {
     }
 }
 
-fn text(path: &Path) -> String {
+fn path_string(path: &Path) -> String {
     path.display().to_string()
 }

@@ -6,10 +6,10 @@ use std::time::Duration;
 use prost::bytes::Bytes;
 use razz_dealer::client::{Client, reason};
 use razz_dealer::pb;
-use support::command::{Serve, command, run};
-use support::house::AN_HOUR;
-use support::http2::Raw;
-use support::sixes::Sixes;
+use support::command::{ServeProcess, command, run};
+use support::http2::RawClient;
+use support::six_max::SixMaxTable;
+use support::test_dealer::HOUR_MS;
 use support::wait::eventually;
 use tokio::io::AsyncReadExt;
 use tokio::net::{TcpSocket, TcpStream};
@@ -17,33 +17,33 @@ use tokio::time::timeout;
 use tonic::{Code, Status};
 use tonic_types::StatusExt;
 
-use super::GET;
+use super::GET_TABLE;
 
-fn serve(folder: &tempfile::TempDir, options: &[&str]) -> Serve {
+fn start_dealer(folder: &tempfile::TempDir, options: &[&str]) -> ServeProcess {
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
     let args = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &url];
-    Serve::spawn(command(&[&args[..], options].concat()))
+    ServeProcess::spawn(command(&[&args[..], options].concat()))
 }
 
-async fn ask(client: &mut Client) -> Result<(), Status> {
+async fn list_tables(client: &mut Client) -> Result<(), Status> {
     client.tables.list_tables(pb::ListTablesRequest::default()).await.map(drop)
 }
 
 /// Checks that `status` is a `RATE_LIMITED` error, and returns its retry delay.
-fn told_to_wait(status: &Status) -> Duration {
+fn expect_rate_limited(status: &Status) -> Duration {
     assert_eq!((status.code(), reason(status).as_str()), (Code::ResourceExhausted, "RATE_LIMITED"), "{status:?}");
     status.get_details_retry_info().and_then(|info| info.retry_delay).expect("a pause")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn who_calls_too_often_must_wait() {
+async fn rate_limited_caller_succeeds_after_retry_delay() {
     let folder = tempfile::tempdir().expect("a folder");
-    let serve = serve(&folder, &["--platform-rate", "1"]);
+    let serve = start_dealer(&folder, &["--platform-rate", "1"]);
     let mut client = serve.client().await;
     let refused = async |client: &mut Client| {
         for _ in 0..100 {
-            if let Err(status) = ask(client).await {
+            if let Err(status) = list_tables(client).await {
                 return status;
             }
         }
@@ -52,44 +52,44 @@ async fn who_calls_too_often_must_wait() {
     let status = refused(&mut client).await;
     let address = serve.addr().to_string();
     assert_eq!(run(&["health", "--connect", &address]).code, Some(0), "health checks have no limit");
-    tokio::time::sleep(told_to_wait(&status)).await;
-    ask(&mut client).await.expect("after the pause it may call");
+    tokio::time::sleep(expect_rate_limited(&status)).await;
+    list_tables(&mut client).await.expect("after the pause it may call");
     assert_eq!(serve.terminate(), Some(0));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn calls_and_streams_at_a_time_are_limited() {
+async fn concurrent_calls_and_streams_are_limited() {
     let folder = tempfile::tempdir().expect("a folder");
-    let serve = serve(&folder, &["--platform-calls", "2", "--platform-streams", "1"]);
+    let serve = start_dealer(&folder, &["--platform-calls", "2", "--platform-streams", "1"]);
     let mut client = serve.client().await;
-    let mut raw = Raw::connect(serve.addr(), 65_535).await;
+    let mut raw = RawClient::connect(serve.addr(), 65_535).await;
     // Add unfinished calls until the limit is reached. Some of them may themselves be rejected while other calls are in
     // progress.
     let mut unfinished = Vec::new();
     let status = eventually("a refusal", async || {
-        unfinished.push(raw.call(GET, Bytes::from_static(&[0, 0, 0])).await.expect("a call"));
-        ask(&mut client).await.err()
+        unfinished.push(raw.start_padded_call(GET_TABLE, Bytes::from_static(&[0, 0, 0])).await.expect("a call"));
+        list_tables(&mut client).await.err()
     })
     .await;
-    assert!(!told_to_wait(&status).is_zero());
+    assert!(!expect_rate_limited(&status).is_zero());
     drop((unfinished, raw));
-    eventually("room for new calls", async || ask(&mut client.clone()).await.is_ok()).await;
+    eventually("room for new calls", async || list_tables(&mut client.clone()).await.is_ok()).await;
 
     let table_id = "0198c0de-0000-7000-8000-000000000000".to_owned();
-    let settings = Some(Sixes::new(1, 1, AN_HOUR).settings());
+    let settings = Some(SixMaxTable::new(1, 1, HOUR_MS).settings());
     let create = pb::CreateTableRequest { table_id: table_id.clone(), settings, request_id: "create".to_owned() };
     client.tables.create_table(create).await.expect("a table");
     let watch_table = pb::WatchTableRequest { table_id, ..pb::WatchTableRequest::default() };
     let first = client.watch.watch_table(watch_table.clone()).await.expect("a stream").into_inner();
     let status = client.watch.watch_table(watch_table.clone()).await.expect_err("a second stream");
-    told_to_wait(&status);
+    expect_rate_limited(&status);
     drop(first);
     eventually("room for a stream", async || client.clone().watch.watch_table(watch_table.clone()).await.is_ok()).await;
     assert_eq!(serve.terminate(), Some(0));
 }
 
 /// Opens a connection from the local address `address`.
-async fn from(address: &str, to: SocketAddr) -> TcpStream {
+async fn connect_from(address: &str, to: SocketAddr) -> TcpStream {
     let socket = TcpSocket::new_v4().expect("a socket");
     socket.bind(format!("{address}:0").parse().expect("an address")).expect("bound");
     socket.connect(to).await.expect("connected")
@@ -99,10 +99,10 @@ async fn from(address: &str, to: SocketAddr) -> TcpStream {
 #[ignore = "needs an idle machine: tests/run"]
 async fn one_address_cannot_take_all_connections() {
     let folder = tempfile::tempdir().expect("a folder");
-    let serve = serve(&folder, &["--max-connections", "10"]);
+    let serve = start_dealer(&folder, &["--max-connections", "10"]);
     let mut greedy = Vec::new();
     for _ in 0..20 {
-        greedy.push(from("127.0.0.2", serve.addr()).await);
+        greedy.push(connect_from("127.0.0.2", serve.addr()).await);
     }
     for refused in &mut greedy[..15] {
         let mut bytes = Vec::new();
@@ -110,7 +110,7 @@ async fn one_address_cannot_take_all_connections() {
         // Ignore a read error, because a connection reset also counts as closed.
         _ = ended.expect("closed before the preface is overdue");
     }
-    ask(&mut serve.client().await).await.expect("others are served");
+    list_tables(&mut serve.client().await).await.expect("others are served");
     eventually("a line in the log", async || serve.log().contains("the per-address limit")).await;
     assert_eq!(serve.terminate(), Some(0));
 }

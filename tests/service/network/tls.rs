@@ -6,49 +6,49 @@ use std::time::Duration;
 
 use razz_dealer::client::Client;
 use razz_dealer::pb;
-use support::command::{Serve, command, run};
-use support::http2::silent_after;
-use support::wait::{InTime, eventually};
+use support::command::{ServeProcess, command, run};
+use support::http2::send_then_idle;
+use support::wait::{WithTimeout, eventually};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::certificates::{Authority, Pair};
+use super::certificates::{Authority, CertificatePair};
 
-pub fn serve(folder: &Path, pair: &Pair, more: &[&str]) -> Serve {
+pub fn serve_with_tls(folder: &Path, pair: &CertificatePair, more: &[&str]) -> ServeProcess {
     let url = format!("sqlite:{}", folder.join("x.db").display());
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &url]);
-    serve.args(pair.options()).args(more);
-    Serve::spawn(serve)
+    serve.args(pair.serve_options()).args(more);
+    ServeProcess::spawn(serve)
 }
 
 /// Whether the client has connected and can make a successful call.
-async fn answers(client: anyhow::Result<Client>) -> bool {
+async fn is_served(client: anyhow::Result<Client>) -> bool {
     let Ok(mut client) = client else { return false };
-    let asked = client.tables.list_tables(pb::ListTablesRequest::default());
-    asked.in_time("an answer or an error").await.is_ok()
+    let call = client.tables.list_tables(pb::ListTablesRequest::default());
+    call.with_timeout("an answer or an error").await.is_ok()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn a_renewed_certificate_needs_no_restart() {
+async fn renewed_certificate_is_loaded_without_restart() {
     let folder = tempfile::tempdir().expect("a folder");
     let (old, new) = (Authority::new(folder.path(), "old"), Authority::new(folder.path(), "new"));
     let pair = old.sign("server", 2);
-    let serve = serve(folder.path(), &pair, &[]);
+    let serve = serve_with_tls(folder.path(), &pair, &[]);
     let early = old.client(serve.addr(), None).await;
-    assert!(answers(old.client(serve.addr(), None).await).await);
-    assert!(!answers(new.client(serve.addr(), None).await).await, "clients check the authority");
+    assert!(is_served(old.client(serve.addr(), None).await).await);
+    assert!(!is_served(new.client(serve.addr(), None).await).await, "clients check the authority");
 
     // Install the new certificate without its key.
     let renewed = new.sign("renewed", 2);
     std::fs::copy(&renewed.certificate, &pair.certificate).expect("copied");
     eventually("an error in the log", async || serve.log().contains("the old ones stay in use")).await;
-    assert!(answers(old.client(serve.addr(), None).await).await, "the old certificate is still in use");
+    assert!(is_served(old.client(serve.addr(), None).await).await, "the old certificate is still in use");
 
     renewed.copy_to(&pair);
-    eventually("the new certificate", async || answers(new.client(serve.addr(), None).await).await).await;
-    assert!(!answers(old.client(serve.addr(), None).await).await);
-    assert!(answers(early).await, "a connection outlives the certificate with which it began");
+    eventually("the new certificate", async || is_served(new.client(serve.addr(), None).await).await).await;
+    assert!(!is_served(old.client(serve.addr(), None).await).await);
+    assert!(is_served(early).await, "a connection outlives the certificate with which it began");
     assert!(!serve.log().contains("expire"), "{}", serve.log());
 
     new.sign("expired", -1).copy_to(&pair);
@@ -58,15 +58,15 @@ async fn a_renewed_certificate_needs_no_restart() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl and an idle machine: tests/run"]
-async fn only_clients_of_the_authority_may_call() {
+async fn only_valid_client_certificates_are_accepted() {
     let folder = tempfile::tempdir().expect("a folder");
     let (own, other) = (Authority::new(folder.path(), "own"), Authority::new(folder.path(), "other"));
-    let serve = serve(folder.path(), &own.sign("server", 2), &["--client-ca", &own.certificate()]);
+    let serve = serve_with_tls(folder.path(), &own.sign("server", 2), &["--client-ca", &own.certificate()]);
     let (known, unknown) = (own.sign("known", 2), other.sign("unknown", 2));
     let expired = own.sign("expired", -1);
     for (client, may) in [(Some(&known), true), (Some(&unknown), false), (Some(&expired), false), (None, false)] {
         let path = client.map(|client| client.certificate.display().to_string());
-        assert_eq!(answers(own.client(serve.addr(), client).await).await, may, "{path:?}");
+        assert_eq!(is_served(own.client(serve.addr(), client).await).await, may, "{path:?}");
     }
     eventually("a line in the log", async || serve.log().contains("the TLS handshake failed")).await;
     let address = serve.addr().to_string();
@@ -80,30 +80,30 @@ async fn only_clients_of_the_authority_may_call() {
     let mut desk = own.client(serve.addr(), Some(&own.sign("desk", 2))).await.expect("a client");
     let open = own.client(serve.addr(), Some(&known)).await.expect("a client");
     desk.staff.revoke_tokens(crate::staff::revoke("known")).await.expect("revoked");
-    assert!(!answers(Ok(open.clone())).await, "a revoked certificate");
+    assert!(!is_served(Ok(open.clone())).await, "a revoked certificate");
     desk.staff.restore_tokens(crate::staff::restore("known")).await.expect("restored");
-    assert!(answers(Ok(open)).await, "a restored certificate");
+    assert!(is_served(Ok(open)).await, "a restored certificate");
     drop(desk);
     assert_eq!(serve.terminate(), Some(0));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl and an idle machine: tests/run"]
-async fn who_is_slow_or_speaks_no_tls_delays_nobody() {
+async fn stalled_or_plaintext_handshakes_do_not_delay_others() {
     let folder = tempfile::tempdir().expect("a folder");
     let authority = Authority::new(folder.path(), "authority");
-    let serve = serve(folder.path(), &authority.sign("server", 2), &[]);
+    let serve = serve_with_tls(folder.path(), &authority.sign("server", 2), &[]);
     let addr = serve.addr();
     let mut silent = JoinSet::new();
     for _ in 0..200 {
-        silent.spawn(silent_after(addr, b""));
+        silent.spawn(send_then_idle(addr, b""));
     }
     // Send the start of a `ClientHello`, and never finish it.
-    silent.spawn(silent_after(addr, &[0x16, 0x03, 0x01, 0x02, 0x00, 0x01]));
+    silent.spawn(send_then_idle(addr, &[0x16, 0x03, 0x01, 0x02, 0x00, 0x01]));
     let plain = timeout(Duration::from_secs(8), Client::connect(addr)).await.expect("before a handshake is overdue");
-    assert!(!answers(plain.map_err(Into::into)).await, "a client without TLS");
+    assert!(!is_served(plain.map_err(Into::into)).await, "a client without TLS");
     for number in 0..20 {
-        let served = timeout(Duration::from_secs(8), answers(authority.client(addr, None).await));
+        let served = timeout(Duration::from_secs(8), is_served(authority.client(addr, None).await));
         assert!(served.await.expect("nobody waits for others"));
         if number == 0 {
             assert_eq!(silent.try_join_next().map(drop), None, "a handshake may take some seconds");

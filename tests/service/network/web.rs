@@ -8,48 +8,48 @@ use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 use prost::Message;
 use prost::bytes::Bytes;
 use razz_dealer::pb;
-use support::command::{Serve, command, run};
-use support::http2::framed;
-use support::sixes::{AT_ONCE, Sixes};
-use support::wait::{InTime, PATIENCE};
+use support::command::{ServeProcess, command, run};
+use support::http2::grpc_frame;
+use support::six_max::{NO_DELAY, SixMaxTable};
+use support::wait::{TIMEOUT, WithTimeout};
 use tonic::codegen::http::{HeaderMap, Request};
 use tonic::{Code, Status};
 
-const PAGE: &str = "https://poker.example";
+const ORIGIN: &str = "https://poker.example";
 const WEB: &str = "application/grpc-web+proto";
 const TEXT: &str = "application/grpc-web-text";
 
 /// Sends an empty `GetWallet` request, as a browser would from a page of `origin`. Returns the raw HTTP response.
-fn ask(serve: &Serve, method: &str, origin: &str, content_type: &str) -> String {
+fn browser_request(serve: &ServeProcess, method: &str, origin: &str, content_type: &str) -> String {
     let mut stream = TcpStream::connect(serve.addr()).expect("serve listens");
     let request = format!(
         "{method} /razz.dealer.v1.WalletService/GetWallet HTTP/1.1\r\nhost: dealer\r\nconnection: close\r\n\
          origin: {origin}\r\naccess-control-request-method: POST\r\ncontent-type: {content_type}\r\n\
          content-length: 5\r\n\r\n\0\0\0\0\0"
     );
-    stream.set_read_timeout(Some(PATIENCE)).expect("a socket");
+    stream.set_read_timeout(Some(TIMEOUT)).expect("a socket");
     stream.write_all(request.as_bytes()).expect("sent");
-    let mut answer = Vec::new();
-    let error = stream.read_to_end(&mut answer).err().map(|error| error.kind());
+    let mut response = Vec::new();
+    let error = stream.read_to_end(&mut response).err().map(|error| error.kind());
     assert_ne!(error, Some(std::io::ErrorKind::WouldBlock), "the answer has no end");
-    String::from_utf8_lossy(&answer).into_owned()
+    String::from_utf8_lossy(&response).into_owned()
 }
 
-fn start(more: &[&str]) -> (tempfile::TempDir, Serve) {
+fn start_dealer(more: &[&str]) -> (tempfile::TempDir, ServeProcess) {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
     let arguments = [&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"], more].concat();
-    (folder, Serve::spawn(command(&arguments)))
+    (folder, ServeProcess::spawn(command(&arguments)))
 }
 
 #[test]
-fn pages_of_allowed_origins_can_call_and_read_errors() {
-    let (_folder, serve) = start(&["--grpc-web-origin", "http://127.0.0.1:5173,https://poker.example"]);
-    let permission = ask(&serve, "OPTIONS", PAGE, WEB);
-    assert!(permission.starts_with("HTTP/1.1 200"), "{permission}");
-    assert!(permission.contains("access-control-allow-origin: https://poker.example"), "{permission}");
+fn allowed_origin_can_call_and_read_errors() {
+    let (_folder, serve) = start_dealer(&["--grpc-web-origin", "http://127.0.0.1:5173,https://poker.example"]);
+    let preflight = browser_request(&serve, "OPTIONS", ORIGIN, WEB);
+    assert!(preflight.starts_with("HTTP/1.1 200"), "{preflight}");
+    assert!(preflight.contains("access-control-allow-origin: https://poker.example"), "{preflight}");
 
-    let refusal = ask(&serve, "POST", PAGE, WEB);
+    let refusal = browser_request(&serve, "POST", ORIGIN, WEB);
     assert!(refusal.contains("access-control-allow-origin: https://poker.example"), "{refusal}");
     assert!(refusal.contains("grpc-status: 3\r\n") && refusal.contains("grpc-status-details-bin: "), "{refusal}");
     let readable = "access-control-expose-headers: grpc-status,grpc-message,grpc-status-details-bin";
@@ -57,41 +57,46 @@ fn pages_of_allowed_origins_can_call_and_read_errors() {
 }
 
 #[test]
-fn other_pages_cannot_call() {
-    let (_folder, serve) = start(&["--grpc-web-origin", PAGE]);
-    let permission = ask(&serve, "OPTIONS", "https://thief.example", WEB);
-    assert!(!permission.contains("access-control-allow-origin"), "{permission}");
-    let refusal = ask(&serve, "POST", "https://thief.example", WEB);
+fn grpc_web_call_from_other_origin_is_rejected() {
+    let (_folder, serve) = start_dealer(&["--grpc-web-origin", ORIGIN]);
+    let preflight = browser_request(&serve, "OPTIONS", "https://thief.example", WEB);
+    assert!(!preflight.contains("access-control-allow-origin"), "{preflight}");
+    let refusal = browser_request(&serve, "POST", "https://thief.example", WEB);
     assert!(refusal.starts_with("HTTP/1.1 403"), "{refusal}");
-    let refusal = ask(&serve, "POST", "https://thief.example", TEXT);
+    let refusal = browser_request(&serve, "POST", "https://thief.example", TEXT);
     assert!(refusal.starts_with("HTTP/1.1 403"), "{refusal}");
 }
 
 #[test]
-fn browsers_are_not_served_by_default() {
-    let (_folder, serve) = start(&[]);
-    let answer = ask(&serve, "POST", PAGE, WEB);
-    assert!(answer.starts_with("HTTP/1.1 415") && answer.contains("--grpc-web-origin"), "{answer}");
+fn grpc_web_is_disabled_by_default() {
+    let (_folder, serve) = start_dealer(&[]);
+    let response = browser_request(&serve, "POST", ORIGIN, WEB);
+    assert!(response.starts_with("HTTP/1.1 415") && response.contains("--grpc-web-origin"), "{response}");
 }
 
 /// Makes a call over HTTP/2, sending each chunk in a separate frame. Returns the response's headers and body.
-async fn call(serve: &Serve, method: &str, headers: &[(&str, &str)], chunks: &[&[u8]]) -> (HeaderMap, Vec<u8>) {
+async fn call_over_http2(
+    serve: &ServeProcess,
+    method: &str,
+    headers: &[(&str, &str)],
+    chunks: &[&[u8]],
+) -> (HeaderMap, Vec<u8>) {
     let socket = tokio::net::TcpStream::connect(serve.addr()).await.expect("serve listens");
     // Use a flow-control window that is smaller than a large response.
     let (calls, connection) = h2::client::Builder::new().initial_window_size(5000).handshake(socket).await.expect("h2");
     tokio::spawn(connection);
-    let request = Request::post(format!("http://dealer/razz.dealer.v1.{method}")).header("origin", PAGE);
+    let request = Request::post(format!("http://dealer/razz.dealer.v1.{method}")).header("origin", ORIGIN);
     let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
     let mut calls = calls.ready().await.expect("a connection");
-    let (answer, mut body) = calls.send_request(request.body(()).expect("a request"), false).expect("sent");
+    let (response, mut body) = calls.send_request(request.body(()).expect("a request"), false).expect("sent");
     for (number, chunk) in (1..).zip(chunks) {
         // Ignore a send error, because the service may already have rejected the call.
         let _ = body.send_data(Bytes::copy_from_slice(chunk), number == chunks.len());
     }
-    let (head, mut body) = answer.await.expect("an answer").into_parts();
-    assert_eq!(head.headers["access-control-allow-origin"], PAGE);
+    let (head, mut body) = response.await.expect("an answer").into_parts();
+    assert_eq!(head.headers["access-control-allow-origin"], ORIGIN);
     let mut bytes = Vec::new();
-    while let Some(Ok(data)) = body.data().in_time("data").await {
+    while let Some(Ok(data)) = body.data().with_timeout("data").await {
         body.flow_control().release_capacity(data.len()).expect("released");
         bytes.extend(data);
     }
@@ -100,17 +105,17 @@ async fn call(serve: &Serve, method: &str, headers: &[(&str, &str)], chunks: &[&
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn text_mode_gives_the_same_answers_in_base64() {
+async fn grpc_web_text_returns_same_responses_in_base64() {
     const LIST: &str = "TableService/ListTables";
-    let (_folder, serve) = start(&["--grpc-web-origin", PAGE]);
+    let (_folder, serve) = start_dealer(&["--grpc-web-origin", ORIGIN]);
     let mut client = serve.client().await;
     for number in 0..150 {
         let (table_id, request_id) = (format!("0198c0de-0000-7000-8000-{number:012}"), "create".to_owned());
-        let settings = Some(Sixes::new(1, 1, AT_ONCE).settings());
+        let settings = Some(SixMaxTable::new(1, 1, NO_DELAY).settings());
         client.tables.create_table(pb::CreateTableRequest { table_id, settings, request_id }).await.expect("a table");
     }
-    let request = framed(&super::page());
-    let (_, binary) = call(&serve, LIST, &[("content-type", WEB)], &[&request]).await;
+    let request = grpc_frame(&super::full_page_request());
+    let (_, binary) = call_over_http2(&serve, LIST, &[("content-type", WEB)], &[&request]).await;
     let message = binary.strip_suffix(b"\x80\0\0\0\x0fgrpc-status:0\r\n").expect("trailers");
     assert_eq!(pb::ListTablesResponse::decode(&message[5..]).expect("a list").tables.len(), 150);
     assert!(message.len() > 12 * 1024, "the answer has several pieces: {}", message.len());
@@ -128,7 +133,8 @@ async fn text_mode_gives_the_same_answers_in_base64() {
         (TEXT, WEB, vec![text.as_bytes()], false),
         (WEB, TEXT, vec![&request[..]], true),
     ] {
-        let (headers, mut body) = call(&serve, LIST, &[("content-type", kind), ("accept", accept)], &chunks).await;
+        let (headers, mut body) =
+            call_over_http2(&serve, LIST, &[("content-type", kind), ("accept", accept)], &chunks).await;
         assert_eq!(headers["content-type"], if is_text { "application/grpc-web-text+proto" } else { WEB });
         if is_text {
             body = body.chunks(4).flat_map(|group| STANDARD.decode(group).expect("base64")).collect();
@@ -138,15 +144,16 @@ async fn text_mode_gives_the_same_answers_in_base64() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn text_mode_has_the_same_errors_and_limits() {
+async fn grpc_web_text_has_same_errors_and_limits() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = |name: &str| folder.path().join(name).display().to_string();
     assert_eq!(run(&["tokens", "new-key", &path("key.pem"), "--jwks", &path("keys.json")]).code, Some(0));
     let token = run(&["tokens", "issue", "--key", &path("key.pem"), "--role", "platform", "--name", "lobby"]).out;
     let bearer = format!("Bearer {}", token.trim());
-    let (_folder, serve) = start(&["--grpc-web-origin", PAGE, "--token-keys", &path("keys.json")]);
-    let wallet_of =
-        |length| STANDARD.encode(framed(&pb::GetWalletRequest { player_id: "a".repeat(length), ..Default::default() }));
+    let (_folder, serve) = start_dealer(&["--grpc-web-origin", ORIGIN, "--token-keys", &path("keys.json")]);
+    let wallet_of = |length| {
+        STANDARD.encode(grpc_frame(&pb::GetWalletRequest { player_id: "a".repeat(length), ..Default::default() }))
+    };
     for (authorization, text, code, words) in [
         ("Bearer none", wallet_of(1), Code::Unauthenticated, "not a JWT"),
         (&bearer, "AAAA*AAA".to_owned(), Code::InvalidArgument, "not valid base64"),
@@ -157,7 +164,7 @@ async fn text_mode_has_the_same_errors_and_limits() {
         (&bearer, wallet_of(66_000), Code::InvalidArgument, "longer than 65536 bytes"),
     ] {
         let headers = [("content-type", TEXT), ("authorization", authorization)];
-        let (headers, _) = call(&serve, "WalletService/GetWallet", &headers, &[text.as_bytes()]).await;
+        let (headers, _) = call_over_http2(&serve, "WalletService/GetWallet", &headers, &[text.as_bytes()]).await;
         let status = Status::from_header_map(&headers).expect(words);
         assert!(status.code() == code && status.message().contains(words), "{words}: {status}");
     }

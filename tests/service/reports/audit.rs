@@ -8,29 +8,32 @@ use razz_dealer::audit::{Report, Scope, check};
 use razz_dealer::pb;
 use razz_dealer::store::Store;
 use razz_dealer::world::World;
-use support::faults::{Fault, Faulty};
-use support::house::{Ground, key};
-use support::scene::{Scene, decks};
+use support::faults::{Fault, FaultyStore};
+use support::test_dealer::{TestDb, sealing_key};
+use support::test_server::{TestServer, seeded_decks};
 
-use super::compare::counted;
+use super::compare::wait_for_reports;
 use super::room::Room;
 
-support::on_both!(a_false_report_is_a_finding: slow, play_and_rebuilds_cause_no_finding: slow);
+support::on_both_stores!(
+    tampered_report_is_a_finding: slow,
+    concurrent_play_and_report_rebuilds_cause_no_findings: slow,
+);
 
-async fn audit(store: &dyn Store) -> Report {
+async fn run_full_audit(store: &dyn Store) -> Report {
     let (report, ended) = check(store, &Scope::default(), &mut |_| {}).await;
     ended.expect("a whole audit");
     report
 }
 
-async fn a_false_report_is_a_finding(ground: &Ground) {
-    let mut scene = Scene::over(ground.store().await).await;
-    Room::open(scene.client.clone(), 1).await.play(2).await;
-    let rake = counted(&mut scene.client).await.total_rake;
+async fn tampered_report_is_a_finding(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
+    Room::open(server.client.clone(), 1).await.play(2).await;
+    let rake = wait_for_reports(&mut server.client).await.total_rake;
     // Postgres uses the real clock, so the hands may fall on both sides of midnight.
-    let halved = match ground {
-        Ground::File(_) => format!("2025-06-15 (UTC) has {} chips of rake, but the hands give {rake}", rake / 2),
-        Ground::Server(_) => "chips of rake, but the hands give".to_owned(),
+    let halved = match db {
+        TestDb::Sqlite(_) => format!("2025-06-15 (UTC) has {} chips of rake, but the hands give {rake}", rake / 2),
+        TestDb::Postgres(_) => "chips of rake, but the hands give".to_owned(),
     };
     for (change, expected) in [
         ("UPDATE report_rake SET rake = rake / 2 WHERE currency = ''", halved.as_str()),
@@ -50,27 +53,31 @@ async fn a_false_report_is_a_finding(ground: &Ground) {
             "record 2: its hash does not",
         ),
     ] {
-        scene.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
-        counted(&mut scene.client).await;
-        let counting = Faulty::new(scene.store.clone(), Fault::Waits, 0);
-        let honest = audit(&counting).await;
-        assert_eq!(counting.hand_lists.load(Ordering::Relaxed), 0, "right reports need no second read of the hands");
+        server.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
+        wait_for_reports(&mut server.client).await;
+        let counting = FaultyStore::new(server.store.clone(), Fault::Block, 0);
+        let honest = run_full_audit(&counting).await;
+        assert_eq!(
+            counting.hand_list_reads.load(Ordering::Relaxed),
+            0,
+            "right reports need no second read of the hands"
+        );
         assert_eq!((honest.records.findings, honest.coverage.report_leaves), (vec![], Some(honest.coverage.leaves)));
-        ground.damage(change).await;
-        let findings = audit(&*scene.store).await.records.findings;
+        db.tamper(change).await;
+        let findings = run_full_audit(&*server.store).await.records.findings;
         let are_expected = findings.iter().all(|finding| finding.to_string().contains(expected));
         assert!(are_expected && !findings.is_empty(), "{change}: {findings:#?}");
     }
 }
 
-async fn play_and_rebuilds_cause_no_finding(ground: &Ground) {
+async fn concurrent_play_and_report_rebuilds_cause_no_findings(db: &TestDb) {
     // On SQLite, this fast clock gives each hand its own rows of rake sums, so the audit needs several pages to read
     // them.
-    let (store, world) = (ground.store().await, World::scripted(1_000_000_000_000_000, 1_200_000_000, 11));
-    let dealer = razz_dealer::dealer::Dealer::new(store.clone(), world, key(1), decks(11));
-    let scene = Scene::serve(store, dealer.into(), Into::into).await;
-    let mut room = Room::open(scene.client.clone(), 2).await;
-    let is_over = Cell::new(false);
+    let (store, world) = (db.store().await, World::scripted(1_000_000_000_000_000, 1_200_000_000, 11));
+    let dealer = razz_dealer::dealer::Dealer::new(store.clone(), world, sealing_key(1), seeded_decks(11));
+    let server = TestServer::serve(store, dealer.into(), Into::into).await;
+    let mut room = Room::open(server.client.clone(), 2).await;
+    let play_finished = Cell::new(false);
     let play = async {
         for round in 1..=12 {
             room.play(2).await;
@@ -78,15 +85,15 @@ async fn play_and_rebuilds_cause_no_finding(ground: &Ground) {
             if round % 3 == 0 {
                 room.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
             }
-            counted(&mut room.client).await;
+            wait_for_reports(&mut room.client).await;
         }
-        is_over.set(true);
+        play_finished.set(true);
     };
     let audits = async {
         let mut is_last = false;
         while !is_last {
-            is_last = is_over.get();
-            let report = audit(&*scene.store).await;
+            is_last = play_finished.get();
+            let report = run_full_audit(&*server.store).await;
             assert_eq!((report.records.findings, report.coverage.report_leaves.is_some()), (vec![], true));
         }
     };

@@ -12,7 +12,7 @@ use support::wait::eventually;
 use super::expected::{Expected, micros};
 use super::room::{PLAYERS, TABLES};
 
-pub const ALWAYS: Range<i64> = 0..i64::MAX;
+pub const ALL_TIME: Range<i64> = 0..i64::MAX;
 
 /// Repeats a call until it has fetched every page, and returns the pages.
 macro_rules! pages {
@@ -27,36 +27,36 @@ macro_rules! pages {
     }};
 }
 
-pub fn time(micros: i64) -> Timestamp {
+pub fn timestamp(micros: i64) -> Timestamp {
     Timestamp { seconds: micros / 1_000_000, nanos: (micros % 1_000_000 * 1000).try_into().expect("nanos") }
 }
 
 /// Waits until the reports have no pending entries, which can take several calls on a busy machine. Returns the rake
 /// report.
-pub async fn counted(client: &mut Client) -> pb::GetRakeReportResponse {
+pub async fn wait_for_reports(client: &mut Client) -> pb::GetRakeReportResponse {
     eventually("complete reports", async || {
-        let answer = client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.expect("a report");
-        (answer.get_ref().coverage.expect("a coverage").pending_count == 0).then(|| answer.into_inner())
+        let response = client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.expect("a report");
+        (response.get_ref().coverage.expect("a coverage").pending_count == 0).then(|| response.into_inner())
     })
     .await
 }
 
-pub async fn everything(client: &mut Client) {
-    assert_eq!(counted(client).await.coverage.expect("a coverage").unreadable_count, 0);
+pub async fn check_all_reports(client: &mut Client) {
+    assert_eq!(wait_for_reports(client).await.coverage.expect("a coverage").unreadable_count, 0);
     for currency in ["", "play"] {
         let expected = Expected::read(client, currency).await;
         let end_of = |index: usize| micros(expected.hands[index].end_time);
-        for period in [ALWAYS, end_of(1)..end_of(expected.hands.len() - 1)] {
-            rake(client, &expected, &period, "", &|_| 0).await;
+        for period in [ALL_TIME, end_of(1)..end_of(expected.hands.len() - 1)] {
+            check_rake(client, &expected, &period, "", &|_| 0).await;
             for table in TABLES.iter().filter(|table| table.1 == currency).map(|table| table.0).chain([""]) {
-                results(client, &expected, &period, table).await;
+                check_results(client, &expected, &period, table).await;
             }
             for (one, other) in [(1, 2), (3, 1), (3, 4), (5, 4), (1, 9)] {
-                pair(client, &expected, &period, &player(one), &player(other)).await;
+                check_pair(client, &expected, &period, &player(one), &player(other)).await;
             }
         }
         for number in PLAYERS {
-            sessions(client, &expected, &player(number)).await;
+            check_sessions(client, &expected, &player(number)).await;
         }
         let books = client.reports.get_books(pb::GetBooksRequest { currency: currency.into() }).await;
         assert_eq!(books.expect("the books").into_inner(), expected.books());
@@ -66,18 +66,18 @@ pub async fn everything(client: &mut Client) {
     }
 }
 
-pub async fn rake(
+pub async fn check_rake(
     client: &mut Client,
     expected: &Expected,
     period: &Range<i64>,
     zone: &str,
     offset: &dyn Fn(i64) -> i64,
 ) {
-    let total = expected.during(period).fold((0, 0), |(rake, hands), hand| (rake + hand.rake, hands + 1));
+    let total = expected.hands_during(period).fold((0, 0), |(rake, hands), hand| (rake + hand.rake, hands + 1));
     for by in [By::Unspecified, By::Day, By::Table, By::Player] {
         let pages = pages!(client.get_rake_report(pb::GetRakeReportRequest {
-            start_time: Some(time(period.start)),
-            end_time: Some(time(period.end)),
+            start_time: Some(timestamp(period.start)),
+            end_time: Some(timestamp(period.end)),
             group_by: by.into(),
             currency: expected.currency.clone(),
             time_zone: zone.into(),
@@ -98,10 +98,10 @@ pub async fn rake(
 }
 
 /// Checks `ListResults` against `expected`. Returns the players' display names, sorted by player ID.
-pub async fn results(client: &mut Client, expected: &Expected, period: &Range<i64>, table: &str) -> Vec<String> {
+pub async fn check_results(client: &mut Client, expected: &Expected, period: &Range<i64>, table: &str) -> Vec<String> {
     let pages = pages!(client.list_results(pb::ListResultsRequest {
-        start_time: Some(time(period.start)),
-        end_time: Some(time(period.end)),
+        start_time: Some(timestamp(period.start)),
+        end_time: Some(timestamp(period.end)),
         table_id: table.into(),
         currency: if table.is_empty() { expected.currency.clone() } else { String::new() },
         page_size: 3,
@@ -111,7 +111,7 @@ pub async fn results(client: &mut Client, expected: &Expected, period: &Range<i6
     let names: BTreeMap<_, _> =
         rows.iter_mut().map(|row| (row.player_id.clone(), std::mem::take(&mut row.display_name))).collect();
     assert_eq!(rows, expected.results(period, table), "{period:?} {table}");
-    let hands = expected.during(period).filter(|hand| table.is_empty() || hand.table_id == table);
+    let hands = expected.hands_during(period).filter(|hand| table.is_empty() || hand.table_id == table);
     let (rake, hands) = hands.fold((0, 0), |(rake, hands), hand| (rake + hand.rake, hands + 1));
     let sum = |figure: fn(&pb::PlayerResult) -> i64| rows.iter().map(figure).sum::<i64>();
     assert_eq!([sum(|row| row.result), sum(|row| row.rake)], [-rake, rake]);
@@ -126,12 +126,12 @@ pub async fn results(client: &mut Client, expected: &Expected, period: &Range<i6
     names.into_values().collect()
 }
 
-async fn pair(client: &mut Client, expected: &Expected, period: &Range<i64>, one: &str, other: &str) {
+async fn check_pair(client: &mut Client, expected: &Expected, period: &Range<i64>, one: &str, other: &str) {
     let pages = pages!(client.get_pair_report(pb::GetPairReportRequest {
         player_id: one.into(),
         other_player_id: other.into(),
-        start_time: Some(time(period.start)),
-        end_time: Some(time(period.end)),
+        start_time: Some(timestamp(period.start)),
+        end_time: Some(timestamp(period.end)),
         currency: expected.currency.clone(),
         page_size: 7,
         page_token: String::new(),
@@ -140,7 +140,7 @@ async fn pair(client: &mut Client, expected: &Expected, period: &Range<i64>, one
     assert_eq!((pair, pages.into_iter().flat_map(|page| page.hands).collect()), expected.pair(period, one, other));
 }
 
-async fn sessions(client: &mut Client, expected: &Expected, player: &str) {
+async fn check_sessions(client: &mut Client, expected: &Expected, player: &str) {
     let (player_id, currency) = (player.to_owned(), expected.currency.clone());
     let request = pb::ListSessionsRequest { player_id, currency, page_size: 2, ..Default::default() };
     let mut found: Vec<_> =
@@ -148,12 +148,12 @@ async fn sessions(client: &mut Client, expected: &Expected, player: &str) {
     if let Some(newest) = found.first() {
         let (start_time, at) = (newest.start_time, micros(newest.start_time));
         let request = pb::ListSessionsRequest { start_time, end_time: start_time, ..request };
-        let then = found[1..].iter().filter(|it| it.end_time.is_none() || micros(it.end_time) >= at);
-        assert!(pages!(client.list_sessions(request)).iter().flat_map(|page| &page.sessions).eq(then));
+        let earlier = found[1..].iter().filter(|it| it.end_time.is_none() || micros(it.end_time) >= at);
+        assert!(pages!(client.list_sessions(request)).iter().flat_map(|page| &page.sessions).eq(earlier));
     }
     for session in &mut found {
-        let kept = session.end_time.take().map_or(0, |_| session.bought_in + session.result);
-        assert_eq!((session.cashed_out, session.start_time.take().is_some()), (kept, true));
+        let final_stack = session.end_time.take().map_or(0, |_| session.bought_in + session.result);
+        assert_eq!((session.cashed_out, session.start_time.take().is_some()), (final_stack, true));
     }
     assert_eq!(found, expected.sessions(player));
 }

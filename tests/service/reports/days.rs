@@ -5,21 +5,21 @@ use prost_types::Timestamp;
 use razz_dealer::engine::{Currency, Micros};
 use razz_dealer::reports::{Period, Snapshot, count};
 use razz_dealer::store::reports::{Batch, Stamp};
-use support::house::Ground;
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::compare::{self, ALWAYS, counted, time};
+use super::compare::{self, ALL_TIME, timestamp, wait_for_reports};
 use super::expected::{Expected, micros};
 use super::room::Room;
-use super::upkeep::store;
+use super::updates::report_store;
 
-support::on_both!(a_day_ends_at_the_midnight_of_its_zone: slow);
+support::on_both_stores!(report_days_end_at_local_midnight_across_clock_changes: slow);
 
 const MINUTE: i64 = 60_000_000;
 const DAY: i64 = 1440 * MINUTE;
 
 /// Each entry has a time zone, the time of a clock change, and the UTC offsets in minutes before and after the change.
-const CHANGES: [(&str, &str, i64, i64); 5] = [
+const CLOCK_CHANGES: [(&str, &str, i64, i64); 5] = [
     ("Europe/Berlin", "2025-03-30T01:00:00Z", 60, 120),
     ("America/New_York", "2025-11-02T06:00:00Z", -240, -300),
     ("America/Santiago", "2025-09-07T04:00:00Z", -240, -180),
@@ -27,25 +27,32 @@ const CHANGES: [(&str, &str, i64, i64); 5] = [
     ("Pacific/Chatham", "2025-09-27T14:00:00Z", 765, 825),
 ];
 
-async fn a_day_ends_at_the_midnight_of_its_zone(ground: &Ground) {
-    let mut scene = Scene::over(ground.store().await).await;
-    Room::open(scene.client.clone(), 3).await.play(10).await;
-    counted(&mut scene.client).await;
-    let mut expected = Expected::read(&mut scene.client, "").await;
-    let (store, currency) = (store(&*scene.store), Currency::default());
-    let snapshot = Snapshot::of(store, 0).await.expect("a snapshot");
+async fn report_days_end_at_local_midnight_across_clock_changes(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
+    Room::open(server.client.clone(), 3).await.play(10).await;
+    wait_for_reports(&mut server.client).await;
+    let mut expected = Expected::read(&mut server.client, "").await;
+    let (store, currency) = (report_store(&*server.store), Currency::default());
+    let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
     let hands = snapshot.scan(&currency, &Period::new(None, None)).next().await.expect("read").expect("hands");
     assert!(hands.len() >= 16);
 
-    for (zone, change, before, after) in CHANGES {
+    for (zone, change, before, after) in CLOCK_CHANGES {
         let change = micros(change.parse::<Timestamp>().ok());
         // Place hands on both sides of each midnight, computed with both the correct and the wrong offset.
         let midnights = (-1..).flat_map(|day| [before, after].map(|it| (change / DAY + day) * DAY - it * MINUTE));
         let times = midnights.flat_map(|midnight| [midnight - 1, midnight]);
         let mut batch = Batch::default();
         for (((row, facts), hand), at) in hands.iter().zip(&mut expected.hands).zip(times) {
-            hand.end_time = Some(time(at));
-            count::hand(&mut batch, &currency, Stamp { at: Micros(at), ..row.stamp }, row.hand, row.number, facts);
+            hand.end_time = Some(timestamp(at));
+            count::add_settled_hand(
+                &mut batch,
+                &currency,
+                Stamp { at: Micros(at), ..row.stamp },
+                row.hand,
+                row.number,
+                facts,
+            );
         }
         let full = store.report_cursor().await.expect("a cursor");
         store.clear_reports(full.generation, full.version).await.expect("discarded");
@@ -54,8 +61,8 @@ async fn a_day_ends_at_the_midnight_of_its_zone(ground: &Ground) {
             assert_eq!(store.add_batch(&empty, full.head, &batch).await, Ok(is_new));
         }
         let offset = |seconds: i64| 60 * if seconds * 1_000_000 < change { before } else { after };
-        for period in [ALWAYS, micros(expected.hands[2].end_time)..micros(expected.hands[13].end_time) + 1] {
-            compare::rake(&mut scene.client, &expected, &period, zone, &offset).await;
+        for period in [ALL_TIME, micros(expected.hands[2].end_time)..micros(expected.hands[13].end_time) + 1] {
+            compare::check_rake(&mut server.client, &expected, &period, zone, &offset).await;
         }
     }
 }

@@ -9,7 +9,7 @@ use prost_types::Timestamp;
 use razz_dealer::client::Client;
 use razz_dealer::pb::{self, TransferType};
 use support::requests::player;
-use support::wait::InTime;
+use support::wait::WithTimeout;
 
 use super::room::PLAYERS;
 
@@ -27,7 +27,7 @@ pub fn micros(time: Option<Timestamp>) -> i64 {
 }
 
 /// Returns each player's contribution to each pot.
-fn stakes(hand: &pb::Hand) -> Vec<Vec<i64>> {
+fn pot_contributions(hand: &pb::Hand) -> Vec<Vec<i64>> {
     let (mut floor, mut pots) = (0, Vec::new());
     for pot in &hand.pots {
         let up_to = |top: i64| hand.players.iter().map(move |it| (it.paid_in.min(top) - floor).max(0));
@@ -39,24 +39,25 @@ fn stakes(hand: &pb::Hand) -> Vec<Vec<i64>> {
 }
 
 /// Returns a player's share of the rake by the largest remainder method (R37). Ties rotate with the hand number.
-fn rake_of(hand: &pb::Hand, index: usize) -> i64 {
+fn rake_share(hand: &pb::Hand, index: usize) -> i64 {
     let part = |(pot, stakes): (&pb::Pot, Vec<i64>)| {
         let left = pot.rake - stakes.iter().map(|stake| stake * pot.rake / pot.amount).sum::<i64>();
-        let rests: Vec<i64> = stakes.iter().map(|stake| stake * pot.rake % pot.amount).collect();
-        let equal = |among: &[i64]| among.iter().map(|rest| i64::from(*rest == rests[index])).sum::<i64>();
-        let larger: i64 = rests.iter().map(|rest| i64::from(*rest > rests[index])).sum();
-        let turn = (equal(&rests[..index]) - i64::from(hand.hand_number - 1)).rem_euclid(equal(&rests));
+        let remainders: Vec<i64> = stakes.iter().map(|stake| stake * pot.rake % pot.amount).collect();
+        let equal =
+            |among: &[i64]| among.iter().map(|remainder| i64::from(*remainder == remainders[index])).sum::<i64>();
+        let larger: i64 = remainders.iter().map(|remainder| i64::from(*remainder > remainders[index])).sum();
+        let turn = (equal(&remainders[..index]) - i64::from(hand.hand_number - 1)).rem_euclid(equal(&remainders));
         stakes[index] * pot.rake / pot.amount + i64::from(larger + turn < left)
     };
-    hand.pots.iter().zip(stakes(hand)).map(part).sum()
+    hand.pots.iter().zip(pot_contributions(hand)).map(part).sum()
 }
 
-fn flow(hand: &pb::Hand, from: usize, to: usize) -> i64 {
+fn chip_flow(hand: &pb::Hand, from: usize, to: usize) -> i64 {
     let part = |(pot, stakes): (&pb::Pot, Vec<i64>)| {
         let share = |index: usize| pot.winners.iter().find(|winner| winner.seat == hand.players[index].seat);
         share(to).filter(|_| share(from).is_none()).map_or(0, |share| stakes[from] * share.amount / pot.amount)
     };
-    hand.pots.iter().zip(stakes(hand)).map(part).sum()
+    hand.pots.iter().zip(pot_contributions(hand)).map(part).sum()
 }
 
 fn index_of(hand: &pb::Hand, player: &str) -> Option<usize> {
@@ -65,7 +66,7 @@ fn index_of(hand: &pb::Hand, player: &str) -> Option<usize> {
 
 /// Gives each buy-in and cash-out the time of its table record. A transfer's own time comes from the database, which
 /// ignores the scripted clock.
-async fn date_by_tables(client: &mut Client, transfers: &mut [pb::Transfer]) {
+async fn copy_times_from_table_records(client: &mut Client, transfers: &mut [pb::Transfer]) {
     let is_at_seat = |it: &&mut pb::Transfer| matches!(it.r#type(), TransferType::BuyIn | TransferType::CashOut);
     let mut open: Vec<_> = transfers.iter_mut().filter(is_at_seat).collect();
     let mut feed = client.log.watch_log(pb::WatchLogRequest::default()).await.expect("the feed").into_inner();
@@ -80,7 +81,7 @@ async fn date_by_tables(client: &mut Client, transfers: &mut [pb::Transfer]) {
             }
         }
     };
-    read.in_time("a record for each transfer").await;
+    read.with_timeout("a record for each transfer").await;
 }
 
 impl Expected {
@@ -92,7 +93,7 @@ impl Expected {
         let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
         let kind = pool.get_message_by_name("razz.dealer.v1.Hand").expect("a message");
         let (mut hands, mut transfers) = (Vec::<pb::Hand>::new(), Vec::new());
-        while let Some(part) = parts.message().in_time("a message").await.expect("a part") {
+        while let Some(part) = parts.message().with_timeout("a message").await.expect("a part") {
             for line in part.text.lines() {
                 let json: serde_json::Value = serde_json::from_str(line).expect("JSON");
                 let hand = DynamicMessage::deserialize(kind.clone(), &json["hand"]).expect("a hand");
@@ -104,17 +105,17 @@ impl Expected {
             let list = pb::ListTransfersRequest { oldest_first: true, page_size: 1000, ..list };
             transfers.extend(client.wallets.list_transfers(list).await.expect("a list").into_inner().transfers);
         }
-        Box::pin(date_by_tables(client, &mut transfers)).await;
+        Box::pin(copy_times_from_table_records(client, &mut transfers)).await;
         let voided = hands.extract_if(.., |hand| hand.status() == pb::HandStatus::Voided).count();
         Expected { currency: currency.into(), hands, voided, transfers }
     }
 
-    pub fn during(&self, period: &Range<i64>) -> impl DoubleEndedIterator<Item = &pb::Hand> {
+    pub fn hands_during(&self, period: &Range<i64>) -> impl DoubleEndedIterator<Item = &pb::Hand> {
         self.hands.iter().filter(|hand| period.contains(&micros(hand.end_time)))
     }
 
-    fn moved(&self, is_meant: impl Fn(&pb::Transfer) -> bool) -> i64 {
-        self.transfers.iter().filter(|transfer| is_meant(transfer)).map(|transfer| transfer.amount).sum()
+    fn sum_transfers(&self, predicate: impl Fn(&pb::Transfer) -> bool) -> i64 {
+        self.transfers.iter().filter(|transfer| predicate(transfer)).map(|transfer| transfer.amount).sum()
     }
 
     /// Returns the rake, hand count and uncollected rake of each day, table or player. `offset` maps a time to the
@@ -126,7 +127,7 @@ impl Expected {
         offset: &dyn Fn(i64) -> i64,
     ) -> BTreeMap<String, [i64; 3]> {
         let mut rows = BTreeMap::<String, [i64; 3]>::new();
-        for hand in self.during(period) {
+        for hand in self.hands_during(period) {
             let utc = micros(hand.end_time) / 1_000_000;
             let local = Timestamp { seconds: utc + offset(utc), nanos: 0 }.to_string();
             let parts = match by {
@@ -134,7 +135,7 @@ impl Expected {
                 pb::RakeGrouping::Day => vec![(&local[..10], hand.rake)],
                 pb::RakeGrouping::Table => vec![(&hand.table_id[..], hand.rake)],
                 pb::RakeGrouping::Player => {
-                    hand.players.iter().enumerate().map(|(at, it)| (&it.player_id[..], rake_of(hand, at))).collect()
+                    hand.players.iter().enumerate().map(|(at, it)| (&it.player_id[..], rake_share(hand, at))).collect()
                 }
             };
             for (name, rake) in parts {
@@ -155,17 +156,17 @@ impl Expected {
 
     /// Returns each player's results, without display names. An empty `table` means all tables.
     pub fn results(&self, period: &Range<i64>, table: &str) -> Vec<pb::PlayerResult> {
-        let is_there = |id: &str| !id.is_empty() && (table.is_empty() || id == table);
+        let is_selected = |id: &str| !id.is_empty() && (table.is_empty() || id == table);
         let mut rows = BTreeMap::<&str, pb::PlayerResult>::new();
-        for hand in self.during(period).filter(|hand| is_there(&hand.table_id)) {
+        for hand in self.hands_during(period).filter(|hand| is_selected(&hand.table_id)) {
             for (index, dealt) in hand.players.iter().enumerate() {
                 let row = rows.entry(&dealt.player_id).or_default();
                 row.result += dealt.won - dealt.paid_in;
-                row.rake += rake_of(hand, index);
+                row.rake += rake_share(hand, index);
                 row.hand_count += 1;
             }
         }
-        let moved = self.transfers.iter().filter(|it| is_there(&it.table_id) && it.player_id != "house");
+        let moved = self.transfers.iter().filter(|it| is_selected(&it.table_id) && it.player_id != "house");
         for transfer in moved.filter(|it| period.contains(&micros(it.time))) {
             let row = rows.entry(&transfer.player_id).or_default();
             row.bought_in -= transfer.amount.min(0);
@@ -194,7 +195,7 @@ impl Expected {
             let own = sessions.iter_mut().find(|it| it.1.table_id == hand.table_id && it.0 <= hand.hand_number);
             let (_, session) = own.expect("a session");
             session.hand_count += 1;
-            session.rake += rake_of(hand, index);
+            session.rake += rake_share(hand, index);
             session.result += hand.players[index].won - hand.players[index].paid_in;
         }
         sessions.into_iter().map(|(_, session)| session).collect()
@@ -203,9 +204,9 @@ impl Expected {
     pub fn pair(&self, period: &Range<i64>, one: &str, other: &str) -> (pb::PlayerPair, Vec<pb::SharedHand>) {
         let mut pair = pb::PlayerPair { player_id: one.into(), other_player_id: other.into(), ..Default::default() };
         let mut shared = Vec::new();
-        for hand in self.during(period).rev() {
+        for hand in self.hands_during(period).rev() {
             let Some((one, other)) = index_of(hand, one).zip(index_of(hand, other)) else { continue };
-            let (lost, won) = (flow(hand, one, other), flow(hand, other, one));
+            let (lost, won) = (chip_flow(hand, one, other), chip_flow(hand, other, one));
             pair.hand_count += 1;
             pair.chips_lost += lost;
             pair.chips_won += won;
@@ -217,15 +218,15 @@ impl Expected {
     }
 
     pub fn books(&self) -> pb::GetBooksResponse {
-        let of = |kind| self.moved(|it| it.r#type() == kind);
+        let total_of = |kind| self.sum_transfers(|it| it.r#type() == kind);
         let rake: i64 = self.hands.iter().map(|hand| hand.rake).sum();
         pb::GetBooksResponse {
-            deposits: of(TransferType::Deposit),
-            withdrawals: -of(TransferType::Withdrawal),
-            in_wallets: self.moved(|it| it.player_id != "house"),
-            at_seats: -of(TransferType::BuyIn) - of(TransferType::CashOut) - rake,
-            uncollected_rake: rake - of(TransferType::Rake),
-            in_house_wallet: self.moved(|it| it.player_id == "house"),
+            deposits: total_of(TransferType::Deposit),
+            withdrawals: -total_of(TransferType::Withdrawal),
+            in_wallets: self.sum_transfers(|it| it.player_id != "house"),
+            at_seats: -total_of(TransferType::BuyIn) - total_of(TransferType::CashOut) - rake,
+            uncollected_rake: rake - total_of(TransferType::Rake),
+            in_house_wallet: self.sum_transfers(|it| it.player_id == "house"),
             difference: 0,
         }
     }

@@ -2,22 +2,22 @@
 
 use razz_dealer::pb;
 use support::command::run;
-use support::house::Ground;
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::compare::counted;
-use crate::log::feed::{append, play, tamper, unknown_leaves};
+use super::compare::wait_for_reports;
+use crate::log::feed::{append_leaves_sql, play_raked_hands, tamper, unknown_leaves};
 
-support::on_both!(a_forked_log_discards_no_report);
+support::on_both_stores!(reports_are_kept_when_log_has_forked);
 
-async fn a_forked_log_discards_no_report(ground: &Ground) {
-    ground.store().await.close().await;
-    tamper(ground, &append(ground, &unknown_leaves(520))).await;
-    let mut scene = Scene::over(ground.store().await).await;
-    play(&mut scene, 2).await;
-    let good = counted(&mut scene.client).await;
-    scene.stop().await;
-    tamper(ground, "CREATE TABLE sound AS SELECT * FROM tlog_leaves").await;
+async fn reports_are_kept_when_log_has_forked(db: &TestDb) {
+    db.store().await.close().await;
+    tamper(db, &append_leaves_sql(db, &unknown_leaves(520))).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    play_raked_hands(&mut server, 2).await;
+    let good = wait_for_reports(&mut server.client).await;
+    server.stop().await;
+    tamper(db, "CREATE TABLE sound AS SELECT * FROM tlog_leaves").await;
     for damage in [
         "DELETE FROM tlog_leaves WHERE n = 521",
         // The periodic update of the log never reads these older leaves.
@@ -26,12 +26,11 @@ async fn a_forked_log_discards_no_report(ground: &Ground) {
         // A cursor with the wrong root normally makes a dealer rebuild the reports automatically.
         "DELETE FROM tlog_leaves WHERE n = 3; UPDATE report_cursor SET root = substr(root, 2)",
     ] {
-        tamper(ground, &format!("DELETE FROM tlog_leaves; INSERT INTO tlog_leaves SELECT * FROM sound; {damage}"))
-            .await;
-        let mut scene = Scene::over(ground.store().await).await;
-        let address = scene.address().to_string();
+        tamper(db, &format!("DELETE FROM tlog_leaves; INSERT INTO tlog_leaves SELECT * FROM sound; {damage}")).await;
+        let mut server = TestServer::with_store(db.store().await).await;
+        let address = server.address().to_string();
         let mut assert_is_kept = async || {
-            let report = scene.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await;
+            let report = server.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await;
             assert_eq!(report.expect("a report").into_inner(), good, "{damage}");
         };
         assert_is_kept().await;
@@ -40,6 +39,6 @@ async fn a_forked_log_discards_no_report(ground: &Ground) {
         assert_eq!(ended.code, Some(1), "{damage}: {}", ended.err);
         assert!(ended.err.contains("the reports are kept") && ended.err.contains("tlog start"), "{}", ended.err);
         assert_is_kept().await;
-        scene.stop().await;
+        server.stop().await;
     }
 }

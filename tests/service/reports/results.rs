@@ -1,5 +1,5 @@
-//! Tests display names, tournaments, paging and long periods in `ListResults`. `compare::everything` checks the results
-//! of a whole room.
+//! Tests display names, tournaments, paging and long periods in `ListResults`. `compare::check_all_reports` checks the
+//! results of a whole room.
 
 use razz_dealer::engine::{Currency, Micros, PlayerId};
 use razz_dealer::evidence::Head;
@@ -7,122 +7,122 @@ use razz_dealer::lab::room::Plan;
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::pb;
 use razz_dealer::reports::facts::Facts;
-use razz_dealer::reports::quick_losses::Finder;
+use razz_dealer::reports::quick_losses::QuickLossFinder;
 use razz_dealer::reports::{Period, Snapshot, count};
 use razz_dealer::store::reports::{Batch, SeatChange, SeatRow, Stamp};
-use support::house::Ground;
-use support::requests::{self as ask, AN_HOUR, STAKES, TABLE};
-use support::scene::Scene;
+use support::requests::{self as ask, ONE_HOUR, STAKES, TABLE};
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::compare::{ALWAYS, counted, results, time};
+use super::compare::{ALL_TIME, check_results, timestamp, wait_for_reports};
 use super::expected::{Expected, micros};
 use super::room::{Room, TABLES};
-use super::upkeep::store;
+use super::updates::report_store;
 
-support::on_both!(
-    a_closed_tournament_table_has_its_results_with_the_names_of_then,
+support::on_both_stores!(
+    closed_tournament_table_keeps_results_and_display_names,
     later_pages_of_results_ignore_new_hands: slow,
-    slices_skip_and_repeat_no_row,
+    sliced_reads_count_each_row_exactly_once,
 );
 
 const OTHER: &str = "0198c0de-0000-7000-8000-0000000000ff";
 
-async fn sit(scene: &mut Scene, table: &str, number: i32, name: &str) {
+async fn deposit_and_sit(server: &mut TestServer, table: &str, number: i32, name: &str) {
     let deposit = pb::DepositRequest { currency: "cup".into(), ..ask::deposit(number, 500) };
-    scene.client.wallets.deposit(deposit).await.expect("a deposit");
+    server.client.wallets.deposit(deposit).await.expect("a deposit");
     let seat = pb::TakeSeatRequest { table_id: table.into(), display_name: name.into(), ..ask::take_seat(number, 500) };
-    scene.client.tables.take_seat(seat).await.expect("a seat");
+    server.client.tables.take_seat(seat).await.expect("a seat");
 }
 
-async fn a_closed_tournament_table_has_its_results_with_the_names_of_then(ground: &Ground) {
-    let mut scene = Scene::over(ground.store().await).await;
+async fn closed_tournament_table_keeps_results_and_display_names(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
     let usual = ask::settings(pb::RulesPreset::Club);
-    let mut cup = pb::TableSettings { stakes: None, currency: "cup".into(), time_to_act: AN_HOUR, ..usual };
+    let mut cup = pb::TableSettings { stakes: None, currency: "cup".into(), time_to_act: ONE_HOUR, ..usual };
     let tournament = cup.tournament.get_or_insert_default();
-    tournament.start_time = Some(time(1_700_000_000_000_000));
-    tournament.levels.push(pb::Level { stakes: STAKES, duration: AN_HOUR });
-    scene.create(cup.clone()).await;
+    tournament.start_time = Some(timestamp(1_700_000_000_000_000));
+    tournament.levels.push(pb::Level { stakes: STAKES, duration: ONE_HOUR });
+    server.create_table(cup.clone()).await;
     let names = ["=1+1, \"<b>\"", "'; DROP TABLE hands; --", "", "שרה 🂡"];
     for (number, name) in (1..).zip(names) {
-        sit(&mut scene, TABLE, number, name).await;
+        deposit_and_sit(&mut server, TABLE, number, name).await;
     }
-    let hand = scene.deal().await;
-    let end = micros(scene.play_out(hand).await.end_time);
+    let hand = server.deal().await;
+    let end = micros(server.play_out(hand).await.end_time);
     for number in 1..=4 {
-        scene.client.tables.leave_seat(ask::leave_seat(number)).await.expect("left");
+        server.client.tables.leave_seat(ask::leave_seat(number)).await.expect("left");
     }
-    scene.client.tables.close_table(ask::close_table()).await.expect("closed");
+    server.client.tables.close_table(ask::close_table()).await.expect("closed");
     let mut request = pb::ListResultsRequest { table_id: OTHER.into(), ..Default::default() };
-    let refused = scene.client.reports.list_results(request.clone()).await.expect_err("no such table");
-    assert_eq!(refused.code(), tonic::Code::NotFound);
-    scene.client.tables.create_table(ask::create(OTHER, cup)).await.expect("a table");
+    let error = server.client.reports.list_results(request.clone()).await.expect_err("no such table");
+    assert_eq!(error.code(), tonic::Code::NotFound);
+    server.client.tables.create_table(ask::create(OTHER, cup)).await.expect("a table");
     request.currency = "eur".into();
-    let refused = scene.client.reports.list_results(request).await.expect_err("another currency");
-    assert!(refused.message().contains("the currency of the table"), "{refused}");
-    sit(&mut scene, OTHER, 1, "Moved").await;
+    let error = server.client.reports.list_results(request).await.expect_err("another currency");
+    assert!(error.message().contains("the currency of the table"), "{error}");
+    deposit_and_sit(&mut server, OTHER, 1, "Moved").await;
 
-    counted(&mut scene.client).await;
-    let expected = Expected::read(&mut scene.client, "cup").await;
+    wait_for_reports(&mut server.client).await;
+    let expected = Expected::read(&mut server.client, "cup").await;
     let cases: [(_, _, &[&str]); _] = [
-        (ALWAYS, TABLE, &names),
-        (ALWAYS, OTHER, &["Moved"]),
-        (ALWAYS, "", &["Moved", names[1], names[2], names[3]]),
+        (ALL_TIME, TABLE, &names),
+        (ALL_TIME, OTHER, &["Moved"]),
+        (ALL_TIME, "", &["Moved", names[1], names[2], names[3]]),
         (0..end, "", &names),
         (end..end + 1, "", &names),
         (end + 1..i64::MAX, TABLE, &names),
         (end..end, "", &[]),
     ];
     for (period, table, names) in cases {
-        assert_eq!(results(&mut scene.client, &expected, &period, table).await, names, "{period:?} {table}");
+        assert_eq!(check_results(&mut server.client, &expected, &period, table).await, names, "{period:?} {table}");
     }
 }
 
-async fn later_pages_of_results_ignore_new_hands(ground: &Ground) {
-    let mut scene = Scene::over(ground.store().await).await;
-    let mut room = Room::open(scene.client.clone(), 2).await;
+async fn later_pages_of_results_ignore_new_hands(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
+    let mut room = Room::open(server.client.clone(), 2).await;
     room.play(1).await;
-    counted(&mut room.client).await;
-    let mut ask = async |table: &str, page_size, token: &str| {
+    wait_for_reports(&mut room.client).await;
+    let mut fetch_page = async |table: &str, page_size, token: &str| {
         let (table_id, page_token) = (table.to_owned(), token.to_owned());
         let request = pb::ListResultsRequest { table_id, page_size, page_token, ..Default::default() };
-        scene.client.reports.list_results(request).await.expect("a page").into_inner()
+        server.client.reports.list_results(request).await.expect("a page").into_inner()
     };
-    let (mut rest, token) = (ask("", 0, "").await, ask("", 1, "").await.next_page_token);
+    let (mut rest, token) = (fetch_page("", 0, "").await, fetch_page("", 1, "").await.next_page_token);
     rest.results.remove(0);
     // Request the first page of a different query, to evict these results from the dealer's cache.
-    ask(TABLES[0].0, 1, "").await;
-    assert_eq!(ask("", 0, &token).await, rest);
+    fetch_page(TABLES[0].0, 1, "").await;
+    assert_eq!(fetch_page("", 0, &token).await, rest);
     room.play(1).await;
-    counted(&mut room.client).await;
-    assert!(ask("", 1, "").await.hand_count > rest.hand_count);
-    assert_eq!(ask("", 0, &token).await, rest);
+    wait_for_reports(&mut room.client).await;
+    assert!(fetch_page("", 1, "").await.hand_count > rest.hand_count);
+    assert_eq!(fetch_page("", 0, &token).await, rest);
 }
 
-async fn slices_skip_and_repeat_no_row(ground: &Ground) {
+async fn sliced_reads_count_each_row_exactly_once(db: &TestDb) {
     let plan = Plan { seed: 3, players: 8, hands: 50, pairs: Vec::new(), shared_hands: 0, cheating: 0.0 };
-    let mut hands = plan.play().map(|(hand, events)| Facts::of(&hand, &events));
+    let mut hands = plan.play().map(|(hand, events)| Facts::from_hand(&hand, &events));
     let facts = hands.find(|it| it.flows().any(|flow| flow.chips > it.small_bet)).expect("a large pot");
     let loser = facts.players().min_by_key(|id| facts.result(id)).expect("a player");
     let (currency, table) = (Currency::default(), TableId([0; 16]));
-    let (mut batch, mut finder) = (Batch::default(), Finder::default());
+    let (mut batch, mut finder) = (Batch::default(), QuickLossFinder::default());
     // Seven rows share each key. The first slice ends among the seat rows, and the second among the hand rows.
     for index in 0..9000_u64 {
         let stamp = Stamp { index, at: Micros(index.cast_signed() / 7), table, table_seq: Seq(index / 7) };
         if index < 4500 && index % 100 != 0 {
             let row = SeatRow { stamp, change: SeatChange::Taken, chips: 1 };
             batch.seats.push((currency.clone(), PlayerId::new(loser).expect("an id"), row));
-            finder.seat(stamp.at, table, loser, row.change, row.chips);
+            finder.add_seat_change(stamp.at, table, loser, row.change, row.chips);
         } else {
             let id = HandId(u128::from(index).to_be_bytes());
-            count::hand(&mut batch, &currency, stamp, id, index, &facts);
-            finder.hand(stamp.at, table, id, &facts);
+            count::add_settled_hand(&mut batch, &currency, stamp, id, index, &facts);
+            finder.add_hand(stamp.at, table, id, &facts);
         }
     }
-    let opened = ground.store().await;
-    let store = store(&*opened);
+    let opened = db.store().await;
+    let store = report_store(&*opened);
     let cursor = store.report_cursor().await.expect("a cursor");
     assert_eq!(store.add_batch(&cursor, Head { size: 9000, ..cursor.head }, &batch).await, Ok(true));
-    let (snapshot, always) = (Snapshot::of(store, 0).await.expect("a snapshot"), Period::new(None, None));
+    let (snapshot, always) = (Snapshot::load(store, 0).await.expect("a snapshot"), Period::new(None, None));
     for table in [None, Some(table)] {
         let total = snapshot.results(&snapshot.select(&currency, table, &always)).await.expect("results").total;
         assert_eq!((total.played.hands, total.bought_in, total.result + total.played.rake), (4545, 4455, 0));

@@ -4,8 +4,8 @@
 use razz_dealer::client::Client;
 use razz_dealer::lab::players::{Bots, Dice};
 use razz_dealer::pb;
-use support::requests::{self as ask, fresh, player};
-use support::scene::view;
+use support::requests::{self as ask, fresh_id, player};
+use support::test_server::view;
 
 pub const PLAYERS: std::ops::RangeInclusive<i32> = 1..=5;
 pub const TABLES: [(&str, &str); 3] = [
@@ -45,7 +45,7 @@ impl Room {
             for number in PLAYERS {
                 self.change_seat(&table, number).await;
             }
-            self.hand(id, table.next_hand_number).await;
+            self.play_hand(id, table.next_hand_number).await;
         }
     }
 
@@ -54,14 +54,14 @@ impl Room {
     async fn change_seat(&mut self, table: &pb::Table, number: i32) {
         let (tables, table_id) = (&mut self.client.tables, table.table_id.clone());
         let chips = 15 + self.dice.below(120).cast_signed();
-        let (must_play, whim) = (number <= 2, self.dice.below(8));
+        let (must_play, roll) = (number <= 2, self.dice.below(8));
         let done = match table.players.iter().find(|seated| seated.player_id == player(number)) {
-            None if must_play || whim < 6 => {
-                let request_id = format!("seat-{}-{}", table.next_hand_number, fresh());
+            None if must_play || roll < 6 => {
+                let request_id = format!("seat-{}-{}", table.next_hand_number, fresh_id());
                 let request = pb::TakeSeatRequest { table_id, request_id, ..ask::take_seat(number, chips) };
                 tables.take_seat(request).await.map(drop)
             }
-            Some(_) if !must_play && whim < 2 => {
+            Some(_) if !must_play && roll < 2 => {
                 tables.leave_seat(pb::LeaveSeatRequest { table_id, ..ask::leave_seat(number) }).await.map(drop)
             }
             Some(seated) if seated.chips < 10 => {
@@ -70,7 +70,7 @@ impl Room {
             Some(seated) if seated.sitting_out => {
                 tables.sit_in(pb::SitInRequest { table_id, ..ask::sit_in(number) }).await.map(drop)
             }
-            Some(_) if !must_play && whim == 2 => {
+            Some(_) if !must_play && roll == 2 => {
                 tables.sit_out(pb::SitOutRequest { table_id, ..ask::sit_out(number) }).await.map(drop)
             }
             _ => Ok(()),
@@ -78,13 +78,13 @@ impl Room {
         done.expect("a change of a seat");
     }
 
-    async fn hand(&mut self, table: &str, number: i32) {
+    async fn play_hand(&mut self, table: &str, number: i32) {
         let deal = pb::DealRequest { table_id: table.to_owned(), ..ask::deal(number) };
         let mut hand = self.client.dealer.deal(deal).await.expect("a deal").into_inner().hand.expect("a hand");
         while let Some((seat, action)) = self.bots.choose(&view(&hand)) {
             if number % 5 == 3 && hand.seq == 2 {
                 self.client.dealer.void_hand(ask::void(&hand.hand_id, "a test")).await.expect("voided");
-                let collect = pb::CollectRakeRequest { table_id: table.to_owned(), request_id: fresh() };
+                let collect = pb::CollectRakeRequest { table_id: table.to_owned(), request_id: fresh_id() };
                 self.client.wallets.collect_rake(collect).await.expect("collected");
                 return;
             }

@@ -2,39 +2,39 @@
 //! itself.
 
 use razz_dealer::engine::{Currency, Micros};
-use razz_dealer::lab::room::{Bond, Plan};
+use razz_dealer::lab::room::{Plan, Relationship};
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::pb;
 use razz_dealer::reports::count;
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::store::reports::{Batch, Stamp};
-use support::house::Ground;
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::upkeep::store;
-use crate::log::feed::{append, tamper, unknown_leaves};
+use super::updates::report_store;
+use crate::log::feed::{append_leaves_sql, tamper, unknown_leaves};
 
-support::on_both!(a_planted_pair_is_listed_with_its_hands: slow);
+support::on_both_stores!(colluding_pair_is_listed_with_its_hands: slow);
 
-async fn a_planted_pair_is_listed_with_its_hands(ground: &Ground) {
+async fn colluding_pair_is_listed_with_its_hands(db: &TestDb) {
     // The simulated hands have no records, so add placeholder leaves to the log and count the hands as those entries.
-    ground.store().await.close().await;
-    tamper(ground, &append(ground, &unknown_leaves(1500))).await;
-    let mut scene = Scene::over(ground.store().await).await;
-    let pairs = vec![Bond::DumpByFolding];
+    db.store().await.close().await;
+    tamper(db, &append_leaves_sql(db, &unknown_leaves(1500))).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    let pairs = vec![Relationship::DumpByFolding];
     let plan = Plan { seed: 100, players: 12, hands: 1500, pairs, shared_hands: 500, cheating: 1.0 };
     let mut batch = Batch::default();
     for (index, (hand, events)) in (0..).zip(plan.play()) {
         // Give all hands the same time, so that a read has to stop and resume between hands with equal times.
         let stamp = Stamp { index, at: Micros(7), table: TableId([1; 16]), table_seq: Seq(1) };
         let id = HandId(u128::from(index).to_be_bytes());
-        count::hand(&mut batch, &Currency::default(), stamp, id, index, &Facts::of(&hand, &events));
+        count::add_settled_hand(&mut batch, &Currency::default(), stamp, id, index, &Facts::from_hand(&hand, &events));
     }
-    scene.dealer.log().catch_up().await.expect("hashed");
-    let (store, head) = (store(&*scene.store), scene.dealer.log().subscribe().borrow().head);
+    server.dealer.log().catch_up().await.expect("hashed");
+    let (store, head) = (report_store(&*server.store), server.dealer.log().subscribe().borrow().head);
     assert_eq!(store.add_batch(&store.report_cursor().await.expect("a cursor"), head, &batch).await, Ok(true));
 
-    let found = scene.client.reports.list_suspicious_pairs(pb::ListSuspiciousPairsRequest::default()).await;
+    let found = server.client.reports.list_suspicious_pairs(pb::ListSuspiciousPairsRequest::default()).await;
     let found = found.expect("a list").into_inner();
     let [pair] = &found.pairs[..] else { panic!("{found:?}") };
     assert_eq!((&pair.player_id[..], &pair.other_player_id[..]), ("player-000", "player-001"));

@@ -5,44 +5,44 @@ use std::path::Path;
 
 use prost::Message;
 use razz_dealer::identity::Role;
-use support::codec::Raw;
-use support::command::{Serve, command};
-use support::wait::InTime;
+use support::codec::RawCodec;
+use support::command::{ServeProcess, command};
+use support::wait::WithTimeout;
 use tonic::codegen::tokio_stream;
 use tonic::{Code, Request, Status};
 use tonic_reflection::pb::v1::ServerReflectionRequest;
 use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
 use tonic_reflection::pb::v1::server_reflection_request::MessageRequest;
 
-use super::process::http;
+use super::process::send_http;
 use super::{Sandbox, TWO_SEATS, channel, script};
-use crate::identity::guarded::{key, token};
+use crate::identity::auth_server::{issue_token, signing_key};
 
 const SCRIPT_HAND: &str = "/razz.dealer.v1.SandboxService/ScriptHand";
 const UNKNOWN: &str = "/razz.dealer.v1.UnknownService/Unknown";
 
-fn serve(folder: &Path, args: &[&str]) -> Serve {
+fn serve(folder: &Path, args: &[&str]) -> ServeProcess {
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--http-json"]);
     serve.args(args).current_dir(folder);
-    Serve::spawn(serve)
+    ServeProcess::spawn(serve)
 }
 
 /// Sends a valid script for a table that does not exist, and returns the error.
-async fn refusal(address: SocketAddr, path: &str, role: Option<Role>) -> Status {
+async fn script_error(address: SocketAddr, path: &str, role: Option<Role>) -> Status {
     let mut request = Request::new(script(1, TWO_SEATS).encode_to_vec());
     if let Some(role) = role {
-        let bearer = format!("Bearer {}", token(&key(1), &[role], "ann", 3600));
+        let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[role], "ann", 3600));
         request.metadata_mut().insert("authorization", bearer.parse().expect("a header"));
     }
     let mut grpc = tonic::client::Grpc::new(channel(address));
     grpc.ready().await.expect("connected");
-    grpc.unary(request, path.parse().expect("a path"), Raw).await.expect_err("a refusal")
+    grpc.unary(request, path.parse().expect("a path"), RawCodec).await.expect_err("a refusal")
 }
 
 #[tokio::test]
-async fn a_sandbox_admits_platforms_and_serve_admits_nobody() {
+async fn script_hand_requires_sandbox_and_platform_role() {
     let folder = tempfile::tempdir().expect("a folder");
-    let keys = serde_json::json!({ "keys": [key(1).public()] });
+    let keys = serde_json::json!({ "keys": [signing_key(1).public()] });
     std::fs::write(folder.path().join("keys.json"), keys.to_string()).expect("written");
     let sandbox = Sandbox::spawn(command(&["sandbox", "--token-keys", "keys.json"]).current_dir(folder.path()));
     let real = serve(folder.path(), &["--token-keys", "keys.json"]);
@@ -52,43 +52,43 @@ async fn a_sandbox_admits_platforms_and_serve_admits_nobody() {
             Some(Role::Platform) => Code::NotFound,
             Some(_) => Code::PermissionDenied,
         };
-        assert_eq!(refusal(sandbox.address, SCRIPT_HAND, role).await.code(), expected, "{role:?}");
+        assert_eq!(script_error(sandbox.address, SCRIPT_HAND, role).await.code(), expected, "{role:?}");
         let (found, unknown) =
-            (refusal(real.addr(), SCRIPT_HAND, role).await, refusal(real.addr(), UNKNOWN, role).await);
+            (script_error(real.addr(), SCRIPT_HAND, role).await, script_error(real.addr(), UNKNOWN, role).await);
         assert_eq!((found.code(), found.details()), (unknown.code(), unknown.details()), "{role:?}");
     }
     sandbox.stop(Some("TERM"));
 }
 
-async fn reflect(address: SocketAddr, question: MessageRequest) -> Option<String> {
-    let request = ServerReflectionRequest { host: String::new(), message_request: Some(question) };
+async fn query_reflection(address: SocketAddr, query: MessageRequest) -> Option<String> {
+    let request = ServerReflectionRequest { host: String::new(), message_request: Some(query) };
     let mut client = ServerReflectionClient::new(channel(address));
     let mut stream = client.server_reflection_info(tokio_stream::once(request)).await.ok()?.into_inner();
     let mut bytes = Vec::new();
-    stream.message().in_time("a message").await.ok()??.message_response?.encode(&mut bytes);
+    stream.message().with_timeout("a message").await.ok()??.message_response?.encode(&mut bytes);
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 #[tokio::test]
-async fn serve_without_access_control_neither_answers_nor_lists_it() {
+async fn serve_without_access_control_hides_sandbox_service() {
     let folder = tempfile::tempdir().expect("a folder");
     let (real, sandbox) = (serve(folder.path(), &[]), Sandbox::spawn(&mut command(&["sandbox"])));
-    assert_eq!(refusal(real.addr(), SCRIPT_HAND, None).await.code(), Code::Unimplemented);
+    assert_eq!(script_error(real.addr(), SCRIPT_HAND, None).await.code(), Code::Unimplemented);
     for json in ["{}", r#"{"seats": 1}"#] {
         let [found, unknown] = [SCRIPT_HAND, UNKNOWN].map(|path| {
-            let response = http(&real.addr().to_string(), &format!("POST {path}"), json);
+            let response = send_http(&real.addr().to_string(), &format!("POST {path}"), json);
             response.lines().filter(|line| !line.starts_with("date:")).collect::<String>()
         });
         assert_eq!(found, unknown);
     }
-    for question in [
+    for query in [
         MessageRequest::ListServices(String::new()),
         MessageRequest::FileContainingSymbol("razz.dealer.v1.ScriptHandRequest".to_owned()),
         MessageRequest::FileByFilename("razz/dealer/v1/sandbox_service.proto".to_owned()),
     ] {
         for (address, is_listed) in [(sandbox.address, true), (real.addr(), false)] {
-            let answer = reflect(address, question.clone()).await;
-            assert_eq!(answer.is_some_and(|text| text.contains("SandboxService")), is_listed, "{question:?}");
+            let answer = query_reflection(address, query.clone()).await;
+            assert_eq!(answer.is_some_and(|text| text.contains("SandboxService")), is_listed, "{query:?}");
         }
     }
     sandbox.stop(Some("TERM"));

@@ -1,8 +1,8 @@
 //! Tests `razz-dealer sandbox` as a separate process.
 
 mod access;
+mod invalid_scripts;
 mod process;
-mod refusals;
 mod scripts;
 
 use std::net::SocketAddr;
@@ -13,9 +13,9 @@ use razz_dealer::engine::Action;
 use razz_dealer::pb::sandbox_service_client::SandboxServiceClient;
 use razz_dealer::pb::{self, Coded};
 use serde_json::Value;
-use support::command::{Running, command, lines_in_time};
+use support::command::{Process, command, lines_with_timeout};
 use support::requests::{TABLE, act, create, deal, deposit, get_hand, get_table, settings, take_seat};
-use support::wait::{PATIENCE, eventually};
+use support::wait::{TIMEOUT, eventually};
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
@@ -23,7 +23,7 @@ const TWO_SEATS: &[(i32, &str)] = &[(1, "As 2s 3s"), (2, "Ah 2h Kh")];
 const THREE_SEATS: &[(i32, &str)] = &[(1, "As 2s 3s"), (2, "Ah 2h 3h"), (3, "Ad 2d Kd")];
 
 struct Sandbox {
-    process: Running,
+    process: Process,
     stdin: Option<ChildStdin>,
     stdout: Box<dyn Iterator<Item = String>>,
     /// The JSON line that the sandbox printed at startup.
@@ -36,9 +36,10 @@ struct Sandbox {
 impl Sandbox {
     fn spawn(command: &mut Command) -> Sandbox {
         let mut child = command.spawn().expect("the sandbox starts");
-        let (stdin, mut stdout) = (child.stdin.take(), Box::new(lines_in_time(child.stdout.take().expect("piped"))));
-        let process = Running::from(child);
-        let Some(line) = stdout.next() else { panic!("the sandbox ended: {}", process.ended(PATIENCE).err) };
+        let (stdin, mut stdout) =
+            (child.stdin.take(), Box::new(lines_with_timeout(child.stdout.take().expect("piped"))));
+        let process = Process::from(child);
+        let Some(line) = stdout.next() else { panic!("the sandbox ended: {}", process.finish(TIMEOUT).err) };
         let ready: Value = serde_json::from_str(&line).expect("JSON");
         let address: SocketAddr = ready["address"].as_str().and_then(|text| text.parse().ok()).expect("an address");
         let (client, scripts) = (Client::lazy(address), SandboxServiceClient::new(channel(address)));
@@ -52,14 +53,14 @@ impl Sandbox {
         sandbox
     }
 
-    async fn seat(&mut self, seats: impl IntoIterator<Item = i32>, chips: i64) {
+    async fn seat_players(&mut self, seats: impl IntoIterator<Item = i32>, chips: i64) {
         for seat in seats {
             self.client.wallets.deposit(deposit(seat, chips)).await.expect("a deposit");
             self.client.tables.take_seat(take_seat(seat, chips)).await.expect("a seat");
         }
     }
 
-    async fn script(&mut self, number: i32, seats: &[(i32, &str)]) {
+    async fn script_hand(&mut self, number: i32, seats: &[(i32, &str)]) {
         self.scripts.script_hand(script(number, seats)).await.expect("a script");
     }
 
@@ -71,7 +72,7 @@ impl Sandbox {
         self.client.tables.get_table(get_table(TABLE)).await.expect("a table").into_inner().table.expect("a table")
     }
 
-    async fn automatic_deal(&mut self, number: i32) -> pb::Hand {
+    async fn wait_for_deal(&mut self, number: i32) -> pb::Hand {
         eventually("a deal", async || self.table().await.hand.filter(|hand| hand.hand_number == number)).await
     }
 
@@ -79,13 +80,13 @@ impl Sandbox {
     /// other seats bet and call.
     async fn play(&mut self, mut hand: pb::Hand, seats: &[(i32, &str)]) -> pb::Hand {
         while let Some(turn) = &hand.turn {
-            let held = support::scene::seat(&hand, turn.seat).cards.len();
+            let held = support::test_server::seat(&hand, turn.seat).cards.len();
             let folds =
                 held < 6 && seats.iter().any(|(seat, cards)| *seat == turn.seat && cards.split(' ').count() == held);
             let stays = [Action::BringIn, Action::Bet, Action::Call, Action::Check, Action::Show];
-            let wishes: &[Action] = if folds { &[Action::Fold, Action::Check, Action::BringIn] } else { &stays };
-            let is_legal = |wish: &&Action| turn.legal_actions.iter().any(|legal| legal.action == wish.code());
-            let request = act(&hand, turn.seat, *wishes.iter().find(is_legal).expect("a legal action"));
+            let preferred: &[Action] = if folds { &[Action::Fold, Action::Check, Action::BringIn] } else { &stays };
+            let is_legal = |choice: &&Action| turn.legal_actions.iter().any(|legal| legal.action == choice.code());
+            let request = act(&hand, turn.seat, *preferred.iter().find(is_legal).expect("a legal action"));
             hand = self.client.dealer.act(request).await.expect("an action").into_inner().hand.expect("a hand");
         }
         hand
@@ -97,7 +98,7 @@ impl Sandbox {
         for &(seat, cards) in seats {
             let request = get_hand(&hand.hand_id, &support::requests::player(seat));
             let own = self.client.dealer.get_hand(request).await.expect("a hand").into_inner().hand.expect("a hand");
-            let held = &support::scene::seat(&own, seat).cards;
+            let held = &support::test_server::seat(&own, seat).cards;
             let fits = cards.split(' ').zip(held).all(|(card, held)| card == "??" || card == held);
             assert!(fits && held.len() == cards.split(' ').count(), "seat {seat} has {held:?}, not {cards}");
         }
@@ -109,7 +110,7 @@ impl Sandbox {
             Some(signal) => self.process.signal(signal),
             None => drop(self.stdin.take()),
         }
-        let ended = self.process.ended(PATIENCE);
+        let ended = self.process.finish(TIMEOUT);
         let code = (signal != Some("KILL")).then_some(0);
         assert_eq!((ended.code, &*ended.err, self.stdout.next()), (code, "", None), "{signal:?}");
     }
@@ -119,7 +120,7 @@ fn channel(address: SocketAddr) -> Channel {
     Channel::from_shared(format!("http://{address}")).expect("an address").connect_lazy()
 }
 
-fn club() -> pb::TableSettings {
+fn club_settings() -> pb::TableSettings {
     settings(pb::RulesPreset::Club)
 }
 

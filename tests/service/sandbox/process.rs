@@ -10,51 +10,52 @@ use std::process::{Command, Stdio};
 use clap::CommandFactory;
 use razz_dealer::cli::Cli;
 use razz_dealer::pb;
-use support::command::{Running, Serve, command, run};
+use support::command::{Process, ServeProcess, command, run};
 use support::requests::{TABLE, create, deposit};
-use support::wait::{InTime, PATIENCE};
+use support::wait::{TIMEOUT, WithTimeout};
 
-use super::{Sandbox, club};
+use super::{Sandbox, club_settings};
 
 /// Builds a `sandbox` command that uses `folder` as both its working directory and its temporary directory.
-fn in_folder(folder: &Path, args: &[&str]) -> Command {
+fn sandbox_command_in(folder: &Path, args: &[&str]) -> Command {
     let mut sandbox = command(&["sandbox"]);
     sandbox.args(args).current_dir(folder).env("TMPDIR", folder);
     sandbox
 }
 
-fn files(folder: &Path) -> std::collections::BTreeMap<std::path::PathBuf, Vec<u8>> {
+fn read_files(folder: &Path) -> std::collections::BTreeMap<std::path::PathBuf, Vec<u8>> {
     let paths = std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
     paths.map(|path| (path.clone(), std::fs::read(path).unwrap_or_default())).collect()
 }
 
 #[tokio::test]
-async fn it_stops_despite_open_streams_and_leaves_nothing() {
+async fn sandbox_stops_despite_open_streams_and_leaves_no_files() {
     let folder = tempfile::tempdir().expect("a folder");
     // Under `nohup`, the sandbox would inherit an ignored SIGHUP. Installing a handler prevents that, because handlers
     // are not inherited.
     let _hangups = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup()).expect("a handler");
     let hangup = cfg!(target_os = "linux").then_some(Some("HUP"));
     for signal in [None, Some("TERM"), Some("INT"), Some("KILL")].into_iter().chain(hangup) {
-        let mut sandbox = Sandbox::spawn(in_folder(folder.path(), &["--until-stdin-closes"]).stdin(Stdio::piped()));
+        let mut sandbox =
+            Sandbox::spawn(sandbox_command_in(folder.path(), &["--until-stdin-closes"]).stdin(Stdio::piped()));
         assert!(sandbox.address.ip().is_loopback());
         assert_eq!(
             sandbox.ready.as_object().expect("an object").keys().collect::<Vec<_>>(),
             ["address", "verifier_key"]
         );
         sandbox.stdin.as_mut().expect("piped").write_all(b"input is ignored\n").expect("written");
-        sandbox.client.tables.create_table(create(TABLE, club())).await.expect("a table");
+        sandbox.client.tables.create_table(create(TABLE, club_settings())).await.expect("a table");
         let mut watches = pb::watch_service_client::WatchServiceClient::new(super::channel(sandbox.address));
         let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..Default::default() };
         let mut stream = watches.watch_table(request).await.expect("a stream").into_inner();
-        stream.message().in_time("the table").await.expect("a message");
+        stream.message().with_timeout("the table").await.expect("a message");
         sandbox.stop(signal);
-        assert!(files(folder.path()).is_empty(), "{signal:?}");
+        assert!(read_files(folder.path()).is_empty(), "{signal:?}");
     }
 }
 
 #[test]
-fn a_failed_start_says_why_and_leaves_nothing() {
+fn failed_sandbox_start_reports_cause_and_leaves_no_files() {
     let (folder, listener) =
         (tempfile::tempdir().expect("a folder"), TcpListener::bind("127.0.0.1:0").expect("a port"));
     let taken = listener.local_addr().expect("an address").to_string();
@@ -67,34 +68,34 @@ fn a_failed_start_says_why_and_leaves_nothing() {
         (["--database", "real.db"], 2, "unexpected argument"),
         (["--key-file", "real.key"], 2, "unexpected argument"),
     ] {
-        let mut sandbox = in_folder(folder.path(), &args);
+        let mut sandbox = sandbox_command_in(folder.path(), &args);
         sandbox.arg("--until-stdin-closes").env("RAZZ_TRUST_CALLERS", "1");
-        let ended = Running::spawn(sandbox).ended(PATIENCE);
+        let ended = Process::spawn(sandbox).finish(TIMEOUT);
         assert_eq!((ended.code, &*ended.out), (Some(code), ""), "{args:?}: {}", ended.err);
-        assert!(ended.err.contains(text) && files(folder.path()).is_empty(), "{args:?}: {}", ended.err);
+        assert!(ended.err.contains(text) && read_files(folder.path()).is_empty(), "{args:?}: {}", ended.err);
     }
 }
 
 #[tokio::test]
-async fn it_leaves_a_configured_database_and_collector_alone() {
+async fn sandbox_does_not_touch_configured_database_or_collector() {
     let folder = tempfile::tempdir().expect("a folder");
     let database = folder.path().join("razz-dealer.db");
-    assert_eq!(Serve::start(&database).terminate(), Some(0));
-    let (before, collector) = (files(folder.path()), TcpListener::bind("127.0.0.1:0").expect("a port"));
+    assert_eq!(ServeProcess::start(&database).terminate(), Some(0));
+    let (before, collector) = (read_files(folder.path()), TcpListener::bind("127.0.0.1:0").expect("a port"));
     let url = format!("http://{}", collector.local_addr().expect("an address"));
     let urls = ["RAZZ_WEBHOOK_URL", "OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"];
     let mut sandbox = Sandbox::spawn(
-        in_folder(folder.path(), &[]).env("RAZZ_DATABASE", &database).envs(urls.map(|name| (name, &url))),
+        sandbox_command_in(folder.path(), &[]).env("RAZZ_DATABASE", &database).envs(urls.map(|name| (name, &url))),
     );
     sandbox.client.wallets.deposit(deposit(1, 100)).await.expect("a deposit");
     sandbox.stop(Some("TERM"));
-    assert!(files(folder.path()) == before, "the files have changed");
+    assert!(read_files(folder.path()) == before, "the files have changed");
     collector.set_nonblocking(true).expect("a socket");
     collector.accept().expect_err("nobody has connected");
 }
 
 #[tokio::test]
-async fn it_reads_no_variable_and_no_configuration_file() {
+async fn sandbox_ignores_environment_and_config_file() {
     let cli = Cli::command();
     let options = cli.get_subcommands().flat_map(clap::Command::get_arguments);
     let others = ["RAZZ_CONFIG", "RAZZ_KEYS", "OTEL_EXPORTER_OTLP_LOGS_ENDPOINT", "OTEL_SDK_DISABLED"].map(OsStr::new);
@@ -114,9 +115,9 @@ async fn it_reads_no_variable_and_no_configuration_file() {
 }
 
 /// Sends an HTTP/1.1 request and returns the whole response. `target` is the method and the path.
-pub(super) fn http(host: &str, target: &str, json: &str) -> String {
+pub(super) fn send_http(host: &str, target: &str, json: &str) -> String {
     let mut socket = TcpStream::connect(host).expect("connected");
-    socket.set_read_timeout(Some(PATIENCE)).expect("a socket");
+    socket.set_read_timeout(Some(TIMEOUT)).expect("a socket");
     let headers = format!("Host: {host}\r\nConnection: close\r\nContent-Type: application/json");
     let request = format!("{target} HTTP/1.1\r\n{headers}\r\nContent-Length: {}\r\n\r\n{json}", json.len());
     socket.write_all(request.as_bytes()).expect("sent");
@@ -126,16 +127,16 @@ pub(super) fn http(host: &str, target: &str, json: &str) -> String {
 }
 
 #[tokio::test]
-async fn it_serves_json_and_a_console() {
+async fn sandbox_serves_json_api_and_console() {
     let mut sandbox = Sandbox::spawn(&mut command(&["sandbox", "--console", "127.0.0.1:0"]));
-    let settings = pb::TableSettings { display_name: "Split pots".to_owned(), ..club() };
+    let settings = pb::TableSettings { display_name: "Split pots".to_owned(), ..club_settings() };
     sandbox.client.tables.create_table(create(TABLE, settings)).await.expect("a table");
     let seats = [1, 2].map(|seat| serde_json::json!({ "seat": seat, "cards": ["??", "??", "??"] }));
     let json = serde_json::json!({ "tableId": TABLE, "handNumber": 1, "seats": seats }).to_string();
-    let response = http(&sandbox.address.to_string(), "POST /razz.dealer.v1.SandboxService/ScriptHand", &json);
+    let response = send_http(&sandbox.address.to_string(), "POST /razz.dealer.v1.SandboxService/ScriptHand", &json);
     assert!(response.starts_with("HTTP/1.1 200"), "{response}");
     let url = sandbox.ready["console"].as_str().expect("a URL");
-    let page = http(url.trim_start_matches("http://").trim_end_matches('/'), &format!("GET /tables/{TABLE}"), "");
+    let page = send_http(url.trim_start_matches("http://").trim_end_matches('/'), &format!("GET /tables/{TABLE}"), "");
     assert!(page.contains("Split pots"), "{page}");
     sandbox.stop(Some("TERM"));
 }

@@ -6,15 +6,15 @@ use support::requests::{card_proofs, deal, sit_out, void};
 use support::wait::eventually;
 use tonic::Code;
 
-use super::{Sandbox, THREE_SEATS, TWO_SEATS, assert_refused, club, script, seconds};
+use super::{Sandbox, THREE_SEATS, TWO_SEATS, assert_refused, club_settings, script, seconds};
 
 #[tokio::test]
-async fn the_short_stack_wins_the_main_pot_and_the_others_split_the_side_pot() {
-    let mut sandbox = Sandbox::with_table(club()).await;
+async fn short_stack_wins_main_pot_and_others_split_side_pot() {
+    let mut sandbox = Sandbox::with_table(club_settings()).await;
     let seats = [(1, "As 2s 3s 4s 5s Ks Qs"), (2, "Ah 2h 3h 4h 6h Kh Qh"), (3, "Ad 2d 3d 4d 6d Kd Qd")];
-    sandbox.script(1, &seats).await;
-    sandbox.seat([1], 20).await;
-    sandbox.seat([2, 3], 50).await;
+    sandbox.script_hand(1, &seats).await;
+    sandbox.seat_players([1], 20).await;
+    sandbox.seat_players([2, 3], 50).await;
     let hand = sandbox.deal(1).await;
     let hand = sandbox.play(hand, &seats).await;
     let winners = |pot: &pb::Pot| pot.winners.iter().map(|winner| (winner.seat, winner.amount)).collect::<Vec<_>>();
@@ -24,14 +24,14 @@ async fn the_short_stack_wins_the_main_pot_and_the_others_split_the_side_pot() {
 
 /// Covers R9, R24 and R27.
 #[tokio::test]
-async fn each_seat_gets_its_cards() {
+async fn each_seat_receives_its_scripted_cards() {
     let folds = vec![(7, "As 2s 3s 4s 5s Ks Qs"), (2, "?? ?? 9c"), (5, "Ac ?? Kh 4h ?? 6h Qh"), (4, "7d 8d 9d Td")];
     let full = (1..=8).map(|seat| (seat, if seat == 8 { "As 2s 3s 4s 5s 6s" } else { "?? ?? ?? ?? ?? ??" })).collect();
     for (seats, common) in [(folds, ""), (full, "Ad")] {
-        let mut sandbox = Sandbox::with_table(pb::TableSettings { seat_count: 8, ..club() }).await;
+        let mut sandbox = Sandbox::with_table(pb::TableSettings { seat_count: 8, ..club_settings() }).await;
         let request = pb::ScriptHandRequest { common_card: common.to_owned(), ..script(1, &seats) };
         sandbox.scripts.script_hand(request).await.expect("a script");
-        sandbox.seat(seats.iter().map(|(seat, _)| *seat), 200).await;
+        sandbox.seat_players(seats.iter().map(|(seat, _)| *seat), 200).await;
         let hand = sandbox.deal(1).await;
         let hand = sandbox.play(hand, &seats).await;
         sandbox.assert_cards(&hand, &seats).await;
@@ -42,12 +42,12 @@ async fn each_seat_gets_its_cards() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn scripted_and_random_hands_are_marked_and_pass_an_audit() {
-    let (mut sandbox, folder) = (Sandbox::with_table(club()).await, tempfile::tempdir().expect("a folder"));
+async fn only_scripted_hands_are_flagged_and_all_pass_audit() {
+    let (mut sandbox, folder) = (Sandbox::with_table(club_settings()).await, tempfile::tempdir().expect("a folder"));
     for (number, seats) in [(3, TWO_SEATS), (1, THREE_SEATS), (1, TWO_SEATS)] {
-        sandbox.script(number, seats).await;
+        sandbox.script_hand(number, seats).await;
     }
-    sandbox.seat([1, 2], 500).await;
+    sandbox.seat_players([1, 2], 500).await;
     let (address, key) = (sandbox.address.to_string(), sandbox.ready["verifier_key"].clone());
     let output = |args: &[&str]| {
         let ended = run(args);
@@ -75,31 +75,32 @@ async fn scripted_and_random_hands_are_marked_and_pass_an_audit() {
 }
 
 #[tokio::test]
-async fn an_automatic_deal_waits_until_the_seats_or_the_script_change() {
-    let mut sandbox = Sandbox::with_table(pb::TableSettings { deal_after: Some(seconds(0)), ..club() }).await;
-    sandbox.script(1, THREE_SEATS).await;
-    sandbox.script(2, TWO_SEATS).await;
-    sandbox.seat([1, 2], 200).await;
+async fn automatic_deal_waits_until_seats_match_script() {
+    let mut sandbox = Sandbox::with_table(pb::TableSettings { deal_after: Some(seconds(0)), ..club_settings() }).await;
+    sandbox.script_hand(1, THREE_SEATS).await;
+    sandbox.script_hand(2, TWO_SEATS).await;
+    sandbox.seat_players([1, 2], 200).await;
     let (refused, text) = (sandbox.client.dealer.deal(deal(1)).await, "is for seats 1, 2, 3, but seats 1, 2 would");
     assert_refused(refused, Code::FailedPrecondition, "SCRIPT_MISMATCH", text);
-    sandbox.seat([3], 200).await;
-    let first = sandbox.automatic_deal(1).await;
+    sandbox.seat_players([3], 200).await;
+    let first = sandbox.wait_for_deal(1).await;
     sandbox.assert_cards(&first, THREE_SEATS).await;
     sandbox.play(first, &[]).await;
     let (refused, text) = (sandbox.client.dealer.deal(deal(2)).await, "is for seats 1, 2, but seats 1, 2, 3 would");
     assert_refused(refused, Code::FailedPrecondition, "SCRIPT_MISMATCH", text);
-    sandbox.script(2, THREE_SEATS).await;
-    let second = sandbox.automatic_deal(2).await;
+    sandbox.script_hand(2, THREE_SEATS).await;
+    let second = sandbox.wait_for_deal(2).await;
     sandbox.assert_cards(&second, THREE_SEATS).await;
     sandbox.stop(None);
 }
 
 #[tokio::test]
-async fn a_waiting_deal_does_not_stop_other_timers() {
-    let settings = pb::TableSettings { deal_after: Some(seconds(0)), sit_out_limit: Some(seconds(1)), ..club() };
+async fn deal_blocked_by_script_does_not_block_other_timers() {
+    let settings =
+        pb::TableSettings { deal_after: Some(seconds(0)), sit_out_limit: Some(seconds(1)), ..club_settings() };
     let mut sandbox = Sandbox::with_table(settings).await;
-    sandbox.script(1, THREE_SEATS).await;
-    sandbox.seat([1, 2, 4], 200).await;
+    sandbox.script_hand(1, THREE_SEATS).await;
+    sandbox.seat_players([1, 2, 4], 200).await;
     sandbox.client.tables.sit_out(sit_out(4)).await.expect("sitting out");
     eventually("a free seat", async || sandbox.table().await.players.len() == 2).await;
     assert_eq!(sandbox.table().await.hand, None);
@@ -107,9 +108,9 @@ async fn a_waiting_deal_does_not_stop_other_timers() {
 }
 
 #[tokio::test]
-async fn a_script_that_races_a_deal_is_dealt_or_refused() {
-    let mut sandbox = Sandbox::with_table(club()).await;
-    sandbox.seat([1, 2], 200).await;
+async fn script_racing_with_deal_is_either_used_or_rejected() {
+    let mut sandbox = Sandbox::with_table(club_settings()).await;
+    sandbox.seat_players([1, 2], 200).await;
     for number in 1..=30 {
         let mut scripts = sandbox.scripts.clone();
         let (hand, scripted) = tokio::join!(sandbox.deal(number), scripts.script_hand(script(number, TWO_SEATS)));

@@ -4,19 +4,22 @@ use razz_dealer::client::Client;
 use razz_dealer::pb::CaseStatus::{self, Blocking, Ended, Open};
 use razz_dealer::pb::{self, StaffRecordKind as Kind};
 use support::database::run;
-use support::fleet::{Fleet, deadlocks, shut_down};
-use support::house::Ground;
+use support::fleet::{Fleet, count_deadlocks, shut_down};
 use support::requests::{deposit, player, take_seat, update};
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 use tokio::task::JoinSet;
 use tonic::Status;
 
-use super::{outcome, records, reinstate, restore, suspend};
+use super::{error_reason, records, reinstate, restore, suspend};
 
-support::on_both!(the_newest_record_has_the_state_over_all_cases, a_player_without_a_wallet_is_suspended_on_request);
+support::on_both_stores!(
+    newest_staff_record_reflects_all_open_cases,
+    suspending_player_without_wallet_requires_allow_no_wallet
+);
 
 /// Sets the status of case `id` of player 1, and returns the open cases. A suspension's reason contains the case ID.
-async fn change(mut client: Client, id: &str, to: CaseStatus) -> Result<Vec<pb::OpenCase>, Status> {
+async fn set_case_status(mut client: Client, id: &str, to: CaseStatus) -> Result<Vec<pb::OpenCase>, Status> {
     let (case_id, reason) = (id.to_owned(), format!("about {id}"));
     Ok(if to == Ended {
         let request = pb::ReinstatePlayerRequest { case_id, ..reinstate(1) };
@@ -42,8 +45,8 @@ async fn check_records(client: &mut Client) -> Vec<(String, bool)> {
     open
 }
 
-async fn the_newest_record_has_the_state_over_all_cases(ground: &Ground) {
-    let mut s = Scene::over(ground.store().await).await;
+async fn newest_staff_record_reflects_all_open_cases(db: &TestDb) {
+    let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
     let other = pb::SuspendPlayerRequest { case_id: "self".to_owned(), block_withdrawals: true, ..suspend(2) };
     s.client.staff.suspend_player(other).await.expect("the same id for another player");
@@ -62,7 +65,7 @@ async fn the_newest_record_has_the_state_over_all_cases(ground: &Ground) {
     ];
     let label = |id: &str, blocks: bool| format!("{id}{}", if blocks { "!" } else { "" });
     for (id, to, expected) in steps {
-        let open = change(s.client.clone(), id, to).await.expect("changed");
+        let open = set_case_status(s.client.clone(), id, to).await.expect("changed");
         assert_eq!(open.iter().map(|it| label(&it.case_id, it.block_withdrawals)).collect::<Vec<_>>(), expected);
         assert!(open.iter().all(|it| it.reason == format!("about {}", it.case_id)), "{open:?}");
         let replayed = check_records(&mut s.client).await;
@@ -75,60 +78,60 @@ async fn the_newest_record_has_the_state_over_all_cases(ground: &Ground) {
     s.stop().await;
 }
 
-async fn a_player_without_a_wallet_is_suspended_on_request(ground: &Ground) {
-    let mut s = Scene::over(ground.store().await).await;
+async fn suspending_player_without_wallet_requires_allow_no_wallet(db: &TestDb) {
+    let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
     for (number, expected) in [(4, "PLAYER_SUSPENDED"), (5, "")] {
-        assert_eq!(outcome(s.client.staff.suspend_player(suspend(number)).await), "PLAYER_NOT_FOUND");
+        assert_eq!(error_reason(s.client.staff.suspend_player(suspend(number)).await), "PLAYER_NOT_FOUND");
         let request = pb::SuspendPlayerRequest { allow_no_wallet: true, ..suspend(number) };
         s.client.staff.suspend_player(request).await.expect("suspended");
         if expected.is_empty() {
             s.client.staff.reinstate_player(reinstate(number)).await.expect("reinstated without a wallet");
         }
         s.client.wallets.deposit(deposit(number, 200)).await.expect("a first deposit");
-        assert_eq!(outcome(s.client.tables.take_seat(take_seat(number, 200)).await), expected);
+        assert_eq!(error_reason(s.client.tables.take_seat(take_seat(number, 200)).await), expected);
     }
     s.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn cases_that_change_at_once_at_two_dealers_see_each_other() {
-    let fleet = Fleet::fresh().await;
-    let mut members = fleet.members(2, 45).await;
+async fn concurrent_case_changes_at_two_dealers_stay_consistent() {
+    let fleet = Fleet::create().await;
+    let mut members = fleet.start_members(2, 45).await;
     members[0].deposit(1, 200).await;
     let mut calls = JoinSet::new();
     for (member, id) in members.iter().cycle().zip(["", "self", "card", "age"]) {
         let client = member.client.clone();
         calls.spawn(async move {
             for to in [Blocking, Ended, Open, Ended].repeat(4) {
-                change(client.clone(), id, to).await.expect("changed");
+                set_case_status(client.clone(), id, to).await.expect("changed");
             }
         });
     }
     calls.join_all().await;
     assert_eq!(check_records(&mut members[0].client).await, []);
     shut_down(members).await;
-    assert_eq!(deadlocks(&fleet).await, 0);
+    assert_eq!(count_deadlocks(&fleet).await, 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn only_case_ids_wait_for_the_end_of_an_upgrade_from_schema_19() {
-    let ground = Ground::server().await;
-    run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 19").await;
-    let mut s = Scene::over(ground.store().await).await;
+async fn unfinished_upgrade_from_schema_19_rejects_only_case_ids() {
+    let db = TestDb::postgres().await;
+    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 19").await;
+    let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
     for to in [Open, Ended, Blocking] {
-        assert_eq!(outcome(change(s.client.clone(), "", to).await), "");
-        assert_eq!(outcome(change(s.client.clone(), "card", to).await), "UPGRADE_NOT_FINISHED");
+        assert_eq!(error_reason(set_case_status(s.client.clone(), "", to).await), "");
+        assert_eq!(error_reason(set_case_status(s.client.clone(), "card", to).await), "UPGRADE_NOT_FINISHED");
     }
     let unknown = pb::SuspendPlayerRequest { allow_no_wallet: true, ..suspend(9) };
     s.client.staff.suspend_player(unknown).await.expect("old dealers obey this too");
     s.client.staff.restore_tokens(restore("ann")).await.expect("another kind of staff record");
     let settings = pb::TableSettings { self_service: true, ..Default::default() };
     s.client.tables.update_table(update(settings, &["self_service"])).await.expect("record format 5");
-    assert_eq!(support::command::run(&["migrate", "--finish", "--database", &ground.url()]).code, Some(0));
-    assert_eq!(change(s.client.clone(), "card", Open).await.expect("a second case").len(), 2);
+    assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
+    assert_eq!(set_case_status(s.client.clone(), "card", Open).await.expect("a second case").len(), 2);
     s.stop().await;
 }

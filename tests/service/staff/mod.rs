@@ -8,29 +8,29 @@ mod suspensions;
 
 use razz_dealer::client::{Client, reason};
 use razz_dealer::pb;
-use support::requests::{fresh, player};
+use support::requests::{fresh_id, player};
 use tonic::Status;
 
 pub fn suspend(number: i32) -> pb::SuspendPlayerRequest {
     let reason = "case 17".to_owned();
-    pb::SuspendPlayerRequest { player_id: player(number), reason, request_id: fresh(), ..Default::default() }
+    pb::SuspendPlayerRequest { player_id: player(number), reason, request_id: fresh_id(), ..Default::default() }
 }
 
 pub fn reinstate(number: i32) -> pb::ReinstatePlayerRequest {
-    pb::ReinstatePlayerRequest { player_id: player(number), request_id: fresh(), ..Default::default() }
+    pb::ReinstatePlayerRequest { player_id: player(number), request_id: fresh_id(), ..Default::default() }
 }
 
 pub fn revoke(name: &str) -> pb::RevokeTokensRequest {
-    pb::RevokeTokensRequest { name: name.to_owned(), reason: "a lost phone".to_owned(), request_id: fresh() }
+    pb::RevokeTokensRequest { name: name.to_owned(), reason: "a lost phone".to_owned(), request_id: fresh_id() }
 }
 
 pub fn restore(name: &str) -> pb::RestoreTokensRequest {
-    pb::RestoreTokensRequest { name: name.to_owned(), reason: String::new(), request_id: fresh() }
+    pb::RestoreTokensRequest { name: name.to_owned(), reason: String::new(), request_id: fresh_id() }
 }
 
 /// Returns the error reason of a failed call, or an empty string if the call succeeded.
-pub fn outcome<T>(answer: Result<T, Status>) -> String {
-    answer.err().map(|status| reason(&status)).unwrap_or_default()
+pub fn error_reason<T>(result: Result<T, Status>) -> String {
+    result.err().map(|status| reason(&status)).unwrap_or_default()
 }
 
 /// Returns all staff records about `subject`, reading two per page.

@@ -4,28 +4,28 @@ use razz_dealer::client::Client;
 use razz_dealer::pb;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
 use support::database::run;
-use support::fleet::{Fleet, deadlocks, shut_down};
-use support::house::Ground;
-use support::requests::{OTHER, TABLE, create, deposit, player, settings, take_seat};
+use support::fleet::{Fleet, count_deadlocks, shut_down};
+use support::requests::{TABLE, UNKNOWN_ID, create, deposit, player, settings, take_seat};
+use support::test_dealer::TestDb;
 use support::wait::eventually;
 use tokio::task::JoinSet;
 
-use super::{outcome, records, suspend};
+use super::{error_reason, records, suspend};
 
-support::on_both!(the_next_dealer_finishes_a_suspension_from_each_step);
+support::on_both_stores!(next_dealer_finishes_suspension_interrupted_at_any_step);
 
 async fn open_two_tables(client: &mut Client) {
-    for table in [TABLE, OTHER] {
+    for table in [TABLE, UNKNOWN_ID] {
         client.tables.create_table(create(table, settings(pb::RulesPreset::Club))).await.expect("a table");
     }
 }
 
 async fn buy_in(mut client: Client, table: &str, number: i32) -> String {
     let request = pb::TakeSeatRequest { table_id: table.to_owned(), seat: 0, ..take_seat(number, 200) };
-    outcome(client.tables.take_seat(request).await)
+    error_reason(client.tables.take_seat(request).await)
 }
 
-async fn seats(client: &mut Client, number: i32) -> usize {
+async fn count_seats(client: &mut Client, number: i32) -> usize {
     let request = pb::ListTablesRequest { player_id: player(number), ..Default::default() };
     client.tables.list_tables(request).await.expect("the lobby").into_inner().tables.len()
 }
@@ -33,20 +33,20 @@ async fn seats(client: &mut Client, number: i32) -> usize {
 /// A trigger makes the first operation sleep inside its transaction, and the second starts in the meantime.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_buy_in_and_a_suspension_wait_for_each_other() {
-    let fleet = Fleet::fresh().await;
-    let (mut members, owner) = (fleet.members(2, 45).await, fleet.database.owner());
+async fn concurrent_buy_in_and_suspension_wait_for_each_other() {
+    let fleet = Fleet::create().await;
+    let (mut members, owner) = (fleet.start_members(2, 45).await, fleet.database.owner_url());
     open_two_tables(&mut members[0].client).await;
     let sleep = "BEGIN PERFORM pg_sleep(0.3); RETURN NULL; END";
     run(&owner, &format!("CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS '{sleep}'")).await;
-    let mut observer = PgConnection::connect(&fleet.database.dealer()).await.expect("a connection");
+    let mut observer = PgConnection::connect(&fleet.database.dealer_url()).await.expect("a connection");
     for (number, slow, expected) in [(1, "wallet_records", ""), (2, "staff_records", "PLAYER_SUSPENDED")] {
         members[0].deposit(number, 200).await;
         run(&owner, &format!("CREATE TRIGGER slow AFTER INSERT ON {slow} FOR EACH ROW EXECUTE FUNCTION slow()")).await;
         let start_buy_in = || tokio::spawn(buy_in(members[0].client.clone(), TABLE, number));
         let start_suspension = || {
             let mut client = members[1].client.clone();
-            tokio::spawn(async move { outcome(client.staff.suspend_player(suspend(number)).await) })
+            tokio::spawn(async move { error_reason(client.staff.suspend_player(suspend(number)).await) })
         };
         let first = if number == 1 { start_buy_in() } else { start_suspension() };
         eventually("the first one to sleep", async || {
@@ -56,7 +56,7 @@ async fn a_buy_in_and_a_suspension_wait_for_each_other() {
         .await;
         let second = if number == 1 { start_suspension() } else { start_buy_in() };
         assert_eq!([first.await.expect("joined"), second.await.expect("joined")], ["", expected], "{slow}");
-        assert_eq!(seats(&mut members[0].client, number).await, 0, "{slow}");
+        assert_eq!(count_seats(&mut members[0].client, number).await, 0, "{slow}");
         run(&owner, &format!("DROP TRIGGER slow ON {slow}")).await;
     }
     shut_down(members).await;
@@ -65,21 +65,21 @@ async fn a_buy_in_and_a_suspension_wait_for_each_other() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn nobody_keeps_a_seat_whoever_wins_the_race() {
-    let fleet = Fleet::fresh().await;
-    let mut members = fleet.members(2, 45).await;
+async fn suspension_racing_with_buy_ins_leaves_no_seat() {
+    let fleet = Fleet::create().await;
+    let mut members = fleet.start_members(2, 45).await;
     open_two_tables(&mut members[0].client).await;
     for round in 0..8 {
         let (numbers, mut calls) = (round * 3..round * 3 + 3, JoinSet::new());
         for number in numbers.clone() {
             members[0].deposit(number, 400).await;
             let request = suspend(number);
-            for (member, table) in members.iter().zip([TABLE, OTHER]) {
+            for (member, table) in members.iter().zip([TABLE, UNKNOWN_ID]) {
                 let (mut client, request) = (member.client.clone(), request.clone());
                 calls.spawn(buy_in(client.clone(), table, number));
                 calls.spawn(async move {
                     client.staff.suspend_player(request).await.expect("a suspension, or its retry");
-                    assert_eq!(seats(&mut client, number).await, 0, "at the answer");
+                    assert_eq!(count_seats(&mut client, number).await, 0, "at the answer");
                     String::new()
                 });
             }
@@ -93,54 +93,57 @@ async fn nobody_keeps_a_seat_whoever_wins_the_race() {
     let numbers: Vec<i64> = records(&mut members[0].client, "").await.iter().rev().map(|it| it.number).collect();
     assert_eq!(numbers, (1..=24).collect::<Vec<_>>());
     shut_down(members).await;
-    assert_eq!(deadlocks(&fleet).await, 0);
+    assert_eq!(count_deadlocks(&fleet).await, 0);
     fleet.reconcile().await;
 }
 
 /// For each of players 1 to 4, the write at which their suspension fails, and the number of seats that they still hold.
-const STEPS: [(&str, &str, &str, usize); 4] = [
+const FAILURE_POINTS: [(&str, &str, &str, usize); 4] = [
     ("INSERT", "staff_records", "NEW.subject", 2),
     ("INSERT", "wallet_records", "NEW.seq = 4 AND NEW.player", 2),
     ("INSERT", "wallet_records", "NEW.seq = 5 AND NEW.player", 1),
     ("DELETE", "pending_suspensions", "OLD.player", 0),
 ];
 
-async fn change_schema(ground: &Ground, postgres: String, sqlite: String) {
-    if let Ground::Server(_) = ground {
-        return run(&ground.url(), &postgres).await;
+async fn change_schema(db: &TestDb, postgres: String, sqlite: String) {
+    if let TestDb::Postgres(_) = db {
+        return run(&db.url(), &postgres).await;
     }
-    let mut file = SqliteConnection::connect(&ground.dealer_url()).await.expect("the file");
+    let mut file = SqliteConnection::connect(&db.dealer_url()).await.expect("the file");
     sqlx::raw_sql(AssertSqlSafe(sqlite)).execute(&mut file).await.expect("changed");
     file.close().await.expect("closed");
 }
 
-async fn the_next_dealer_finishes_a_suspension_from_each_step(ground: &Ground) {
-    let killed = ground.serve();
+async fn next_dealer_finishes_suspension_interrupted_at_any_step(db: &TestDb) {
+    let killed = db.serve();
     let mut client = killed.client().await;
     open_two_tables(&mut client).await;
     let requests = [1, 2, 3, 4].map(suspend);
-    for ((number, (write, table, whose, left)), request) in (1..).zip(STEPS).zip(&requests) {
+    for ((number, (write, table, whose, left)), request) in (1..).zip(FAILURE_POINTS).zip(&requests) {
         client.wallets.deposit(deposit(number, 400)).await.expect("chips");
-        assert_eq!([buy_in(client.clone(), TABLE, number).await, buy_in(client.clone(), OTHER, number).await], [""; 2]);
+        assert_eq!(
+            [buy_in(client.clone(), TABLE, number).await, buy_in(client.clone(), UNKNOWN_ID, number).await],
+            [""; 2]
+        );
         let id = player(number);
         let stop =
             format!("CREATE TRIGGER stop{number} BEFORE {write} ON {table} FOR EACH ROW WHEN ({whose} = '{id}')");
         let postgres = format!("{stop} EXECUTE FUNCTION razz_refuse('stop')");
-        change_schema(ground, postgres, format!("{stop} BEGIN SELECT RAISE(ABORT, 'stop'); END")).await;
+        change_schema(db, postgres, format!("{stop} BEGIN SELECT RAISE(ABORT, 'stop'); END")).await;
         client.staff.suspend_player(request.clone()).await.expect_err("it is not finished");
-        assert_eq!(seats(&mut client, number).await, left, "player {number}");
+        assert_eq!(count_seats(&mut client, number).await, left, "player {number}");
     }
     killed.kill();
-    for (number, (_, table, ..)) in (1..).zip(STEPS) {
+    for (number, (_, table, ..)) in (1..).zip(FAILURE_POINTS) {
         let sql = format!("DROP TRIGGER stop{number}");
-        change_schema(ground, format!("{sql} ON {table}"), sql).await;
+        change_schema(db, format!("{sql} ON {table}"), sql).await;
     }
-    let next = ground.serve();
+    let next = db.serve();
     let mut client = next.client().await;
     for number in 2..=4 {
-        eventually("free seats, without a retry", async || seats(&mut client, number).await == 0).await;
+        eventually("free seats, without a retry", async || count_seats(&mut client, number).await == 0).await;
     }
-    assert_eq!(seats(&mut client, 1).await, 2, "nothing was stored");
+    assert_eq!(count_seats(&mut client, 1).await, 2, "nothing was stored");
     for (number, request) in (1..).zip(requests) {
         client.staff.suspend_player(request).await.expect("a retry");
         assert_eq!(buy_in(client.clone(), TABLE, number).await, "PLAYER_SUSPENDED");
@@ -148,5 +151,5 @@ async fn the_next_dealer_finishes_a_suspension_from_each_step(ground: &Ground) {
     assert_eq!(records(&mut client, "").await.len(), 4);
     drop(client);
     assert_eq!(tokio::task::block_in_place(|| next.terminate()), Some(0));
-    ground.reconcile().await;
+    db.reconcile().await;
 }

@@ -2,18 +2,18 @@
 
 use razz_dealer::pb::{self, StaffRecordKind as Kind};
 use support::database::run;
-use support::house::Ground;
 use support::requests::update;
 use support::requests::{take_seat, withdraw};
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::{outcome, records, reinstate, restore, revoke, suspend};
-use crate::api::calls::{change, check_all, read, refusal, wrong};
+use super::{error_reason, records, reinstate, restore, revoke, suspend};
+use crate::api::calls::{change, check_all, invalid_field, read, refusal};
 
-support::on_both!(each_request_is_recorded_once_and_a_wrong_one_changes_nothing);
+support::on_both_stores!(staff_requests_are_recorded_once_unless_invalid);
 
-async fn each_request_is_recorded_once_and_a_wrong_one_changes_nothing(ground: &Ground) {
-    let mut s = Scene::over(ground.store().await).await;
+async fn staff_requests_are_recorded_once_unless_invalid(db: &TestDb) {
+    let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
     let first = pb::SuspendPlayerRequest { block_withdrawals: true, reason: "'); <b>=1 é".to_owned(), ..suspend(1) };
     let record = s.client.staff.suspend_player(first.clone()).await.expect("suspended").into_inner().record;
@@ -21,32 +21,32 @@ async fn each_request_is_recorded_once_and_a_wrong_one_changes_nothing(ground: &
     s.client.staff.reinstate_player(reinstate(2)).await.expect("on record");
     s.client.staff.restore_tokens(restore(&first.player_id)).await.expect("on record");
 
-    let of = |id: &str| pb::SuspendPlayerRequest { player_id: id.to_owned(), ..suspend(2) };
-    let because = |reason: &str| pb::SuspendPlayerRequest { reason: reason.to_owned(), ..suspend(2) };
+    let for_player = |id: &str| pb::SuspendPlayerRequest { player_id: id.to_owned(), ..suspend(2) };
+    let with_reason = |reason: &str| pb::SuspendPlayerRequest { reason: reason.to_owned(), ..suspend(2) };
     let reused = pb::SuspendPlayerRequest { block_withdrawals: false, ..first.clone() };
-    let silent = pb::RevokeTokensRequest { reason: String::new(), ..revoke("ann") };
-    let nameless = pb::RevokeTokensRequest { request_id: String::new(), ..revoke("ann") };
+    let no_reason = pb::RevokeTokensRequest { reason: String::new(), ..revoke("ann") };
+    let no_request_id = pb::RevokeTokensRequest { request_id: String::new(), ..revoke("ann") };
     let page = pb::ListStaffRecordsRequest { page_token: "x".to_owned(), ..Default::default() };
     let in_case = |id: &str| pb::SuspendPlayerRequest { case_id: id.to_owned(), ..first.clone() };
     let mistyped = pb::ReinstatePlayerRequest { case_id: "crad".to_owned(), ..reinstate(1) };
     let rows = vec![
-        (read!(staff.suspend_player(in_case("a b"))), wrong("case_id", "without spaces")),
-        (read!(staff.suspend_player(in_case(&"x".repeat(65)))), wrong("case_id", "up to 64")),
+        (read!(staff.suspend_player(in_case("a b"))), invalid_field("case_id", "without spaces")),
+        (read!(staff.suspend_player(in_case(&"x".repeat(65)))), invalid_field("case_id", "up to 64")),
         (read!(staff.suspend_player(in_case("card"))), refusal!("REQUEST_ID_REUSED")),
-        (change!(staff.reinstate_player(mistyped)), wrong("case_id", "was suspended")),
-        (change!(staff.suspend_player(of("nobody"))), refusal!("PLAYER_NOT_FOUND", "nobody")),
+        (change!(staff.reinstate_player(mistyped)), invalid_field("case_id", "was suspended")),
+        (change!(staff.suspend_player(for_player("nobody"))), refusal!("PLAYER_NOT_FOUND", "nobody")),
         (change!(staff.reinstate_player(reinstate(9))), refusal!("PLAYER_NOT_FOUND")),
-        (change!(staff.suspend_player(of(""))), wrong("player_id", "1 to 64")),
-        (change!(staff.suspend_player(of("house"))), wrong("player_id", "a player")),
-        (change!(staff.suspend_player(because(""))), wrong("reason", "why")),
-        (change!(staff.suspend_player(because("  "))), wrong("reason", "why")),
-        (change!(staff.suspend_player(because("a\0"))), wrong("reason", "control")),
-        (change!(staff.suspend_player(because(&"x".repeat(201)))), wrong("reason", "1 to 200")),
-        (change!(staff.revoke_tokens(silent)), wrong("reason", "why")),
-        (change!(staff.revoke_tokens(revoke(""))), wrong("name", "1 to 200")),
-        (read!(staff.revoke_tokens(nameless)), wrong("request_id", "1 to 64")),
+        (change!(staff.suspend_player(for_player(""))), invalid_field("player_id", "1 to 64")),
+        (change!(staff.suspend_player(for_player("house"))), invalid_field("player_id", "a player")),
+        (change!(staff.suspend_player(with_reason(""))), invalid_field("reason", "why")),
+        (change!(staff.suspend_player(with_reason("  "))), invalid_field("reason", "why")),
+        (change!(staff.suspend_player(with_reason("a\0"))), invalid_field("reason", "control")),
+        (change!(staff.suspend_player(with_reason(&"x".repeat(201)))), invalid_field("reason", "1 to 200")),
+        (change!(staff.revoke_tokens(no_reason)), invalid_field("reason", "why")),
+        (change!(staff.revoke_tokens(revoke(""))), invalid_field("name", "1 to 200")),
+        (read!(staff.revoke_tokens(no_request_id)), invalid_field("request_id", "1 to 64")),
         (read!(staff.suspend_player(reused)), refusal!("REQUEST_ID_REUSED")),
-        (read!(staff.list_staff_records(page)), wrong("page_token", "next_page_token")),
+        (read!(staff.list_staff_records(page)), invalid_field("page_token", "next_page_token")),
         (change!(tables.take_seat(take_seat(1, 200))), refusal!("PLAYER_SUSPENDED")),
         (change!(wallets.withdraw(withdraw(1, 1))), refusal!("PLAYER_SUSPENDED")),
     ];
@@ -66,10 +66,10 @@ async fn each_request_is_recorded_once_and_a_wrong_one_changes_nothing(ground: &
 /// An older dealer would ignore these records, and so would still seat the player and accept the token.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn nothing_is_recorded_before_the_upgrade_is_finished() {
-    let ground = Ground::server().await;
-    run(&ground.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11").await;
-    let mut s = Scene::over(ground.store().await).await;
+async fn staff_requests_are_rejected_until_upgrade_finishes() {
+    let db = TestDb::postgres().await;
+    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11").await;
+    let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
     let calls =
         [
@@ -85,7 +85,7 @@ async fn nothing_is_recorded_before_the_upgrade_is_finished() {
         ];
     check_all(&mut s, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
     assert_eq!(records(&mut s.client, "").await, []);
-    assert_eq!(support::command::run(&["migrate", "--finish", "--database", &ground.url()]).code, Some(0));
-    assert_eq!(outcome(s.client.staff.suspend_player(suspend(1)).await), "");
+    assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
+    assert_eq!(error_reason(s.client.staff.suspend_player(suspend(1)).await), "");
     s.stop().await;
 }

@@ -3,16 +3,16 @@
 use prost_types::Timestamp;
 use razz_dealer::engine::Chips;
 use razz_dealer::pb;
-use support::house::Ground;
 use support::requests::{
-    AN_HOUR, STAKES, add_chips, create, deal, deposit, fresh, get_table, leave_seat, player, settings, sit_in, sit_out,
-    take_seat, withdraw,
+    ONE_HOUR, STAKES, add_chips, create, deal, deposit, fresh_id, get_table, leave_seat, player, settings, sit_in,
+    sit_out, take_seat, withdraw,
 };
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::{outcome, reinstate, suspend};
+use super::{error_reason, reinstate, suspend};
 
-support::on_both!(scripts_at_cash_and_tournament_tables: slow);
+support::on_both_stores!(suspension_restricts_player_at_cash_and_tournament_tables: slow);
 
 /// Each step is either a call or `=STATE`, which asserts the state of the seat. After a call, `:ID` specifies a case,
 /// `#ID` sets the request ID, and `!` expects `PLAYER_SUSPENDED`. `cash` and `cup` switch to a new cash or tournament
@@ -50,31 +50,31 @@ const SCRIPTS: &[&str] = &[
     "cash sit suspend cup sit!",
 ];
 
-struct Case<'a> {
-    scene: &'a mut Scene,
+struct ScriptRunner<'a> {
+    server: &'a mut TestServer,
     number: i32,
     table_id: String,
 }
 
-impl Case<'_> {
+impl ScriptRunner<'_> {
     async fn table(&mut self) -> pb::Table {
-        let answer = self.scene.client.tables.get_table(get_table(&self.table_id)).await;
-        answer.expect("a table").into_inner().table.expect("a table")
+        let response = self.server.client.tables.get_table(get_table(&self.table_id)).await;
+        response.expect("a table").into_inner().table.expect("a table")
     }
 
     async fn new_table(&mut self, is_tournament: bool, serial: usize) {
         self.table_id = format!("0198c0de-0000-7000-8000-{:06}{serial:06}", self.number);
         let mut wanted =
-            pb::TableSettings { currency: "eur".to_owned(), time_to_act: AN_HOUR, ..settings(pb::RulesPreset::Club) };
+            pb::TableSettings { currency: "eur".to_owned(), time_to_act: ONE_HOUR, ..settings(pb::RulesPreset::Club) };
         if is_tournament {
             let start_time = Some(Timestamp { seconds: 1_000_000_000, nanos: 0 });
             let levels = vec![pb::Level { stakes: STAKES, duration: None }];
             (wanted.stakes, wanted.tournament) =
                 (None, Some(pb::Tournament { start_time, levels, ..Default::default() }));
         }
-        self.scene.client.tables.create_table(create(&self.table_id, wanted)).await.expect("a table");
+        self.server.client.tables.create_table(create(&self.table_id, wanted)).await.expect("a table");
         for (other, call) in [(1, "deposit"), (1, "sit"), (2, "deposit"), (2, "sit")] {
-            assert_eq!(self.call(other, call, fresh()).await, "");
+            assert_eq!(self.call(other, call, fresh_id()).await, "");
         }
     }
 
@@ -85,7 +85,7 @@ impl Case<'_> {
                 let mut request = $request;
                 request.request_id = request_id;
                 $(request.$field = $value;)*
-                outcome(self.scene.client.$service.$rpc(request).await)
+                error_reason(self.server.client.$service.$rpc(request).await)
             }};
         }
         let (call, case_id) = call.split_once(':').unwrap_or((call, ""));
@@ -125,27 +125,30 @@ impl Case<'_> {
     }
 }
 
-async fn scripts_at_cash_and_tournament_tables(ground: &Ground) {
-    let mut scene = Scene::over(ground.store().await).await;
+async fn suspension_restricts_player_at_cash_and_tournament_tables(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
     for (number, script) in (10..).zip(SCRIPTS) {
-        let mut case = Case { scene: &mut scene, number, table_id: String::new() };
-        assert_eq!(case.call(number, "deposit", fresh()).await, "");
+        let mut runner = ScriptRunner { server: &mut server, number, table_id: String::new() };
+        assert_eq!(runner.call(number, "deposit", fresh_id()).await, "");
         for (index, step) in script.split(' ').enumerate() {
             match step {
-                "cash" | "cup" => case.new_table(step == "cup", index).await,
+                "cash" | "cup" => runner.new_table(step == "cup", index).await,
                 "play" => {
-                    let hand = case.table().await.hand.expect("a hand");
-                    case.scene.play_out(hand).await;
+                    let hand = runner.table().await.hand.expect("a hand");
+                    runner.server.play_out(hand).await;
                 }
-                _ if step.starts_with('=') => assert!(case.states().await.contains(&step), "step {index} of {script}"),
+                _ if step.starts_with('=') => {
+                    assert!(runner.states().await.contains(&step), "step {index} of {script}");
+                }
                 _ => {
                     let (step, expected) = step.strip_suffix('!').map_or((step, ""), |step| (step, "PLAYER_SUSPENDED"));
-                    let (call, id) = step.split_once('#').map_or((step, fresh()), |(call, id)| (call, id.to_owned()));
-                    assert_eq!(Box::pin(case.call(number, call, id)).await, expected, "step {index} of {script}");
+                    let (call, id) =
+                        step.split_once('#').map_or((step, fresh_id()), |(call, id)| (call, id.to_owned()));
+                    assert_eq!(Box::pin(runner.call(number, call, id)).await, expected, "step {index} of {script}");
                 }
             }
         }
     }
-    assert_eq!(scene.total_chips().await, 0, "it reconciles, and no chip is in the default currency");
-    scene.stop().await;
+    assert_eq!(server.total_chips().await, 0, "it reconciles, and no chip is in the default currency");
+    server.stop().await;
 }

@@ -8,14 +8,14 @@ use razz_dealer::record::Micros;
 use razz_dealer::replay::{PlayedHand, PlayedTable};
 use razz_dealer::store::{AuditedHand, Row, StoredRecord, Total};
 use razz_dealer::world::World;
-use support::model::{Model, key};
+use support::model::{Model, request_key};
 use tokio::task::JoinSet;
 
-use super::{Shared, pages};
+use super::{SharedStore, read_all_pages};
 
-pub(super) async fn an_audit_reads_everything(store: Shared) {
+pub(super) async fn audit_queries_return_all_table_and_hand_records(store: SharedStore) {
     let begun = World::system().now();
-    let mut model = Model::played(&*store, 1).await;
+    let mut model = Model::with_played_hand(&*store, 1).await;
     let mut expected = vec![results(model.table.hand())];
     model.commit(&*store, model.settle("settle")).await.expect("settled");
     model.commit(&*store, model.deal("deal 2")).await.expect("dealt");
@@ -27,7 +27,7 @@ pub(super) async fn an_audit_reads_everything(store: Shared) {
 
     let is_recent = |stored_at: Micros| (stored_at.0 - begun).abs() < 60_000_000;
     for limit in 1..=4 {
-        let records = pages(
+        let records = read_all_pages(
             limit,
             |stored: &StoredRecord| stored.record.seq,
             async |after, limit| store.table_records(model.id, after.unwrap_or_default(), limit).await,
@@ -37,10 +37,10 @@ pub(super) async fn an_audit_reads_everything(store: Shared) {
         records[1..].iter().for_each(|stored| drop(table.take(&stored.record).expect("the next record")));
         assert_eq!((table.tip, table.table.state()), (model.tip, model.table.state()));
         let requests: Vec<_> = records.iter().map(|stored| stored.request.clone().expect("a request")).collect();
-        assert_eq!(requests, ["create", "sit 1", "sit 2"].map(key));
+        assert_eq!(requests, ["create", "sit 1", "sit 2"].map(request_key));
         assert!(records.iter().all(|stored| is_recent(stored.stored_at)));
 
-        let hands = pages(
+        let hands = read_all_pages(
             limit,
             |hand: &AuditedHand| hand.number,
             async |after, limit| store.hands_of(model.id, after.unwrap_or_default(), limit).await,
@@ -59,15 +59,15 @@ pub(super) async fn an_audit_reads_everything(store: Shared) {
     assert_eq!(store.strays(9).await, Ok(vec![]));
 }
 
-pub(super) async fn wallets_are_listed_by_player(store: Shared) {
+pub(super) async fn wallets_are_listed_in_player_order(store: SharedStore) {
     let mut expected = Vec::new();
     for number in [12, 3, 1] {
-        let model = Model::seated(&*store, number, &[100, 100]).await;
+        let model = Model::with_players(&*store, number, &[100, 100]).await;
         expected.extend(model.wallets.into_values());
     }
     expected.sort_by(|one, other| one.player.cmp(&other.player));
     for limit in 1..=7 {
-        let wallets = pages(
+        let wallets = read_all_pages(
             limit,
             |wallet: &Row<String, _>| wallet.key.clone(),
             async |after, limit| store.wallets(after.as_deref(), limit).await,
@@ -82,7 +82,7 @@ pub(super) async fn wallets_are_listed_by_player(store: Shared) {
 
 /// Ten thousand full wallets hold more than 2^63 chips. This test runs only on SQLite, because filling the wallets is
 /// slow on Postgres.
-pub(super) async fn large_sums_are_exact(store: Shared) {
+pub(super) async fn large_sums_are_exact(store: SharedStore) {
     const WALLETS: u16 = 10_000;
     let model = Model::new(&*store, 0).await;
     let mut callers = JoinSet::new();

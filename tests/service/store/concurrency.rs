@@ -5,15 +5,20 @@ use std::sync::Arc;
 use razz_dealer::ledger::Seq;
 use razz_dealer::store::{Commit, StoreError, TransferQuery, TransfersOf};
 use razz_dealer::world::Stopwatch;
-use support::model::{Make, Model, chips};
-use support::wait::InTime;
+use support::model::{BuildCommit, Model, chips};
+use support::wait::WithTimeout;
 use tokio::task::JoinSet;
 
-use super::{Shared, stands};
+use super::{SharedStore, assert_matches_model};
 
 /// Submits all `commits` concurrently, and returns the only one that succeeds. Checks that each of the others fails
-/// with an error in `lost`.
-async fn race(store: &Shared, model: &Model, commits: Vec<Commit>, lost: &[StoreError]) -> Commit {
+/// with an error in `allowed_errors`.
+async fn race_commits(
+    store: &SharedStore,
+    model: &Model,
+    commits: Vec<Commit>,
+    allowed_errors: &[StoreError],
+) -> Commit {
     let mut racers = JoinSet::new();
     for commit in commits {
         let (store, epoch) = (Arc::clone(store), model.epoch);
@@ -21,14 +26,14 @@ async fn race(store: &Shared, model: &Model, commits: Vec<Commit>, lost: &[Store
     }
     let (won, others): (Vec<_>, Vec<_>) = racers.join_all().await.into_iter().partition(|(outcome, _)| outcome.is_ok());
     for (outcome, _) in others {
-        assert!(outcome.as_ref().is_err_and(|error| lost.contains(error)), "{outcome:?}");
+        assert!(outcome.as_ref().is_err_and(|error| allowed_errors.contains(error)), "{outcome:?}");
     }
     assert_eq!(won.len(), 1, "more than one was accepted, or none");
     won.into_iter().next().expect("the winner").1
 }
 
 /// The kinds of command to race. The last two need an open hand.
-const RACES: [(&str, Make); 6] = [
+const RACES: [(&str, BuildCommit); 6] = [
     ("change", |model, id| model.sit_out(1, id)),
     ("deposit", |model, id| model.deposit(1, id, 1)),
     ("buy-in", |model, id| model.add_chips(1, id, 1)),
@@ -37,28 +42,28 @@ const RACES: [(&str, Make); 6] = [
     ("end", Model::void),
 ];
 
-pub(super) async fn one_of_many_commands_wins(store: Shared) {
+pub(super) async fn exactly_one_conflicting_commit_succeeds(store: SharedStore) {
     for (number, (what, make)) in (1..).zip(RACES) {
-        let mut model = Model::seated(&*store, number, &[100, 100]).await;
+        let mut model = Model::with_players(&*store, number, &[100, 100]).await;
         model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
         if number > 4 {
             model.commit(&*store, model.deal("deal first")).await.expect("dealt");
         }
         let commits = (0..16).map(|racer| make(&model, &format!("{what} {racer}"))).collect();
-        let won = race(&store, &model, commits, &[StoreError::Conflict]).await;
-        model.take(&won);
-        stands(&*store, &model).await;
+        let won = race_commits(&store, &model, commits, &[StoreError::Conflict]).await;
+        model.apply(&won);
+        assert_matches_model(&*store, &model).await;
     }
     // Race different kinds of command for the same sequence number.
-    let mut model = Model::dealt(&*store, 99).await;
+    let mut model = Model::with_open_hand(&*store, 99).await;
     let commits = (0..16).map(|racer| if racer % 2 == 0 { model.act("a") } else { model.void("v") }).collect();
-    let won = race(&store, &model, commits, &[StoreError::Conflict]).await;
-    model.take(&won);
-    stands(&*store, &model).await;
+    let won = race_commits(&store, &model, commits, &[StoreError::Conflict]).await;
+    model.apply(&won);
+    assert_matches_model(&*store, &model).await;
 }
 
-pub(super) async fn a_request_that_is_sent_twice_counts_once(store: Shared) {
-    let mut model = Model::seated(&*store, 1, &[100, 100]).await;
+pub(super) async fn concurrent_duplicate_request_commits_once(store: SharedStore) {
+    let mut model = Model::with_players(&*store, 1, &[100, 100]).await;
     for round in 0..40 {
         let id = format!("round {round}");
         let commits = if round % 2 == 0 {
@@ -66,18 +71,18 @@ pub(super) async fn a_request_that_is_sent_twice_counts_once(store: Shared) {
         } else {
             vec![model.deposit(1, &id, 1), model.deposit(1, &id, 2)]
         };
-        let lost = [StoreError::Conflict, StoreError::DuplicateRequest];
-        let won = race(&store, &model, commits, &lost).await;
-        model.take(&won);
-        stands(&*store, &model).await;
+        let allowed_errors = [StoreError::Conflict, StoreError::DuplicateRequest];
+        let won = race_commits(&store, &model, commits, &allowed_errors).await;
+        model.apply(&won);
+        assert_matches_model(&*store, &model).await;
     }
 }
 
 /// In each round, all tables send one command concurrently. Most of the commands must be rejected.
-pub(super) async fn a_refused_command_hurts_no_other(store: Shared) {
+pub(super) async fn rejected_commit_does_not_affect_concurrent_commits(store: SharedStore) {
     let mut models = Vec::new();
     for number in 0..35 {
-        models.push(Model::dealt(&*store, number).await);
+        models.push(Model::with_open_hand(&*store, number).await);
     }
     for round in 0..7 {
         let mut sent = JoinSet::new();
@@ -89,8 +94,8 @@ pub(super) async fn a_refused_command_hurts_no_other(store: Shared) {
                 2 => (model.withdraw(1, &id, 5_000), Err(StoreError::BalanceTooLow)),
                 3 => (model.add_chips(1, &id, 5_000), Err(StoreError::BalanceTooLow)),
                 4 => (model.sit_out(1, "create"), Err(StoreError::DuplicateRequest)),
-                5 => (made_up(model.void(&id)), Err(StoreError::Corrupt(String::new()))),
-                _ => (late(model.act(&id)), Err(StoreError::Conflict)),
+                5 => (with_extra_chip(model.void(&id)), Err(StoreError::Corrupt(String::new()))),
+                _ => (with_stale_seq(model.act(&id)), Err(StoreError::Conflict)),
             };
             let (store, epoch) = (Arc::clone(&store), model.epoch);
             sent.spawn(async move { (number, store.commit(epoch, commit.clone()).await, commit, expected) });
@@ -99,32 +104,32 @@ pub(super) async fn a_refused_command_hurts_no_other(store: Shared) {
             let same = matches!((&outcome, &expected), (Err(StoreError::Corrupt(_)), Err(StoreError::Corrupt(_))));
             assert!(same || outcome == expected, "table {number} in round {round}: {outcome:?}, not {expected:?}");
             if outcome.is_ok() {
-                models[number].take(&commit);
+                models[number].apply(&commit);
             }
         }
     }
     for model in &models {
-        stands(&*store, model).await;
+        assert_matches_model(&*store, model).await;
     }
 }
 
 /// Changes the end of a hand so that a player wins a chip that nobody put in.
-fn made_up(mut commit: Commit) -> Commit {
+fn with_extra_chip(mut commit: Commit) -> Commit {
     let Commit::End(end) = &mut commit else { panic!("not an end") };
     end.results[0].won += chips(1);
     commit
 }
 
 /// Gives an action a sequence number that is already in use.
-fn late(mut commit: Commit) -> Commit {
+fn with_stale_seq(mut commit: Commit) -> Commit {
     let Commit::Act(act) = &mut commit else { panic!("not an action") };
     act.record.seq = Seq(1);
     commit
 }
 
 /// A buy-in that exceeds the wallet's balance fails after the table has been written. Readers must not see that write.
-pub(super) async fn what_is_not_committed_is_not_seen(store: Shared) {
-    let model = Model::seated(&*store, 1, &[100]).await;
+pub(super) async fn uncommitted_writes_are_invisible(store: SharedStore) {
+    let model = Model::with_players(&*store, 1, &[100]).await;
     let writer = {
         let (store, model) = (Arc::clone(&store), model.clone());
         tokio::spawn(async move {
@@ -144,9 +149,9 @@ pub(super) async fn what_is_not_committed_is_not_seen(store: Shared) {
 }
 
 /// Eight players repeatedly add chips at one table while a reader pages through the table's transfers.
-pub(super) async fn no_transfer_is_skipped(store: Shared) {
+pub(super) async fn paging_skips_no_transfer_during_concurrent_writes(store: SharedStore) {
     const ROUNDS: usize = 20;
-    let model = Model::seated(&*store, 1, &[100; 8]).await;
+    let model = Model::with_players(&*store, 1, &[100; 8]).await;
     let mut writers = JoinSet::new();
     for seat in 1..=8 {
         let (store, mut model) = (Arc::clone(&store), model.clone());
@@ -172,17 +177,17 @@ pub(super) async fn no_transfer_is_skipped(store: Shared) {
             }
         }
     };
-    wait.in_time("all transfers").await;
+    wait.with_timeout("all transfers").await;
     writers.join_all().await;
     let all = store.transfers(&of_table, None, 1_000).await.expect("all transfers");
     assert_eq!(all.len(), seen, "a transfer was skipped");
 }
 
 /// Also prints the elapsed time.
-pub(super) async fn many_hands_are_played_at_once(store: Shared) {
+pub(super) async fn hands_at_many_tables_commit_concurrently(store: SharedStore) {
     let mut models = Vec::new();
     for number in 0..32 {
-        models.push(Model::seated(&*store, number, &[500, 500]).await);
+        models.push(Model::with_players(&*store, number, &[500, 500]).await);
     }
     let (begun, mut callers) = (Stopwatch::start(), JoinSet::new());
     for mut model in models {
@@ -190,7 +195,7 @@ pub(super) async fn many_hands_are_played_at_once(store: Shared) {
         callers.spawn(async move {
             for _ in 0..4 {
                 model.commit(&*store, model.deal("deal")).await.expect("dealt");
-                model.play(&*store).await;
+                model.play_out(&*store).await;
                 model.commit(&*store, model.settle("settle")).await.expect("settled");
             }
             model
@@ -199,6 +204,6 @@ pub(super) async fn many_hands_are_played_at_once(store: Shared) {
     let models = callers.join_all().await;
     println!("32 tables with 4 hands each in {:?}", begun.elapsed());
     for model in &models {
-        stands(&*store, model).await;
+        assert_matches_model(&*store, model).await;
     }
 }

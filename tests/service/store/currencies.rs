@@ -6,11 +6,11 @@ use razz_dealer::replay::PlayedWallet;
 use razz_dealer::store::{
     Commit, OwnerTransfers, Store, StoreError, StoredWallet, TransferCursor, TransferQuery, TransfersOf, WalletFilter,
 };
-use support::model::{Model, chips, currency, key, player, transfer};
+use support::model::{Model, chips, currency, player, request_key, transfer};
 
-use super::{Shared, pages, refused, stands};
+use super::{SharedStore, assert_matches_model, assert_rejected, read_all_pages};
 
-fn wallet(key: &str) -> PlayerId {
+fn parse_wallet_key(key: &str) -> PlayerId {
     PlayerId::from_wallet_key(key).expect("a key")
 }
 
@@ -18,23 +18,23 @@ fn wallet(key: &str) -> PlayerId {
 async fn deposit(store: &dyn Store, wallet: &PlayerId, request: &str, amount: i64) {
     let (epoch, StoredWallet { player, tip, balance }) = store.wallet(wallet).await.expect("a wallet");
     let before = PlayedWallet { player, tip, balance: chips(balance) };
-    let new = transfer(&before, &key(request), chips(amount), TransferKind::Deposit);
+    let new = transfer(&before, &request_key(request), chips(amount), TransferKind::Deposit);
     store.commit(epoch, Commit::Transfer(Box::new(new))).await.expect("deposited");
 }
 
-async fn wallets(store: &dyn Store, filter: &WalletFilter, limit: usize) -> Vec<StoredWallet> {
+async fn list_wallets(store: &dyn Store, filter: &WalletFilter, limit: usize) -> Vec<StoredWallet> {
     let lists = store.wallet_lists().expect("lists");
     let key = |wallet: &StoredWallet| wallet.player.clone();
-    pages(limit, key, async |after, limit| lists.list_wallets(filter, after.as_ref(), limit).await).await
+    read_all_pages(limit, key, async |after, limit| lists.list_wallets(filter, after.as_ref(), limit).await).await
 }
 
-pub(super) async fn each_currency_adds_up_by_itself(store: Shared) {
+pub(super) async fn each_currency_balances_separately(store: SharedStore) {
     let (mut models, longest) = (Vec::new(), "z".repeat(40));
     for (number, name) in (1..).zip(["", "cup", &longest]) {
         let stack = 100 * i64::from(number);
-        let mut model = Model::seated_in(&*store, number, currency(name), &[stack, stack]).await;
+        let mut model = Model::with_players_in(&*store, number, currency(name), &[stack, stack]).await;
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
-        model.play(&*store).await;
+        model.play_out(&*store).await;
         model.commit(&*store, model.settle("settle")).await.expect("settled");
         let rake = model.table.chips().rake.units();
         model.commit(&*store, model.change("rake", &TableCommand::CollectRake)).await.expect("collected");
@@ -42,9 +42,9 @@ pub(super) async fn each_currency_adds_up_by_itself(store: Shared) {
         models.push((model, 2 * stack, rake));
     }
     for (model, deposited, rake) in models {
-        stands(&*store, &model).await;
+        assert_matches_model(&*store, &model).await;
         let currency = model.currency();
-        let listed = wallets(&*store, &WalletFilter::Currency(currency.clone()), 9).await;
+        let listed = list_wallets(&*store, &WalletFilter::Currency(currency.clone()), 9).await;
         let in_wallets: i64 = listed.iter().map(|wallet| wallet.balance).sum();
         assert_eq!(in_wallets + model.table.chips().total().units(), deposited, "{currency:?}");
         let (_, house) = store.wallet(&player(HOUSE).wallet_key(&currency)).await.expect("a wallet");
@@ -57,11 +57,11 @@ pub(super) async fn each_currency_adds_up_by_itself(store: Shared) {
     }
 }
 
-pub(super) async fn no_transfer_crosses_currencies(store: Shared) {
+pub(super) async fn transfer_across_currencies_is_rejected(store: SharedStore) {
     for (number, (at_table, other)) in (1..).zip([("", "cup"), ("cup", ""), ("cup", "play")]) {
-        let mut model = Model::seated_in(&*store, number, currency(at_table), &[100, 100]).await;
+        let mut model = Model::with_players_in(&*store, number, currency(at_table), &[100, 100]).await;
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
-        model.play(&*store).await;
+        model.play_out(&*store).await;
         model.commit(&*store, model.settle("settle")).await.expect("settled");
         deposit(&*store, &model.player(1).wallet_key(&currency(other)), "other", 50).await;
         for commit in [model.add_chips(1, "a", 5), model.leave(1, "b"), model.change("c", &TableCommand::CollectRake)] {
@@ -72,18 +72,18 @@ pub(super) async fn no_transfer_crosses_currencies(store: Shared) {
             change.transfer = Some(transfer(&found, &moved.request, moved.transfer.chips, moved.transfer.kind));
             // The commit must fail even if it claims that the table uses the other currency.
             change.currency = currency(other);
-            let refusal = refused(&*store, &model, Commit::Table(change)).await;
-            assert!(matches!(&refusal, StoreError::Corrupt(why) if why.contains("currency")), "{refusal:?}");
+            let error = assert_rejected(&*store, &model, Commit::Table(change)).await;
+            assert!(matches!(&error, StoreError::Corrupt(why) if why.contains("currency")), "{error:?}");
         }
     }
 }
 
-pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: Shared) {
+pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: SharedStore) {
     let longest = format!("{} {}", "p".repeat(64), "z".repeat(40));
     let all = ["an cup", "ann", "ann cup", "ann cup-2", "ann!", "anna cup", "cup", &longest];
     // Request IDs are scoped to a wallet, so all deposits can use the same ID.
     for key in all {
-        deposit(&*store, &wallet(key), "first", 5).await;
+        deposit(&*store, &parse_wallet_key(key), "first", 5).await;
     }
     let cases: [(WalletFilter, &[&str]); 8] = [
         (WalletFilter::All, &all),
@@ -92,21 +92,22 @@ pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: Shared) {
         (WalletFilter::Currency(Currency::default()), &["ann", "ann!", "cup"]),
         (WalletFilter::Currency(currency("cup")), &["an cup", "ann cup", "anna cup"]),
         (WalletFilter::Currency(currency("cu_")), &[]),
-        (WalletFilter::Key(wallet("ann cup")), &["ann cup"]),
-        (WalletFilter::Key(wallet("anna")), &[]),
+        (WalletFilter::Key(parse_wallet_key("ann cup")), &["ann cup"]),
+        (WalletFilter::Key(parse_wallet_key("anna")), &[]),
     ];
     for (filter, expected) in cases {
         for limit in [1, 3] {
-            let mut found: Vec<_> = wallets(&*store, &filter, limit).await.into_iter().map(|one| one.player).collect();
+            let mut found: Vec<_> =
+                list_wallets(&*store, &filter, limit).await.into_iter().map(|one| one.player).collect();
             found.sort();
             assert_eq!(found.iter().map(PlayerId::as_str).collect::<Vec<_>>(), expected, "{filter:?}");
         }
     }
 }
 
-pub(super) async fn the_transfers_of_an_owner_are_merged_by_time(store: Shared) {
+pub(super) async fn owner_transfers_are_listed_by_time_across_currencies(store: SharedStore) {
     for (amount, key) in (1..).zip(["ann play", "ann", "anna", "ann cup", "ann", "ann! cup", "ann play"]) {
-        deposit(&*store, &wallet(key), &amount.to_string(), amount).await;
+        deposit(&*store, &parse_wallet_key(key), &amount.to_string(), amount).await;
         // Give each transfer a distinct timestamp. SQLite's clock has millisecond resolution.
         tokio::time::sleep(std::time::Duration::from_millis(2)).await;
     }
@@ -124,7 +125,7 @@ pub(super) async fn the_transfers_of_an_owner_are_merged_by_time(store: Shared) 
             let page = async |after: Option<TransferCursor>, limit| {
                 lists.transfers_of_owner(&query, after.as_ref(), limit).await
             };
-            let found = pages(limit, TransferCursor::of, page).await;
+            let found = read_all_pages(limit, TransferCursor::from_transfer, page).await;
             assert_eq!(found.iter().map(|one| one.transfer.gain()).collect::<Vec<_>>(), expected, "{query:?}");
         }
     }

@@ -4,18 +4,19 @@ use razz_dealer::fairness::{SealingKey, SealingKeys};
 use razz_dealer::store::{SealedDeck, StoreError, StoredDeck};
 use support::model::Model;
 
-use super::{Shared, pages, refused};
+use super::{SharedStore, assert_rejected, read_all_pages};
 
-pub(super) async fn a_deck_comes_with_its_hand(store: Shared) {
+pub(super) async fn deck_is_stored_with_its_hand(store: SharedStore) {
     let mut models = Vec::new();
     for number in 1..=3 {
-        models.push(Model::dealt(&*store, number).await);
+        models.push(Model::with_open_hand(&*store, number).await);
     }
     let second = &mut models[1];
     second.commit(&*store, second.void("void")).await.expect("voided");
     for limit in 1..=4 {
         let decks =
-            pages(limit, |deck: &StoredDeck| deck.hand, async |after, limit| store.decks(after, limit).await).await;
+            read_all_pages(limit, |deck: &StoredDeck| deck.hand, async |after, limit| store.decks(after, limit).await)
+                .await;
         assert!(decks.is_sorted_by_key(|deck| deck.hand));
         assert_eq!(decks.len(), models.len());
         for (stored, model) in decks.iter().zip(&models) {
@@ -30,8 +31,8 @@ pub(super) async fn a_deck_comes_with_its_hand(store: Shared) {
     assert_eq!(store.keys_in_use().await, Ok(vec![(models[0].key.id().to_vec(), 2)]));
 }
 
-pub(super) async fn a_deck_can_be_sealed_with_another_key(store: Shared) {
-    let hand = Model::dealt(&*store, 1).await.hand.expect("a hand").id;
+pub(super) async fn deck_can_be_resealed_with_another_key(store: SharedStore) {
+    let hand = Model::with_open_hand(&*store, 1).await.hand.expect("a hand").id;
     let old = store.deck(hand).await.expect("an answer").expect("a deck");
     let new = SealedDeck { key_id: vec![2; 16], sealed: vec![3; 100] };
     store.reseal_deck(hand, &old, &new).await.expect("sealed with the new key");
@@ -42,8 +43,8 @@ pub(super) async fn a_deck_can_be_sealed_with_another_key(store: Shared) {
     assert_eq!(store.deck(hand).await, Ok(Some(new)));
 }
 
-pub(super) async fn a_retired_key_seals_no_deck(store: Shared) {
-    let mut model = Model::dealt(&*store, 1).await;
+pub(super) async fn retired_key_cannot_seal_decks(store: SharedStore) {
+    let mut model = Model::with_open_hand(&*store, 1).await;
     let (hand, old_key) = (model.hand.expect("a hand").id, model.key.id().to_vec());
     let old = store.deck(hand).await.expect("an answer").expect("a deck");
     let new_key = SealingKey::new([2; 32]);
@@ -60,7 +61,7 @@ pub(super) async fn a_retired_key_seals_no_deck(store: Shared) {
     assert_eq!(store.retire_key(&new.key_id).await, Err(StoreError::KeyNeeded));
 
     model.commit(&*store, model.void("void")).await.expect("voided");
-    assert_eq!(refused(&*store, &model, model.deal("deal")).await, StoreError::KeyRetired);
+    assert_eq!(assert_rejected(&*store, &model, model.deal("deal")).await, StoreError::KeyRetired);
     assert_eq!(store.reseal_deck(hand, &new, &old).await, Err(StoreError::KeyRetired));
     model.key = new_key;
     model.commit(&*store, model.deal("deal")).await.expect("dealt with the new key");

@@ -9,15 +9,15 @@ use razz_dealer::ledger::{TableId, TransferKind};
 use razz_dealer::record::Micros;
 use razz_dealer::replay::{PlayedTable, PlayedWallet};
 use razz_dealer::store::{Commit, ListedTable, LobbyFilter, Row, Store};
-use support::model::{Model, chips, key, player, seat, settings, transfer};
+use support::model::{Model, chips, player, request_key, seat, settings, transfer};
 use tokio::task::JoinSet;
 
-use super::{Shared, pages};
+use super::{SharedStore, read_all_pages};
 
-type Listed = Row<(Micros, TableId), ListedTable>;
+type LobbyRow = Row<(Micros, TableId), ListedTable>;
 
 /// A table that the lobby is expected to contain.
-struct Known {
+struct ExpectedTable {
     number: u16,
     small_bet: i64,
     seat_count: u8,
@@ -26,17 +26,17 @@ struct Known {
 }
 
 /// The test tables in creation order, which differs from the order of their IDs.
-const TABLES: [Known; 7] = [
-    Known { number: 5, small_bet: 10, seat_count: 8, players: &[], closed: false },
-    Known { number: 2, small_bet: 10, seat_count: 2, players: &["ann", "bob"], closed: false },
-    Known { number: 7, small_bet: 20, seat_count: 2, players: &["ann"], closed: false },
-    Known { number: 1, small_bet: 20, seat_count: 2, players: &["ann", "bob"], closed: true },
-    Known { number: 4, small_bet: 40, seat_count: 8, players: &["bob"], closed: true },
-    Known { number: 6, small_bet: 40, seat_count: 3, players: &["bob", "ann"], closed: false },
-    Known { number: 3, small_bet: 10, seat_count: 8, players: &[], closed: true },
+const TABLES: [ExpectedTable; 7] = [
+    ExpectedTable { number: 5, small_bet: 10, seat_count: 8, players: &[], closed: false },
+    ExpectedTable { number: 2, small_bet: 10, seat_count: 2, players: &["ann", "bob"], closed: false },
+    ExpectedTable { number: 7, small_bet: 20, seat_count: 2, players: &["ann"], closed: false },
+    ExpectedTable { number: 1, small_bet: 20, seat_count: 2, players: &["ann", "bob"], closed: true },
+    ExpectedTable { number: 4, small_bet: 40, seat_count: 8, players: &["bob"], closed: true },
+    ExpectedTable { number: 6, small_bet: 40, seat_count: 3, players: &["bob", "ann"], closed: false },
+    ExpectedTable { number: 3, small_bet: 10, seat_count: 8, players: &[], closed: true },
 ];
 
-impl Known {
+impl ExpectedTable {
     /// Creates the table in `store`. `wallets` carries the players' wallets from one table to the next.
     async fn create(&self, store: &dyn Store, wallets: &mut BTreeMap<PlayerId, PlayedWallet>) {
         let mut model = Model::new(store, self.number).await;
@@ -47,11 +47,11 @@ impl Known {
         let change = model.change("settings", &TableCommand::ChangeSettings(settings));
         model.commit(store, change).await.expect("changed");
         // Seat and remove a player, who must then not match the player filter.
-        sit(store, &mut model, 1, "guest").await;
+        seat_player(store, &mut model, 1, "guest").await;
         let leave = TableCommand::LeaveSeat { player: player("guest"), after_hand: false };
         model.commit(store, model.change("leave", &leave)).await.expect("left");
         for (number, name) in (1..).zip(self.players) {
-            sit(store, &mut model, number, name).await;
+            seat_player(store, &mut model, number, name).await;
         }
         if self.closed {
             model.commit(store, model.change("close", &TableCommand::Close)).await.expect("closed");
@@ -69,21 +69,22 @@ impl Known {
     }
 }
 
-pub(super) async fn sit(store: &dyn Store, model: &mut Model, number: u8, name: &str) {
+pub(super) async fn seat_player(store: &dyn Store, model: &mut Model, number: u8, name: &str) {
     let (player, amount) = (player(name), chips(100));
-    let request = key(&format!("for table {}", model.id));
+    let request = request_key(&format!("for table {}", model.id));
     let deposit = transfer(&model.wallet(&player), &request, amount, TransferKind::Deposit);
     model.commit(store, Commit::Transfer(Box::new(deposit))).await.expect("deposited");
     let take = TableCommand::TakeSeat { seat: Some(seat(number)), player, chips: amount };
     model.commit(store, model.change(name, &take)).await.expect("seated");
 }
 
-async fn lobby(store: &dyn Store, filter: &LobbyFilter, limit: usize) -> Vec<Listed> {
-    pages(limit, |row: &Listed| row.key, async |before, limit| store.lobby(filter, before, limit).await).await
+async fn list_lobby(store: &dyn Store, filter: &LobbyFilter, limit: usize) -> Vec<LobbyRow> {
+    read_all_pages(limit, |row: &LobbyRow| row.key, async |before, limit| store.lobby(filter, before, limit).await)
+        .await
 }
 
 /// Returns every combination of lobby filters.
-fn filters() -> Vec<LobbyFilter> {
+fn filter_combinations() -> Vec<LobbyFilter> {
     let bets = [None, Some(chips(10)), Some(chips(20)), Some(chips(21))];
     let mut filters = vec![LobbyFilter::default()];
     let mut vary = |change: &dyn Fn(&LobbyFilter) -> Vec<LobbyFilter>| {
@@ -98,7 +99,7 @@ fn filters() -> Vec<LobbyFilter> {
     filters
 }
 
-pub(super) async fn the_lobby_shows_the_tables_that_match(store: Shared) {
+pub(super) async fn lobby_lists_matching_tables_newest_first(store: SharedStore) {
     let mut wallets = BTreeMap::new();
     for known in &TABLES {
         known.create(&*store, &mut wallets).await;
@@ -106,44 +107,52 @@ pub(super) async fn the_lobby_shows_the_tables_that_match(store: Shared) {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     let all = LobbyFilter { closed: true, ..LobbyFilter::default() };
-    for (listed, known) in lobby(&*store, &all, 50).await.into_iter().zip(TABLES.iter().rev()) {
+    for (listed, known) in list_lobby(&*store, &all, 50).await.into_iter().zip(TABLES.iter().rev()) {
         let ((created_at, id), table) = (listed.key, listed.row.expect("a table"));
         let state = PlayedTable::read(id, &table.record, table.previous).expect("its last record").state;
-        let players = state.seats.iter().filter_map(|(_, seat)| seat.as_ref().map(|it| it.player.as_str()));
+        let players = state.seats.iter().filter_map(|(_, seat)| seat.as_ref().map(|occupant| occupant.player.as_str()));
         assert_eq!(players.collect::<Vec<_>>(), known.players);
         assert_eq!((state.settings.hand.stakes.small_bet(), state.closed), (chips(known.small_bet), known.closed));
         assert_eq!(table.created_at, created_at);
     }
     for limit in 1..=8 {
-        assert_eq!(numbers(&lobby(&*store, &all, limit).await), [3, 6, 4, 1, 7, 2, 5], "in pages of {limit}");
+        assert_eq!(
+            table_numbers(&list_lobby(&*store, &all, limit).await),
+            [3, 6, 4, 1, 7, 2, 5],
+            "in pages of {limit}"
+        );
     }
-    for filter in filters() {
+    for filter in filter_combinations() {
         let expected: Vec<u16> =
             TABLES.iter().rev().filter(|known| known.matches(&filter)).map(|known| known.number).collect();
         for limit in [2, 50] {
-            assert_eq!(numbers(&lobby(&*store, &filter, limit).await), expected, "{filter:?} in pages of {limit}");
+            assert_eq!(
+                table_numbers(&list_lobby(&*store, &filter, limit).await),
+                expected,
+                "{filter:?} in pages of {limit}"
+            );
         }
     }
 }
 
-fn numbers(listed: &[Listed]) -> Vec<u16> {
+fn table_numbers(listed: &[LobbyRow]) -> Vec<u16> {
     listed.iter().map(|row| u16::from_be_bytes([row.key.1.0[0], row.key.1.0[1]])).collect()
 }
 
-pub(super) async fn new_tables_do_not_disturb_the_pages(store: Shared) {
+pub(super) async fn lobby_pages_are_stable_when_tables_are_added(store: SharedStore) {
     // Create the tables concurrently, so that some may share a timestamp.
     let mut created = JoinSet::new();
     for number in 1..=12 {
         let store = Arc::clone(&store);
-        created.spawn(async move { Model::seated(&*store, number, &[]).await });
+        created.spawn(async move { Model::with_players(&*store, number, &[]).await });
     }
     created.join_all().await;
     let open = LobbyFilter::default();
-    let before = lobby(&*store, &open, 50).await;
+    let before = list_lobby(&*store, &open, 50).await;
     assert!(before.len() == 12 && before.is_sorted_by(|newer, older| newer.key > older.key), "{before:?}");
     for limit in [1, 2, 5] {
-        let before = lobby(&*store, &open, 50).await;
-        let (mut seen, mut number) = (Vec::<Listed>::new(), u16::try_from(100 * limit).expect("small"));
+        let before = list_lobby(&*store, &open, 50).await;
+        let (mut seen, mut number) = (Vec::<LobbyRow>::new(), u16::try_from(100 * limit).expect("small"));
         loop {
             let page = store.lobby(&open, seen.last().map(|row| row.key), limit).await.expect("a page");
             if page.is_empty() {
@@ -151,10 +160,14 @@ pub(super) async fn new_tables_do_not_disturb_the_pages(store: Shared) {
             }
             seen.extend(page);
             tokio::time::sleep(Duration::from_millis(2)).await;
-            Model::seated(&*store, number, &[]).await;
+            Model::with_players(&*store, number, &[]).await;
             number += 1;
         }
         assert_eq!(seen, before, "in pages of {limit}");
-        assert_eq!(numbers(&lobby(&*store, &open, 1).await)[0], number - 1, "the next time, it is the first one");
+        assert_eq!(
+            table_numbers(&list_lobby(&*store, &open, 1).await)[0],
+            number - 1,
+            "the next time, it is the first one"
+        );
     }
 }

@@ -6,9 +6,9 @@
 mod audit;
 mod concurrency;
 mod currencies;
-mod currency_rights;
+mod currency_constraints;
 mod decks;
-mod hands_listed;
+mod hand_lists;
 mod lists;
 mod lobby;
 mod money;
@@ -26,7 +26,7 @@ use std::sync::Arc;
 use razz_dealer::store::{Commit, Store, StoreError};
 use support::model::Model;
 
-type Shared = Arc<dyn Store>;
+type SharedStore = Arc<dyn Store>;
 
 /// Generates a test for each combination of store and test function. The store's `fresh` function returns a new store,
 /// and resources that must live until the test ends.
@@ -53,54 +53,54 @@ macro_rules! over {
 
 mod over {
     over! { sqlite, postgres, pooled: {
-        streams::an_empty_store_has_nothing,
-        streams::what_was_committed_is_found,
-        streams::a_late_command_is_a_conflict,
-        streams::a_table_can_change_during_a_hand,
-        streams::a_hand_without_decisions_is_one_command,
-        requests::a_request_counts_once_where_it_was_made,
-        requests::ids_are_compared_in_full,
-        concurrency::one_of_many_commands_wins,
-        concurrency::a_request_that_is_sent_twice_counts_once,
-        concurrency::a_refused_command_hurts_no_other,
-        concurrency::what_is_not_committed_is_not_seen,
-        concurrency::no_transfer_is_skipped,
-        concurrency::many_hands_are_played_at_once,
-        money::chips_only_move,
-        money::nobody_spends_what_they_do_not_have,
-        money::no_wallet_or_table_holds_too_much,
-        money::results_that_make_chips_are_refused,
-        money::the_chips_of_a_seat_belong_to_its_player,
-        currencies::each_currency_adds_up_by_itself,
-        currencies::no_transfer_crosses_currencies,
+        streams::empty_store_returns_empty_results,
+        streams::committed_records_can_be_read_back,
+        streams::stale_commit_fails_with_conflict,
+        streams::table_change_does_not_conflict_with_settlement,
+        streams::hand_without_actions_settles_in_one_commit,
+        requests::request_id_is_unique_per_caller_and_stream,
+        requests::request_ids_are_compared_exactly,
+        concurrency::exactly_one_conflicting_commit_succeeds,
+        concurrency::concurrent_duplicate_request_commits_once,
+        concurrency::rejected_commit_does_not_affect_concurrent_commits,
+        concurrency::uncommitted_writes_are_invisible,
+        concurrency::paging_skips_no_transfer_during_concurrent_writes,
+        concurrency::hands_at_many_tables_commit_concurrently,
+        money::transfers_and_hands_conserve_chips,
+        money::wallet_overdraft_is_rejected,
+        money::wallets_and_tables_cannot_exceed_chip_limit,
+        money::unbalanced_hand_results_are_rejected,
+        money::cash_out_to_another_players_wallet_is_rejected,
+        currencies::each_currency_balances_separately,
+        currencies::transfer_across_currencies_is_rejected,
         currencies::wallets_are_listed_by_owner_and_by_currency,
-        currencies::the_transfers_of_an_owner_are_merged_by_time,
-        decks::a_deck_comes_with_its_hand,
+        currencies::owner_transfers_are_listed_by_time_across_currencies,
+        decks::deck_is_stored_with_its_hand,
         lists::tables_are_listed_by_id,
-        lists::open_hands_are_found,
-        lists::overdue_hands_are_found,
-        lobby::the_lobby_shows_the_tables_that_match,
-        lobby::new_tables_do_not_disturb_the_pages,
-        hands_listed::hands_are_listed_by_time,
-        hands_listed::new_hands_do_not_disturb_the_pages,
+        lists::open_hands_are_listed_and_counted,
+        lists::hands_overdue_for_settlement_are_listed,
+        lobby::lobby_lists_matching_tables_newest_first,
+        lobby::lobby_pages_are_stable_when_tables_are_added,
+        hand_lists::hands_are_filtered_and_listed_by_time,
+        hand_lists::hand_pages_are_stable_when_hands_are_added,
         transfers::transfers_are_listed_in_both_orders,
-        transfers::transfers_are_found_by_their_times,
-        transfers::new_transfers_do_not_disturb_the_pages,
-        audit::an_audit_reads_everything,
-        audit::wallets_are_listed_by_player,
+        transfers::transfers_are_filtered_by_time_range,
+        transfers::transfer_pages_are_stable_when_transfers_are_added,
+        audit::audit_queries_return_all_table_and_hand_records,
+        audit::wallets_are_listed_in_player_order,
     } }
 }
 
 /// These tests change decks and keys, which only the database owner may do.
 mod over_by_owner {
     over! { sqlite, postgres_owner: {
-        decks::a_deck_can_be_sealed_with_another_key,
-        decks::a_retired_key_seals_no_deck,
+        decks::deck_can_be_resealed_with_another_key,
+        decks::retired_key_cannot_seal_decks,
     } }
 }
 
 /// Reads all rows of a list in pages of `limit` rows. Each page starts after the key of the previous page's last row.
-async fn pages<T, K>(
+async fn read_all_pages<T, K>(
     limit: usize,
     key: impl Fn(&T) -> K,
     page: impl AsyncFn(Option<K>, u32) -> Result<Vec<T>, StoreError>,
@@ -117,9 +117,9 @@ async fn pages<T, K>(
 }
 
 /// Checks that the stored table, its latest hand and its wallets match the model exactly.
-async fn stands(store: &dyn Store, model: &Model) {
+async fn assert_matches_model(store: &dyn Store, model: &Model) {
     let table = store.table(model.id).await.expect("a table").expect("the model's table");
-    assert_eq!((table.record.tip(), table.chips, table.latest), (model.tip, *model.table.chips(), model.latest()));
+    assert_eq!((table.record.tip(), table.chips, table.latest), (model.tip, *model.table.chips(), model.latest_hand()));
     assert_eq!(table.chips.total().units(), table.bank);
     if let Some(hand) = &model.hand {
         let records = store.hand(hand.id).await.expect("a hand").records;
@@ -132,8 +132,8 @@ async fn stands(store: &dyn Store, model: &Model) {
 }
 
 /// Checks that the store rejects `commit` and stays unchanged. Returns the error.
-async fn refused(store: &dyn Store, model: &Model, commit: Commit) -> StoreError {
-    let refusal = store.commit(model.epoch, commit).await.expect_err("a command that must be refused");
-    stands(store, model).await;
-    refusal
+async fn assert_rejected(store: &dyn Store, model: &Model, commit: Commit) -> StoreError {
+    let error = store.commit(model.epoch, commit).await.expect_err("a command that must be refused");
+    assert_matches_model(store, model).await;
+    error
 }

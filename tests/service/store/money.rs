@@ -4,45 +4,45 @@ use razz_dealer::engine::{Chips, TableCommand};
 use razz_dealer::store::{Commit, Store, StoreError, Total};
 use support::model::{Model, chips, player};
 
-use super::{Shared, refused, stands};
+use super::{SharedStore, assert_matches_model, assert_rejected};
 
 /// Checks that all `deposited` chips are accounted for: `in_wallets` of them in wallets, and the rest at tables.
-async fn holds(store: &dyn Store, model: &Model, deposited: i128, in_wallets: i128) {
-    stands(store, model).await;
+async fn assert_totals(store: &dyn Store, model: &Model, deposited: i128, in_wallets: i128) {
+    assert_matches_model(store, model).await;
     assert_eq!(store.total().await, Ok(Total { deposited, in_wallets, at_tables: deposited - in_wallets }));
 }
 
-pub(super) async fn chips_only_move(store: Shared) {
-    let mut model = Model::seated(&*store, 1, &[500, 300]).await;
-    holds(&*store, &model, 800, 0).await;
+pub(super) async fn transfers_and_hands_conserve_chips(store: SharedStore) {
+    let mut model = Model::with_players(&*store, 1, &[500, 300]).await;
+    assert_totals(&*store, &model, 800, 0).await;
     model.commit(&*store, model.deposit(1, "in", 70)).await.expect("deposited");
     model.commit(&*store, model.withdraw(1, "out", 20)).await.expect("withdrawn");
-    holds(&*store, &model, 850, 50).await;
+    assert_totals(&*store, &model, 850, 50).await;
     model.commit(&*store, model.add_chips(1, "add", 30)).await.expect("added");
-    holds(&*store, &model, 850, 20).await;
+    assert_totals(&*store, &model, 850, 20).await;
 
     let before = *model.table.chips();
     for (id, make) in [("void", Model::void as fn(&Model, &str) -> Commit), ("settle", Model::settle)] {
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
-        model.play(&*store).await;
-        holds(&*store, &model, 850, 20).await;
+        model.play_out(&*store).await;
+        assert_totals(&*store, &model, 850, 20).await;
         assert_eq!(*model.table.chips(), before, "an open hand moves nothing");
         model.commit(&*store, make(&model, id)).await.expect("ended");
-        holds(&*store, &model, 850, 20).await;
+        assert_totals(&*store, &model, 850, 20).await;
         assert_eq!(*model.table.chips() == before, id == "void", "{id}");
     }
     let rake = i128::from(model.table.chips().rake.units());
     assert!(rake > 0);
     model.commit(&*store, model.change("rake", &TableCommand::CollectRake)).await.expect("collected");
-    holds(&*store, &model, 850, 20 + rake).await;
+    assert_totals(&*store, &model, 850, 20 + rake).await;
     for seat in [1, 2] {
         model.commit(&*store, model.leave(seat, &format!("leave {seat}"))).await.expect("left");
     }
-    holds(&*store, &model, 850, 850).await;
+    assert_totals(&*store, &model, 850, 850).await;
 }
 
-pub(super) async fn nobody_spends_what_they_do_not_have(store: Shared) {
-    let mut model = Model::seated(&*store, 1, &[100]).await;
+pub(super) async fn wallet_overdraft_is_rejected(store: SharedStore) {
+    let mut model = Model::with_players(&*store, 1, &[100]).await;
     model.commit(&*store, model.deposit(1, "more", 50)).await.expect("deposited");
     let too_much = [
         ("a withdrawal", model.withdraw(1, "a", 51)),
@@ -51,48 +51,48 @@ pub(super) async fn nobody_spends_what_they_do_not_have(store: Shared) {
         ("a buy-in from a wallet that was never used", model.take_seat(2, "d", 1)),
     ];
     for (what, commit) in too_much {
-        assert_eq!(refused(&*store, &model, commit).await, StoreError::BalanceTooLow, "{what}");
+        assert_eq!(assert_rejected(&*store, &model, commit).await, StoreError::BalanceTooLow, "{what}");
     }
     // The request IDs of the rejected commands can be reused.
     model.commit(&*store, model.add_chips(1, "b", 20)).await.expect("added");
     model.commit(&*store, model.withdraw(1, "a", 30)).await.expect("withdrawn to the last chip");
-    stands(&*store, &model).await;
+    assert_matches_model(&*store, &model).await;
 }
 
-pub(super) async fn no_wallet_or_table_holds_too_much(store: Shared) {
+pub(super) async fn wallets_and_tables_cannot_exceed_chip_limit(store: SharedStore) {
     let max = Chips::MAX.units();
-    let mut model = Model::seated(&*store, 1, &[max]).await;
+    let mut model = Model::with_players(&*store, 1, &[max]).await;
     model.commit(&*store, model.deposit(1, "full", max)).await.expect("a full wallet beside a full table");
     model.commit(&*store, model.deposit(2, "another", 1)).await.expect("another wallet");
-    assert_eq!(refused(&*store, &model, model.take_seat(2, "sit", 1)).await, StoreError::ChipLimit);
-    assert_eq!(refused(&*store, &model, model.deposit(1, "one", 1)).await, StoreError::ChipLimit);
-    assert_eq!(refused(&*store, &model, model.leave(1, "leave")).await, StoreError::ChipLimit);
+    assert_eq!(assert_rejected(&*store, &model, model.take_seat(2, "sit", 1)).await, StoreError::ChipLimit);
+    assert_eq!(assert_rejected(&*store, &model, model.deposit(1, "one", 1)).await, StoreError::ChipLimit);
+    assert_eq!(assert_rejected(&*store, &model, model.leave(1, "leave")).await, StoreError::ChipLimit);
 }
 
-pub(super) async fn results_that_make_chips_are_refused(store: Shared) {
-    let mut model = Model::played(&*store, 1).await;
+pub(super) async fn unbalanced_hand_results_are_rejected(store: SharedStore) {
+    let mut model = Model::with_played_hand(&*store, 1).await;
     let with = |change: fn(&mut razz_dealer::store::End)| {
         let Commit::End(mut end) = model.settle("settle") else { panic!("not an end") };
         change(&mut end);
         Commit::End(end)
     };
-    let made_up = [
+    let unbalanced = [
         ("a chip more for a player", with(|end| end.results[0].won += chips(1))),
         ("a chip less from a player", with(|end| end.results[1].put_in -= chips(1))),
         ("a chip more for the house", with(|end| end.results[0].rake += chips(1))),
         ("a result left out", with(|end| end.results.truncate(1))),
         ("no results", with(|end| end.results.clear())),
     ];
-    for (what, commit) in made_up {
-        let refusal = refused(&*store, &model, commit).await;
-        assert!(matches!(refusal, StoreError::Corrupt(_)), "{what}: {refusal:?}");
+    for (what, commit) in unbalanced {
+        let error = assert_rejected(&*store, &model, commit).await;
+        assert!(matches!(error, StoreError::Corrupt(_)), "{what}: {error:?}");
     }
     model.commit(&*store, model.settle("settle")).await.expect("the true results");
-    stands(&*store, &model).await;
+    assert_matches_model(&*store, &model).await;
 }
 
-pub(super) async fn the_chips_of_a_seat_belong_to_its_player(store: Shared) {
-    let mut model = Model::seated(&*store, 1, &[100, 100]).await;
+pub(super) async fn cash_out_to_another_players_wallet_is_rejected(store: SharedStore) {
+    let mut model = Model::with_players(&*store, 1, &[100, 100]).await;
     model.commit(&*store, model.deposit(3, "deposit", 100)).await.expect("deposited");
     // Player 1 leaves, but the cash-out is redirected to player 3's wallet.
     let Commit::Table(mut theft) = model.leave(1, "leave") else { panic!("not a change") };
@@ -101,8 +101,8 @@ pub(super) async fn the_chips_of_a_seat_belong_to_its_player(store: Shared) {
     let wallet = model.wallet(&model.player(3));
     moved = support::model::transfer(&wallet, &moved.request, moved.transfer.chips, moved.transfer.kind);
     theft.transfer = Some(moved);
-    let refusal = refused(&*store, &model, Commit::Table(theft)).await;
-    assert!(matches!(refusal, StoreError::Corrupt(_)), "{refusal:?}");
+    let error = assert_rejected(&*store, &model, Commit::Table(theft)).await;
+    assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
     let (_, thief) = store.wallet(&player("p3-of-1")).await.expect("a wallet");
     assert_eq!(thief.balance, 100);
 }

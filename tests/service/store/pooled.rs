@@ -6,10 +6,10 @@ use razz_dealer::store::postgres::PostgresStore;
 use support::database::Database;
 use support::pooler::Pooler;
 
-use super::Shared;
+use super::SharedStore;
 
-pub(super) async fn fresh() -> (Shared, (Database, Pooler)) {
-    let (database, pooler) = (Database::fresh().await, Pooler::start());
+pub(super) async fn fresh() -> (SharedStore, (Database, Pooler)) {
+    let (database, pooler) = (Database::create().await, Pooler::start());
     let store = PostgresStore::open(pooler.settings(&database)).await.expect("a store");
     (Arc::new(store), (database, pooler))
 }

@@ -9,11 +9,11 @@ use sqlx::{Connection as _, PgConnection};
 use support::database::Database;
 use support::wait::eventually;
 
-use super::Shared;
+use super::SharedStore;
 
 /// Opens a store on a new database.
-pub(super) async fn fresh() -> (Shared, Database) {
-    let database = Database::fresh().await;
+pub(super) async fn fresh() -> (SharedStore, Database) {
+    let database = Database::create().await;
     (database.store().await, database)
 }
 
@@ -21,35 +21,35 @@ pub(super) async fn fresh() -> (Shared, Database) {
 /// move past a number whose transaction is still in progress.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn no_end_of_a_hand_appears_late() {
+async fn last_end_waits_for_uncommitted_hand_ends() {
     let (store, database) = fresh().await;
-    let mut slow = PgConnection::connect(&database.owner()).await.expect("a connection");
+    let mut slow = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     let begun = "BEGIN; LOCK TABLE hand_players IN ROW EXCLUSIVE MODE; SELECT nextval('hand_ends')";
     sqlx::raw_sql(begun).execute(&mut slow).await.expect("a number");
     let later = "INSERT INTO hand_players VALUES (razz_first_id(now()), 0, 0, 0, nextval('hand_ends'), 1, 'ann')";
-    support::database::run(&database.owner(), later).await;
-    let asked = tokio::spawn({
+    support::database::run(&database.owner_url(), later).await;
+    let last_end = tokio::spawn({
         let store = std::sync::Arc::clone(&store);
         async move { store.last_end().await }
     });
     tokio::time::sleep(Duration::from_millis(200)).await;
-    assert!(!asked.is_finished(), "the end with this number may still come");
+    assert!(!last_end.is_finished(), "the end with this number may still come");
     sqlx::raw_sql("COMMIT").execute(&mut slow).await.expect("committed");
-    assert_eq!(asked.await.expect("joined"), Ok(2));
+    assert_eq!(last_end.await.expect("joined"), Ok(2));
 }
 
 /// Clients can cancel calls at any rate. If each cancellation closed a connection, Postgres would spend most of its
 /// time starting sessions.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_cancelled_read_keeps_its_connection() {
-    let database = Database::fresh().await;
+async fn cancelled_read_keeps_its_connection() {
+    let database = Database::create().await;
     // In pooler mode, the store opens no extra connection to listen for notifications.
-    let settings = PostgresSettings { connections: 1, pooler: true, ..PostgresSettings::new(&database.dealer()) };
+    let settings = PostgresSettings { connections: 1, pooler: true, ..PostgresSettings::new(&database.dealer_url()) };
     let store = PostgresStore::open(settings).await.expect("a store");
     let ann = PlayerId::new("ann").expect("a name");
     store.wallet(&ann).await.expect("a wallet");
-    let mut slow = PgConnection::connect(&database.owner()).await.expect("a connection");
+    let mut slow = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     let sessions = "SELECT array_agg(pid ORDER BY pid) FROM pg_stat_activity WHERE datname = $1 AND usename = 'dealer'";
     let sessions = || sqlx::query_scalar::<_, Vec<i32>>(sessions).bind(database.name());
     let before = sessions().fetch_one(&mut slow).await.expect("sessions");
@@ -63,11 +63,11 @@ async fn a_cancelled_read_keeps_its_connection() {
 
 #[tokio::test]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_closed_store_has_no_connections() {
-    let database = Database::fresh().await;
+async fn closed_store_has_no_connections() {
+    let database = Database::create().await;
     let store = database.connect().await;
     store.close().await;
-    let mut open = PgConnection::connect(&Database::server()).await.expect("a connection");
+    let mut open = PgConnection::connect(&Database::server_url()).await.expect("a connection");
     // Postgres ends a session shortly after its connection closes, so poll the count.
     eventually("the end of all sessions", async || {
         let count = sqlx::query_scalar("SELECT count(*) FROM pg_stat_activity WHERE datname = $1");

@@ -6,18 +6,18 @@ use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::Tip;
 use razz_dealer::replay::{HandCards, PlayedHand, PlayedTable};
 use razz_dealer::store::{Commit, InPlay, LobbyFilter, StoreError, StoredHand, TransferQuery, TransfersOf};
-use support::model::{Make, Model, key, player};
+use support::model::{BuildCommit, Model, player, request_key};
 
-use super::{Shared, refused, stands};
+use super::{SharedStore, assert_matches_model, assert_rejected};
 
-pub(super) async fn an_empty_store_has_nothing(store: Shared) {
+pub(super) async fn empty_store_returns_empty_results(store: SharedStore) {
     let (table, hand, ann) = (TableId([1; 16]), HandId([1; 16]), player("ann"));
     assert_eq!(store.table(table).await, Ok(None));
     assert_eq!(store.position(table, Some(hand)).await, Ok(None));
     assert_eq!(store.hand(hand).await, Ok(StoredHand::default()));
     assert_eq!(store.hand_id(table, 1).await, Ok(None));
-    assert_eq!(store.table_request(table, &key("a")).await, Ok(None));
-    assert_eq!(store.wallet_request(&ann, &key("a")).await, Ok(None));
+    assert_eq!(store.table_request(table, &request_key("a")).await, Ok(None));
+    assert_eq!(store.wallet_request(&ann, &request_key("a")).await, Ok(None));
     assert_eq!(store.transfers(&TransferQuery::all(TransfersOf::wallet(ann.clone())), None, 9).await, Ok(vec![]));
     assert_eq!(store.transfers(&TransferQuery::all(TransfersOf::Table(table)), None, 9).await, Ok(vec![]));
     assert_eq!(store.tables(None, 9).await, Ok(vec![]));
@@ -29,10 +29,10 @@ pub(super) async fn an_empty_store_has_nothing(store: Shared) {
     assert_eq!((wallet.player, wallet.tip, wallet.balance), (ann, Tip::default(), 0));
 }
 
-pub(super) async fn what_was_committed_is_found(store: Shared) {
-    let mut model = Model::played(&*store, 1).await;
+pub(super) async fn committed_records_can_be_read_back(store: SharedStore) {
+    let mut model = Model::with_played_hand(&*store, 1).await;
     model.commit(&*store, model.settle("settle")).await.expect("settled");
-    stands(&*store, &model).await;
+    assert_matches_model(&*store, &model).await;
     let hand = model.hand.expect("a hand");
 
     let table = store.table(model.id).await.expect("a table").expect("the table");
@@ -42,11 +42,12 @@ pub(super) async fn what_was_committed_is_found(store: Shared) {
         table
             .players
             .iter()
-            .all(|(seat, player)| model.table.state().seats[seat].as_ref().map(|it| &it.player) == player.as_ref())
+            .all(|(seat, player)| model.table.state().seats[seat].as_ref().map(|occupant| &occupant.player)
+                == player.as_ref())
     );
     assert_eq!((table.id, table.hands, table.epoch), (model.id, 1, model.epoch));
     let position = store.position(model.id, Some(hand.id)).await.expect("a position").expect("the table's");
-    assert_eq!((position.epoch, position.table, position.latest), (model.epoch, model.tip, model.latest()));
+    assert_eq!((position.epoch, position.table, position.latest), (model.epoch, model.tip, model.latest_hand()));
     assert_eq!(position.hand, hand.tip);
 
     let stored = store.hand(hand.id).await.expect("a hand");
@@ -70,16 +71,16 @@ pub(super) async fn what_was_committed_is_found(store: Shared) {
     for other in [0, 2, u64::MAX] {
         assert_eq!(store.hand_id(model.id, other).await, Ok(None), "hand {other}");
     }
-    assert_eq!(store.table_request(model.id, &key("sit 2")).await, Ok(Some(table.record)));
+    assert_eq!(store.table_request(model.id, &request_key("sit 2")).await, Ok(Some(table.record)));
 }
 
-const SIT_OUT: Make = |model, id| model.sit_out(1, id);
-const DEPOSIT: Make = |model, id| model.deposit(1, id, 5);
-const ADD_CHIPS: Make = |model, id| model.add_chips(1, id, 5);
+const SIT_OUT: BuildCommit = |model, id| model.sit_out(1, id);
+const DEPOSIT: BuildCommit = |model, id| model.deposit(1, id, 5);
+const ADD_CHIPS: BuildCommit = |model, id| model.add_chips(1, id, 5);
 
 /// Pairs of a stale command and the command that is committed after the stale one was decided. The first nine pairs run
 /// before a hand starts, and the rest during a hand.
-const LATE: [(&str, Make, &str, Make); 15] = [
+const STALE_COMMANDS: [(&str, BuildCommit, &str, BuildCommit); 15] = [
     ("a deal", Model::deal, "a change", SIT_OUT),
     ("a deal", Model::deal, "the same deal", Model::deal),
     ("a change", SIT_OUT, "another change", SIT_OUT),
@@ -94,47 +95,47 @@ const LATE: [(&str, Make, &str, Make); 15] = [
     ("an action", Model::act, "the end of the hand", Model::void),
     ("an end", Model::void, "an action", Model::act),
     ("an end", Model::void, "another end", Model::void),
-    ("an end with a free number", skip, "another end", Model::void),
+    ("an end with a free number", void_with_seq_gap, "another end", Model::void),
 ];
 
 /// Builds a commit that voids the hand but skips a sequence number.
-fn skip(model: &Model, id: &str) -> Commit {
+fn void_with_seq_gap(model: &Model, id: &str) -> Commit {
     let Commit::End(mut end) = model.void(id) else { panic!("not an end") };
     end.record.seq = end.record.seq.next();
     Commit::End(end)
 }
 
-pub(super) async fn a_late_command_is_a_conflict(store: Shared) {
-    for (number, (what, late, other, first)) in (1..).zip(LATE) {
-        let mut model = Model::seated(&*store, number, &[1_000, 1_000]).await;
+pub(super) async fn stale_commit_fails_with_conflict(store: SharedStore) {
+    for (number, (what, late, other, first)) in (1..).zip(STALE_COMMANDS) {
+        let mut model = Model::with_players(&*store, number, &[1_000, 1_000]).await;
         model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
         if number > 9 {
             model.commit(&*store, model.deal("deal")).await.expect("dealt");
         }
         let late = late(&model, "late");
         model.commit(&*store, first(&model, "first")).await.expect("committed");
-        assert_eq!(refused(&*store, &model, late).await, StoreError::Conflict, "{what} after {other}");
+        assert_eq!(assert_rejected(&*store, &model, late).await, StoreError::Conflict, "{what} after {other}");
         model.commit(&*store, model.sit_out(2, "next")).await.expect("the table goes on");
     }
 }
 
-pub(super) async fn a_table_can_change_during_a_hand(store: Shared) {
-    let mut model = Model::played(&*store, 1).await;
+pub(super) async fn table_change_does_not_conflict_with_settlement(store: SharedStore) {
+    let mut model = Model::with_played_hand(&*store, 1).await;
     let end = model.settle("settle");
     model.commit(&*store, model.deposit(1, "more", 5)).await.expect("deposited");
     model.commit(&*store, model.add_chips(1, "add", 5)).await.expect("added");
     model.commit(&*store, end).await.expect("settled, although it was decided before");
-    stands(&*store, &model).await;
+    assert_matches_model(&*store, &model).await;
     model.commit(&*store, model.deal("deal again")).await.expect("dealt");
 }
 
-pub(super) async fn a_hand_without_decisions_is_one_command(store: Shared) {
+pub(super) async fn hand_without_actions_settles_in_one_commit(store: SharedStore) {
     // The antes put both players all-in.
-    let mut model = Model::seated(&*store, 1, &[1, 1]).await;
+    let mut model = Model::with_players(&*store, 1, &[1, 1]).await;
     let Commit::Deal(deal) = model.deal("deal") else { panic!("not a deal") };
     assert!(deal.end.is_some(), "nobody can act");
     model.commit(&*store, Commit::Deal(deal)).await.expect("dealt and settled");
-    stands(&*store, &model).await;
+    assert_matches_model(&*store, &model).await;
     assert_eq!(store.hand(model.hand.expect("a hand").id).await.expect("a hand").records.len(), 2);
     assert_eq!(store.in_play().await, Ok(InPlay::default()));
 }

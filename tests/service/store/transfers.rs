@@ -8,30 +8,30 @@ use razz_dealer::record::Micros;
 use razz_dealer::store::{Commit, Store, StoredTransfer, TransferQuery, TransfersOf};
 use support::model::{Model, chips, seat};
 
-use super::{Shared, pages};
+use super::{SharedStore, read_all_pages};
 
 /// Waits briefly and then commits a command, so that it gets a distinct timestamp. `SQLite`'s clock has millisecond
 /// resolution.
-async fn later(store: &dyn Store, model: &mut Model, make: impl Fn(&Model) -> Commit) {
+async fn commit_after_delay(store: &dyn Store, model: &mut Model, make: impl Fn(&Model) -> Commit) {
     tokio::time::sleep(Duration::from_millis(2)).await;
     model.commit(store, make(model)).await.expect("committed");
 }
 
 /// Moves one player's chips to two tables, each of which also has another player. Returns each filter with its expected
 /// transfers, oldest first.
-async fn moved(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)> {
-    let mut first = Model::seated(store, 1, &[100, 50]).await;
+async fn create_transfers(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)> {
+    let mut first = Model::with_players(store, 1, &[100, 50]).await;
     let player = first.player(1);
-    later(store, &mut first, |model| model.deposit(1, "in", 29)).await;
-    later(store, &mut first, |model| model.add_chips(1, "add", 9)).await;
-    later(store, &mut first, |model| model.sit_out(2, "no chip moves")).await;
-    let mut second = Model::seated(store, 2, &[70]).await;
+    commit_after_delay(store, &mut first, |model| model.deposit(1, "in", 29)).await;
+    commit_after_delay(store, &mut first, |model| model.add_chips(1, "add", 9)).await;
+    commit_after_delay(store, &mut first, |model| model.sit_out(2, "no chip moves")).await;
+    let mut second = Model::with_players(store, 2, &[70]).await;
     second.wallets.insert(player.clone(), first.wallet(&player));
     let sit = TableCommand::TakeSeat { seat: Some(seat(5)), player: player.clone(), chips: chips(20) };
-    later(store, &mut second, |model| model.change("sit", &sit)).await;
+    commit_after_delay(store, &mut second, |model| model.change("sit", &sit)).await;
     first.wallets.insert(player.clone(), second.wallet(&player));
-    later(store, &mut first, |model| model.leave(1, "leave")).await;
-    later(store, &mut first, |model| model.withdraw(1, "withdraw", 4)).await;
+    commit_after_delay(store, &mut first, |model| model.leave(1, "leave")).await;
+    commit_after_delay(store, &mut first, |model| model.withdraw(1, "withdraw", 4)).await;
 
     let of = |player, units, kind| Transfer::of_wallet(&player, chips(units), kind);
     let of_player = |units, kind| of(player.clone(), units, kind);
@@ -59,17 +59,17 @@ async fn moved(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)> {
     ]
 }
 
-async fn list(store: &dyn Store, query: &TransferQuery, limit: usize) -> Vec<StoredTransfer> {
+async fn list_transfers(store: &dyn Store, query: &TransferQuery, limit: usize) -> Vec<StoredTransfer> {
     let position = |one: &StoredTransfer| query.of.position(one);
-    pages(limit, position, async |after, limit| store.transfers(query, after, limit).await).await
+    read_all_pages(limit, position, async |after, limit| store.transfers(query, after, limit).await).await
 }
 
-pub(super) async fn transfers_are_listed_in_both_orders(store: Shared) {
-    for (of, mut expected) in moved(&*store).await {
+pub(super) async fn transfers_are_listed_in_both_orders(store: SharedStore) {
+    for (of, mut expected) in create_transfers(&*store).await {
         for oldest_first in [true, false] {
             let query = TransferQuery { oldest_first, ..TransferQuery::all(of.clone()) };
             for limit in 1..=8 {
-                let listed = list(&*store, &query, limit).await;
+                let listed = list_transfers(&*store, &query, limit).await;
                 let listed: Vec<Transfer> = listed.into_iter().map(|stored| stored.transfer).collect();
                 assert_eq!(listed, expected, "{query:?} in pages of {limit}");
             }
@@ -78,9 +78,9 @@ pub(super) async fn transfers_are_listed_in_both_orders(store: Shared) {
     }
 }
 
-pub(super) async fn transfers_are_found_by_their_times(store: Shared) {
-    for (of, _) in moved(&*store).await {
-        let all = list(&*store, &TransferQuery::all(of.clone()), 50).await;
+pub(super) async fn transfers_are_filtered_by_time_range(store: SharedStore) {
+    for (of, _) in create_transfers(&*store).await {
+        let all = list_transfers(&*store, &TransferQuery::all(of.clone()), 50).await;
         let times = all.iter().map(|one| one.stored.stored_at);
         let mut times: Vec<Option<Micros>> = times.map(Some).collect();
         times.extend([None, Some(Micros(i64::MIN)), Some(Micros(i64::MAX))]);
@@ -92,15 +92,15 @@ pub(super) async fn transfers_are_found_by_their_times(store: Shared) {
             let mut expected: Vec<StoredTransfer> = all.iter().filter(is_between).cloned().collect();
             for oldest_first in [true, false] {
                 let query = TransferQuery { of: of.clone(), from, until, oldest_first };
-                assert_eq!(list(&*store, &query, 2).await, expected, "{query:?}");
+                assert_eq!(list_transfers(&*store, &query, 2).await, expected, "{query:?}");
                 expected.reverse();
             }
         }
     }
 }
 
-pub(super) async fn new_transfers_do_not_disturb_the_pages(store: Shared) {
-    let mut model = Model::seated(&*store, 1, &[100, 100]).await;
+pub(super) async fn transfer_pages_are_stable_when_transfers_are_added(store: SharedStore) {
+    let mut model = Model::with_players(&*store, 1, &[100, 100]).await;
     model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
     let player = model.player(1);
     let at_table = TransfersOf::Wallet { player: player.clone(), table: Some(model.id) };
@@ -110,7 +110,7 @@ pub(super) async fn new_transfers_do_not_disturb_the_pages(store: Shared) {
             model.commit(&*store, add).await.expect("added");
         }
         let query = TransferQuery { oldest_first: false, ..TransferQuery::all(of) };
-        let before = list(&*store, &query, 50).await;
+        let before = list_transfers(&*store, &query, 50).await;
         let mut seen: Vec<StoredTransfer> = Vec::new();
         while seen.len() < before.len() {
             let after = seen.last().map(|last| query.of.position(last));

@@ -5,30 +5,30 @@ use std::net::SocketAddr;
 use razz_dealer::client::Client;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
-use support::command::{Serve, command, free_address};
-use support::house::Ground;
-use support::requests::{OTHER, TABLE, act, create, deal, deposit, settings, take_seat};
-use support::scene::view;
+use support::command::{ServeProcess, command, free_address};
+use support::requests::{TABLE, UNKNOWN_ID, act, create, deal, deposit, settings, take_seat};
+use support::test_dealer::TestDb;
+use support::test_server::view;
 use support::wait::eventually;
 
-use super::prometheus::{ask, value};
+use super::prometheus::{http_request, metric_value};
 
-fn serve(ground: &Ground) -> (Serve, SocketAddr) {
-    let (url, metrics) = (ground.dealer_url(), free_address());
+fn serve_with_metrics(db: &TestDb) -> (ServeProcess, SocketAddr) {
+    let (url, metrics) = (db.dealer_url(), free_address());
     let listen = ["--metrics-listen", &metrics.to_string()];
-    let serve = match ground {
-        Ground::File(_) => {
+    let serve = match db {
+        TestDb::Sqlite(_) => {
             let serve = ["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"];
-            Serve::spawn(command(&[&serve[..], &listen].concat()))
+            ServeProcess::spawn(command(&[&serve[..], &listen].concat()))
         }
-        Ground::Server(fleet) => fleet.serve_at(&url, &listen),
+        TestDb::Postgres(fleet) => fleet.serve_with(&url, &listen),
     };
     (serve, metrics)
 }
 
 /// Seats three players with 200 chips each, plays one hand, and leaves a second hand open. Returns the first hand's
 /// rake.
-async fn play(client: &mut Client, table_id: &str, currency: &str) -> i64 {
+async fn play_raked_hand(client: &mut Client, table_id: &str, currency: &str) -> i64 {
     let rake = Some(pb::Rake { amount: 1, step: 2, ..pb::Rake::default() });
     let settings = pb::TableSettings { currency: currency.into(), rake, ..settings(pb::RulesPreset::Pokerstars) };
     client.tables.create_table(create(table_id, settings)).await.expect("a table");
@@ -50,25 +50,25 @@ async fn play(client: &mut Client, table_id: &str, currency: &str) -> i64 {
     hand.rake
 }
 
-async fn only_default_chips_count(ground: &Ground) {
-    let (first, address) = serve(ground);
+async fn chip_metrics_count_only_default_currency(db: &TestDb) {
+    let (first, address) = serve_with_metrics(db);
     let mut client = first.client().await;
-    let rake = play(&mut client, TABLE, "").await;
-    play(&mut client, OTHER, "play").await;
-    let (_, metrics) = ask(address, "GET /metrics").await;
-    assert_eq!(value(&metrics, "razz_hands_finished_total", &[("outcome", "settled")]), Some(2), "{metrics}");
-    assert_eq!(value(&metrics, "razz_rake_total", &[]), Some(rake), "{metrics}");
+    let rake = play_raked_hand(&mut client, TABLE, "").await;
+    play_raked_hand(&mut client, UNKNOWN_ID, "play").await;
+    let (_, metrics) = http_request(address, "GET /metrics").await;
+    assert_eq!(metric_value(&metrics, "razz_hands_finished_total", &[("outcome", "settled")]), Some(2), "{metrics}");
+    assert_eq!(metric_value(&metrics, "razz_rake_total", &[]), Some(rake), "{metrics}");
     drop(client);
     assert_eq!(first.terminate(), Some(0));
 
     // Restart the dealer, because a new process refreshes its gauges immediately.
-    let (second, address) = serve(ground);
+    let (second, address) = serve_with_metrics(db);
     let gauges = eventually("the gauges", async || {
-        let (_, metrics) = ask(address, "GET /metrics").await;
-        value(&metrics, "razz_hands_open", &[]).zip(value(&metrics, "razz_chips_in_play", &[]))
+        let (_, metrics) = http_request(address, "GET /metrics").await;
+        metric_value(&metrics, "razz_hands_open", &[]).zip(metric_value(&metrics, "razz_chips_in_play", &[]))
     });
     assert_eq!(gauges.await, (2, 600 - rake));
     assert_eq!(second.terminate(), Some(0));
 }
 
-support::on_both!(only_default_chips_count);
+support::on_both_stores!(chip_metrics_count_only_default_currency);

@@ -1,10 +1,10 @@
 //! Tests the dealer's telemetry: traces, metrics and logs sent to a collector, Prometheus metrics, and log lines.
 
+mod collector_down;
 mod currencies;
-mod lines;
-mod log;
-mod lost;
+mod log_lines;
 pub mod prometheus;
+mod signed_log;
 mod tls;
 mod trace;
 mod variables;
@@ -16,10 +16,10 @@ use std::process::Command;
 use razz_dealer::client::Client;
 use razz_dealer::lab::players::Bots;
 use support::command::command;
-use support::sixes::{AT_ONCE, Sixes, read};
+use support::six_max::{NO_DELAY, SixMaxTable, decode_view};
 
 /// Builds a `serve` command that uses `database` and exports its telemetry to `collector`.
-fn serve(database: &Path, collector: SocketAddr) -> Command {
+fn serve_with_collector(database: &Path, collector: SocketAddr) -> Command {
     let url = format!("sqlite:{}", database.display());
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]);
     serve.env("OTEL_EXPORTER_OTLP_ENDPOINT", format!("http://{collector}"));
@@ -27,9 +27,9 @@ fn serve(database: &Path, collector: SocketAddr) -> Command {
 }
 
 /// Seats six players at a new table, and deals the first hand.
-async fn dealt(client: &mut Client, chips: i64) -> Sixes {
-    let mut table = Sixes::new(1, chips, AT_ONCE);
-    for request in table.set_up() {
+async fn seat_and_deal(client: &mut Client, chips: i64) -> SixMaxTable {
+    let mut table = SixMaxTable::new(1, chips, NO_DELAY);
+    for request in table.setup_requests() {
         request.send(client).await.expect("seated");
     }
     table.deal(1).send(client).await.expect("dealt");
@@ -37,10 +37,10 @@ async fn dealt(client: &mut Client, chips: i64) -> Sixes {
 }
 
 /// Plays the hand to its end.
-async fn play_out(client: &mut Client, table: &mut Sixes) {
+async fn play_out(client: &mut Client, table: &mut SixMaxTable) {
     let mut bots = Bots::new(3);
-    let mut hand = table.hand(client, "").await.expect("a hand");
-    while let Some((_, action)) = bots.choose(&read(&hand)) {
+    let mut hand = table.get_hand(client, "").await.expect("a hand");
+    while let Some((_, action)) = bots.choose(&decode_view(&hand)) {
         let act = table.act(&hand, action, "");
         hand = act.send(client).await.expect("a legal action").hand.expect("a hand");
     }

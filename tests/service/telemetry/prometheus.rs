@@ -6,9 +6,9 @@ use std::time::Duration;
 use prost::Message;
 use razz_dealer::client::Client;
 use razz_dealer::pb;
-use support::command::{Serve, command, free_address};
-use support::http2::Raw;
-use support::wait::{InTime, eventually, eventually_within};
+use support::command::{ServeProcess, command, free_address};
+use support::http2::RawClient;
+use support::wait::{WithTimeout, eventually, eventually_within};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -17,9 +17,9 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 use tonic_prost::ProstCodec;
 
-use super::{dealt, play_out};
+use super::{play_out, seat_and_deal};
 
-const NAMES: [&str; 14] = [
+const METRIC_NAMES: [&str; 14] = [
     "rpc_server_call_duration_seconds_bucket",
     "razz_refusals_total",
     "razz_commit_batch_size_bucket",
@@ -37,17 +37,17 @@ const NAMES: [&str; 14] = [
 ];
 
 /// Sends an HTTP request to the metrics endpoint, and returns the response's status line and body.
-pub async fn ask(address: SocketAddr, request: &str) -> (String, String) {
+pub async fn http_request(address: SocketAddr, request: &str) -> (String, String) {
     let mut socket = TcpStream::connect(address).await.expect("somebody listens");
     socket.write_all(format!("{request} HTTP/1.1\r\nHost: x\r\n\r\n").as_bytes()).await.expect("written");
-    let mut answer = String::new();
-    socket.read_to_string(&mut answer).in_time("the end of the answer").await.expect("text");
-    let (head, body) = answer.split_once("\r\n\r\n").expect("a head and a body");
+    let mut response = String::new();
+    socket.read_to_string(&mut response).with_timeout("the end of the answer").await.expect("text");
+    let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
     (head.lines().next().unwrap_or_default().to_owned(), body.to_owned())
 }
 
 /// Returns the value of the series with the given name and labels. Panics if more than one series matches.
-pub fn value(metrics: &str, name: &str, labels: &[(&str, &str)]) -> Option<i64> {
+pub fn metric_value(metrics: &str, name: &str, labels: &[(&str, &str)]) -> Option<i64> {
     let label = |(name, value): &(&str, &str)| format!("{name}=\"{value}\"");
     let labels: Vec<String> = labels.iter().map(label).collect();
     let named = |line: &&str| line.strip_prefix(name).is_some_and(|rest| rest.starts_with(['{', ' ']));
@@ -58,60 +58,60 @@ pub fn value(metrics: &str, name: &str, labels: &[(&str, &str)]) -> Option<i64> 
 }
 
 /// Starts `serve` with a Prometheus endpoint, and returns the process and the endpoint's address.
-fn serve(database: &std::path::Path) -> (Serve, SocketAddr) {
+fn serve_with_metrics(database: &std::path::Path) -> (ServeProcess, SocketAddr) {
     let (url, metrics) = (format!("sqlite:{}", database.display()), free_address());
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]);
     serve.env("RAZZ_METRICS_LISTEN", metrics.to_string());
-    (Serve::spawn(serve), metrics)
+    (ServeProcess::spawn(serve), metrics)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn all_names_are_served() {
+async fn prometheus_endpoint_exposes_all_metrics() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (serve, address) = serve(&folder.path().join("x.db"));
-    let (head, metrics) = ask(address, "GET /metrics").await;
+    let (serve, address) = serve_with_metrics(&folder.path().join("x.db"));
+    let (head, metrics) = http_request(address, "GET /metrics").await;
     assert_eq!(head, "HTTP/1.1 200 OK");
     // These counters start at 0, so that a rate includes their first event.
     for name in ["razz_commit_conflicts_total", "razz_rake_total"] {
-        assert_eq!(value(&metrics, name, &[]), Some(0), "{metrics}");
+        assert_eq!(metric_value(&metrics, name, &[]), Some(0), "{metrics}");
     }
     for outcome in ["settled", "voided"] {
-        assert_eq!(value(&metrics, "razz_hands_finished_total", &[("outcome", outcome)]), Some(0), "{metrics}");
+        assert_eq!(metric_value(&metrics, "razz_hands_finished_total", &[("outcome", outcome)]), Some(0), "{metrics}");
     }
     let mut client = serve.client().await;
-    let mut table = dealt(&mut client, 500).await;
+    let mut table = seat_and_deal(&mut client, 500).await;
     play_out(&mut client, &mut table).await;
-    let (_, metrics) = ask(address, "GET /metrics").await;
-    for name in NAMES {
+    let (_, metrics) = http_request(address, "GET /metrics").await;
+    for name in METRIC_NAMES {
         assert!(metrics.lines().any(|line| line.starts_with(name)), "{name} is not in: {metrics}");
     }
-    assert_eq!(value(&metrics, "razz_hands_finished_total", &[("outcome", "settled")]), Some(1), "{metrics}");
-    let hand = table.hand(&mut client, "").await.expect("a hand");
+    assert_eq!(metric_value(&metrics, "razz_hands_finished_total", &[("outcome", "settled")]), Some(1), "{metrics}");
+    let hand = table.get_hand(&mut client, "").await.expect("a hand");
     let stacks: i64 = hand.players.iter().map(|player| player.stack).sum();
-    assert_eq!(value(&metrics, "razz_rake_total", &[]), Some(3000 - stacks), "{metrics}");
+    assert_eq!(metric_value(&metrics, "razz_rake_total", &[]), Some(3000 - stacks), "{metrics}");
     for (request, expected) in [("GET /", "404 Not Found"), ("POST /metrics", "405 Method Not Allowed")] {
-        assert!(ask(address, request).await.0.ends_with(expected), "{request}");
+        assert!(http_request(address, request).await.0.ends_with(expected), "{request}");
     }
     assert_eq!(serve.terminate(), Some(0));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn a_new_process_counts_open_hands_from_its_start() {
+async fn gauges_include_open_hands_right_after_restart() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (serve, _) = serve(&folder.path().join("x.db"));
+    let (serve, _) = serve_with_metrics(&folder.path().join("x.db"));
     let mut client = serve.client().await;
-    let mut table = dealt(&mut client, 500).await;
+    let mut table = seat_and_deal(&mut client, 500).await;
     play_out(&mut client, &mut table).await;
-    let hand = table.hand(&mut client, "").await.expect("a hand");
+    let hand = table.get_hand(&mut client, "").await.expect("a hand");
     let stacks: i64 = hand.players.iter().map(|player| player.stack).sum();
     table.deal(2).send(&mut client).await.expect("dealt");
     assert_eq!(serve.terminate(), Some(0));
-    let (serve, address) = self::serve(&folder.path().join("x.db"));
+    let (serve, address) = self::serve_with_metrics(&folder.path().join("x.db"));
     // The gauges are refreshed every 15 seconds, so a value within 10 seconds must come from the refresh at start-up.
     let levels = eventually_within(Duration::from_secs(10), "the gauges", async || {
-        let (_, metrics) = ask(address, "GET /metrics").await;
-        value(&metrics, "razz_hands_open", &[]).zip(value(&metrics, "razz_chips_in_play", &[]))
+        let (_, metrics) = http_request(address, "GET /metrics").await;
+        metric_value(&metrics, "razz_hands_open", &[]).zip(metric_value(&metrics, "razz_chips_in_play", &[]))
     });
     assert_eq!(levels.await, (1, stacks));
     assert_eq!(serve.terminate(), Some(0));
@@ -119,23 +119,23 @@ async fn a_new_process_counts_open_hands_from_its_start() {
 
 /// Sends a request that never ends, and waits for the server to time it out. Uses a raw client, because a normal
 /// client's own timer could fire first.
-async fn run_out_of_time(address: SocketAddr, method: &str) {
-    let mut raw = Raw::connect(address, 65_535).await;
-    let call = raw.begin(method, &[("grpc-timeout", "20m")]).await.expect("a call");
-    call.answer.in_time("an answer").await.expect("the service ends the call");
+async fn call_until_deadline(address: SocketAddr, method: &str) {
+    let mut raw = RawClient::connect(address, 65_535).await;
+    let call = raw.start_call(method, &[("grpc-timeout", "20m")]).await.expect("a call");
+    call.response.with_timeout("an answer").await.expect("the service ends the call");
 }
 
 /// Opens a health watch stream, and drops it after the first message.
-async fn hang_up(channel: &Channel) {
+async fn cancel_health_watch(channel: &Channel) {
     let mut health = HealthClient::new(channel.clone());
     let watch = health.watch(HealthCheckRequest::default()).await.expect("an answer");
-    watch.into_inner().message().in_time("a message").await.expect("a message").expect("it serves");
+    watch.into_inner().message().with_timeout("a message").await.expect("a message").expect("it serves");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_call_counts_by_its_method_and_its_end() {
+async fn calls_are_counted_by_method_and_status() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (serve, address) = serve(&folder.path().join("x.db"));
+    let (serve, address) = serve_with_metrics(&folder.path().join("x.db"));
     let mut client: Client = serve.client().await;
     let channel = Channel::from_shared(format!("http://{}", serve.addr())).expect("a URI").connect().await;
     let channel = channel.expect("connected");
@@ -150,9 +150,9 @@ async fn a_call_counts_by_its_method_and_its_end() {
         raw.unary(tonic::Request::new(pb::DepositRequest::default()), path, codec).await.expect_err("unknown");
     }
     assert_eq!(pb::DepositRequest::default().encoded_len(), 0);
-    hang_up(&channel).await;
+    cancel_health_watch(&channel).await;
     let deposit = "razz.dealer.v1.WalletService/Deposit";
-    run_out_of_time(serve.addr(), deposit).await;
+    call_until_deadline(serve.addr(), deposit).await;
 
     let rows = [
         (deposit, "OK", None, 1),
@@ -163,11 +163,11 @@ async fn a_call_counts_by_its_method_and_its_end() {
     ];
     // Poll, because the service takes a moment to notice that a client has cancelled its call.
     let (counted, metrics) = eventually("a count of each call", async || {
-        let metrics = ask(address, "GET /metrics").await.1;
+        let metrics = http_request(address, "GET /metrics").await.1;
         let count = |(method, status, error, _): &(&str, &str, Option<&str>, i64)| {
             let mut labels = vec![("rpc_method", *method), ("rpc_response_status_code", *status)];
             labels.extend(error.map(|error| ("error_type", error)));
-            value(&metrics, "rpc_server_call_duration_seconds_count", &labels)
+            metric_value(&metrics, "rpc_server_call_duration_seconds_count", &labels)
         };
         let counted: Vec<_> = rows.iter().map(count).collect();
         if counted.iter().all(Option::is_some) { Ok((counted, metrics)) } else { Err(metrics) }
@@ -178,7 +178,7 @@ async fn a_call_counts_by_its_method_and_its_end() {
     let is_error = |line: &&str| line.contains("error_type");
     assert!(metrics.lines().filter(is_error).all(|line| !line.contains("INVALID_ARGUMENT")), "{metrics}");
     let refusal = [("reason", "FIELD_INVALID"), ("rpc_method", deposit)];
-    assert_eq!(value(&metrics, "razz_refusals_total", &refusal), Some(1), "{metrics}");
+    assert_eq!(metric_value(&metrics, "razz_refusals_total", &refusal), Some(1), "{metrics}");
     assert!(!metrics.contains("METHOD_NOT_FOUND"), "an error is no refusal: {metrics}");
     drop((client, channel));
     assert_eq!(serve.terminate(), Some(0));

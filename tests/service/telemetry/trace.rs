@@ -7,11 +7,11 @@ use razz_dealer::engine::Action;
 use razz_dealer::record::HandRecord;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
-use support::collector::{Received, text, told};
-use support::command::Serve;
-use support::sixes::{Request, Sixes, read};
+use support::collector::{Collector, attribute_text, value_text};
+use support::command::ServeProcess;
+use support::six_max::{Request, SixMaxTable, decode_view};
 
-use super::{dealt, play_out, serve};
+use super::{play_out, seat_and_deal, serve_with_collector};
 
 const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const SPAN: &str = "b7ad6b7169203331";
@@ -40,9 +40,9 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// Sends the first legal action other than a fold, with the given `traceparent` header.
-async fn act(client: &mut Client, table: &mut Sixes, traceparent: &str) {
-    let hand = table.hand(client, "").await.expect("a hand");
-    let offers = read(&hand).legal;
+async fn act_with_trace(client: &mut Client, table: &mut SixMaxTable, traceparent: &str) {
+    let hand = table.get_hand(client, "").await.expect("a hand");
+    let offers = decode_view(&hand).legal;
     let action = offers.offers().map(|offer| offer.action).find(|one| *one != Action::Fold).expect("one");
     let Request::Act(act) = table.act(&hand, action, "") else { panic!("an act") };
     let mut request = tonic::Request::new(act);
@@ -50,7 +50,7 @@ async fn act(client: &mut Client, table: &mut Sixes, traceparent: &str) {
     client.dealer.act(request).await.expect("acted");
 }
 
-fn only<'a>(spans: &'a [Span], name: &str) -> &'a Span {
+fn single_span<'a>(spans: &'a [Span], name: &str) -> &'a Span {
     let mut found = spans.iter().filter(|span| span.name == name);
     let span = found.next().unwrap_or_else(|| panic!("no span {name} in {spans:#?}"));
     assert!(found.next().is_none(), "more than one span {name}: {spans:#?}");
@@ -58,34 +58,35 @@ fn only<'a>(spans: &'a [Span], name: &str) -> &'a Span {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_action_is_one_trace_and_all_is_sent_before_the_end() {
-    let (received, collector) = Received::start().await;
+async fn action_trace_metrics_and_logs_are_flushed_on_shutdown() {
+    let (received, collector) = Collector::start().await;
     let folder = tempfile::tempdir().expect("a folder");
-    let mut command = serve(&folder.path().join("x.db"), collector);
+    let mut command = serve_with_collector(&folder.path().join("x.db"), collector);
     // Use long export delays, so that nothing is sent until the process shuts down.
     command.env("OTEL_BSP_SCHEDULE_DELAY", "600000").env("OTEL_BLRP_SCHEDULE_DELAY", "600000");
     command.env("OTEL_TRACES_SAMPLER", "parentbased_always_off");
-    let serve = Serve::spawn(command);
+    let serve = ServeProcess::spawn(command);
     let mut client = serve.client().await;
-    let mut table = dealt(&mut client, 500).await;
-    act(&mut client, &mut table, &format!("00-{TRACE}-{SPAN}-01")).await;
-    act(&mut client, &mut table, &format!("00-{}-{SPAN}-00", "1".repeat(32))).await;
+    let mut table = seat_and_deal(&mut client, 500).await;
+    act_with_trace(&mut client, &mut table, &format!("00-{TRACE}-{SPAN}-01")).await;
+    act_with_trace(&mut client, &mut table, &format!("00-{}-{SPAN}-00", "1".repeat(32))).await;
     play_out(&mut client, &mut table).await;
-    assert!(received.spans().is_empty() && received.lines().is_empty(), "the test would prove nothing");
+    assert!(received.spans().is_empty() && received.log_records().is_empty(), "the test would prove nothing");
     assert_eq!(serve.terminate(), Some(0));
 
     let spans = received.spans();
     assert!(spans.iter().all(|span| hex(&span.trace_id) == TRACE), "nobody else wanted a trace: {spans:#?}");
-    let call = only(&spans, "razz.dealer.v1.DealerService/Act");
+    let call = single_span(&spans, "razz.dealer.v1.DealerService/Act");
     assert_eq!((hex(&call.parent_span_id).as_str(), call.kind()), (SPAN, SpanKind::Server));
-    let named = |name| told(&call.attributes, name);
+    let named = |name| attribute_text(&call.attributes, name);
     assert_eq!((named("razz.table"), named("razz.hand")), (table.id.clone(), "1".to_owned()));
     assert_eq!((named("razz.action"), named("razz.outcome")), ("bring_in".to_owned(), "OK".to_owned()));
     assert_eq!((named("rpc.system.name"), named("rpc.response.status_code")), ("grpc".to_owned(), "OK".to_owned()));
-    let (decide, commit, batch) = (only(&spans, "decide"), only(&spans, "commit"), only(&spans, "commit batch"));
+    let (decide, commit, batch) =
+        (single_span(&spans, "decide"), single_span(&spans, "commit"), single_span(&spans, "commit batch"));
     assert_eq!((&decide.parent_span_id, &commit.parent_span_id), (&call.span_id, &call.span_id));
     assert!(commit.links.iter().any(|link| link.span_id == batch.span_id), "{commit:#?}");
-    assert_eq!(told(&batch.attributes, "razz.commit.batch.size"), "1");
+    assert_eq!(attribute_text(&batch.attributes, "razz.commit.batch.size"), "1");
     assert!(decide.end_time_unix_nano <= commit.start_time_unix_nano, "one after the other");
     assert!(commit.end_time_unix_nano <= call.end_time_unix_nano, "{commit:#?} {call:#?}");
     assert_eq!(spans.len(), 4);
@@ -97,30 +98,33 @@ async fn an_action_is_one_trace_and_all_is_sent_before_the_end() {
     expected.sort_unstable();
     assert_eq!(found, expected);
 
-    let lines = received.lines();
-    let ended = lines.iter().find(|line| text(line.body.as_ref()) == "hand settled").expect("a hand has ended");
-    let named = |name| told(&ended.attributes, name);
+    let lines = received.log_records();
+    let ended = lines.iter().find(|line| value_text(line.body.as_ref()) == "hand settled").expect("a hand has ended");
+    let named = |name| attribute_text(&ended.attributes, name);
     assert_eq!((named("table"), named("hand"), named("players")), (table.id.clone(), "1".into(), "6".into()));
     assert!(ended.trace_id.len() == 16, "a line belongs to its call, recorded or not: {ended:#?}");
-    assert!(lines.iter().any(|line| text(line.body.as_ref()) == "stopped"), "the last line comes too: {lines:#?}");
+    assert!(
+        lines.iter().any(|line| value_text(line.body.as_ref()) == "stopped"),
+        "the last line comes too: {lines:#?}"
+    );
 }
 
 /// An invalid trace context does not make a call fail, and is not recorded.
 #[tokio::test(flavor = "multi_thread")]
-async fn only_a_valid_trace_context_is_recorded() {
+async fn only_valid_trace_context_is_recorded() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("x.db");
-    let serve = Serve::start(&path);
+    let serve = ServeProcess::start(&path);
     let mut client = serve.client().await;
-    let mut table = dealt(&mut client, 500).await;
+    let mut table = seat_and_deal(&mut client, 500).await;
     let good = format!("00-{TRACE}-{SPAN}-01");
     let bad = ["x".repeat(55), format!("00-{}-{SPAN}-01", "0".repeat(32)), good.to_uppercase(), format!("{good}-")];
     for given in bad.iter().chain([&good]) {
-        act(&mut client, &mut table, given).await;
+        act_with_trace(&mut client, &mut table, given).await;
     }
     assert_eq!(serve.terminate(), Some(0));
     let store = SqliteStore::open(&path).await.expect("a store");
-    let hand = store.hand_id(table.table(), 1).await.expect("an answer").expect("the hand");
+    let hand = store.hand_id(table.table_id(), 1).await.expect("an answer").expect("the hand");
     let records = store.hand(hand).await.expect("the hand").records;
     let traces = records.iter().map(|sealed| HandRecord::decode(&sealed.bytes).expect("a record").origin.trace);
     assert_eq!(traces.filter(|trace| !trace.is_empty()).collect::<Vec<_>>(), [good]);

@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
-use support::collector::Received;
-use support::command::{Running, Serve, command, free_address};
-use support::wait::PATIENCE;
+use support::collector::Collector;
+use support::command::{Process, ServeProcess, command, free_address};
+use support::wait::TIMEOUT;
 use tempfile::TempDir;
 use tonic::Request;
 use tonic::service::InterceptorLayer;
@@ -27,7 +27,7 @@ fn serve_with(variables: &str) -> (TempDir, Command) {
 
 /// Starts the service, makes one call, and stops it. Returns the log output from before the shutdown.
 async fn run_once(serve: Command) -> String {
-    let serve = Serve::spawn(serve);
+    let serve = ServeProcess::spawn(serve);
     let request = razz_dealer::pb::GetServerInfoRequest {};
     serve.client().await.server.get_server_info(request).await.expect("an answer");
     let log = serve.log();
@@ -36,14 +36,15 @@ async fn run_once(serve: Command) -> String {
 }
 
 /// Returns the initials of the signals received: `t` for traces, `m` for metrics and `l` for logs.
-fn signals(received: &Received) -> String {
-    let all = [("t", received.spans().len()), ("m", received.last_metrics().len()), ("l", received.lines().len())];
+fn received_signals(received: &Collector) -> String {
+    let all =
+        [("t", received.spans().len()), ("m", received.last_metrics().len()), ("l", received.log_records().len())];
     all.iter().filter(|(_, count)| *count > 0).map(|(initial, _)| *initial).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn each_signal_goes_where_the_variables_say() {
+async fn otel_variables_route_each_signal() {
     // Each row holds the variables, the signals expected at collectors A and B, and the expected warning.
     for (variables, at_a, at_b, warning) in [
         ("*_ENDPOINT=@A SDK_DISABLED=TRUE *_LOGS_ENDPOINT=@B *_PROTOCOL=http/protobuf", "", "", ""),
@@ -58,25 +59,25 @@ async fn each_signal_goes_where_the_variables_say() {
         ("*_ENDPOINT=@A TRACES_SAMPLER=ALWAYS_OFF", "ml", "", ""),
         ("*_PROTOCOL=http/protobuf TRACES_EXPORTER=otlp", "", "", ""),
     ] {
-        let ((a, address_a), (b, address_b)) = (Received::start().await, Received::start().await);
+        let ((a, address_a), (b, address_b)) = (Collector::start().await, Collector::start().await);
         let given = variables.replace("@A", &format!("http://{address_a}"));
         let (_folder, serve) = serve_with(&given.replace("@B", &format!("http://{address_b}")));
         let log = run_once(serve).await;
-        assert_eq!((&signals(&a)[..], &signals(&b)[..]), (at_a, at_b), "{variables}");
+        assert_eq!((&received_signals(&a)[..], &received_signals(&b)[..]), (at_a, at_b), "{variables}");
         assert!(log.contains(warning) && log.contains("not supported") != warning.is_empty(), "{variables}: {log}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn prometheus_does_not_depend_on_these_variables() {
+async fn prometheus_endpoint_ignores_otel_variables() {
     let (address, (_folder, mut serve)) = (free_address(), serve_with("SDK_DISABLED=true METRICS_EXPORTER=none"));
     serve.args(["--metrics-listen", &address.to_string()]);
-    let _serve = Serve::spawn(serve);
-    assert!(super::prometheus::ask(address, "GET /metrics").await.1.contains("razz_rake_total"));
+    let _serve = ServeProcess::spawn(serve);
+    assert!(super::prometheus::http_request(address, "GET /metrics").await.1.contains("razz_rake_total"));
 }
 
 #[test]
-fn what_cannot_be_sent_is_refused_by_name() {
+fn invalid_otel_setting_is_rejected_with_variable_name() {
     for (variables, words) in [
         ("*_ENDPOINT=http://@ *_PROTOCOL=http/protobuf", "OTLP_PROTOCOL: http/protobuf is not supported"),
         ("*_LOGS_ENDPOINT=http://@ *_LOGS_PROTOCOL=HTTP/JSON", "LOGS_PROTOCOL: http/json is not supported"),
@@ -86,14 +87,14 @@ fn what_cannot_be_sent_is_refused_by_name() {
     ] {
         let (before, after) = variables.rsplit_once('@').expect("an address");
         let (_folder, serve) = serve_with(&format!("{before}{}{after}", free_address()));
-        let ended = Running::spawn(serve).ended(PATIENCE);
+        let ended = Process::spawn(serve).finish(TIMEOUT);
         assert_eq!((ended.code, ended.err.matches(words).count()), (Some(2), 1), "{}", ended.err);
         assert!(!ended.err.contains("SECRET"), "{}", ended.err);
     }
 }
 
 /// Starts a collector that only records the values of the `key` header in each call.
-fn header_collector() -> (Arc<Mutex<Vec<String>>>, SocketAddr) {
+fn start_header_collector() -> (Arc<Mutex<Vec<String>>>, SocketAddr) {
     let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into()).expect("a port");
     let (seen, address) = (Arc::<Mutex<Vec<String>>>::default(), incoming.local_addr().expect("an address"));
     let noted = Arc::clone(&seen);
@@ -109,8 +110,8 @@ fn header_collector() -> (Arc<Mutex<Vec<String>>>, SocketAddr) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_signal_has_its_own_headers_or_the_common_ones() {
-    let (seen, address) = header_collector();
+async fn per_signal_headers_override_common_headers() {
+    let (seen, address) = start_header_collector();
     let headers = "*_HEADERS=other=1,key=a+b%20c&= *_METRICS_HEADERS= *_TRACES_HEADERS=key=traces LOGS_EXPORTER=none";
     let (_folder, serve) = serve_with(&format!("*_ENDPOINT=http://{address} {headers}"));
     run_once(serve).await;

@@ -14,27 +14,27 @@ use razz_dealer::ledger::{Seq, TableId};
 use razz_dealer::pb::{self, GameEvent, GameEventType};
 use razz_dealer::record::TableRecord;
 use razz_dealer::store::Store;
-use support::command::{Serve, command, free_address};
+use support::command::{ServeProcess, command, free_address};
 use support::fleet::Fleet;
-use support::wait::InTime;
+use support::wait::WithTimeout;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 const VIEWERS: [&str; 3] = ["", "bot-ada", "bot-bela"];
 
 /// How long a watcher waits after the end of play to confirm that no extra event arrives.
-const SILENCE: Duration = Duration::from_secs(3);
+const QUIET_PERIOD: Duration = Duration::from_secs(3);
 
-fn setting(name: &str, usual: usize) -> usize {
-    std::env::var(name).map_or(usual, |value| value.parse().expect("a number"))
+fn env_or_default(name: &str, default: usize) -> usize {
+    std::env::var(name).map_or(default, |value| value.parse().expect("a number"))
 }
 
-fn serve(fleet: &Fleet, addr: SocketAddr) -> Serve {
-    let (addr, url, key) = (addr.to_string(), fleet.database.dealer(), fleet.key_file());
-    Serve::spawn(command(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]))
+fn start_dealer(fleet: &Fleet, addr: SocketAddr) -> ServeProcess {
+    let (addr, url, key) = (addr.to_string(), fleet.database.dealer_url(), fleet.key_file());
+    ServeProcess::spawn(command(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]))
 }
 
-async fn make_table(client: &mut Client, number: usize) -> String {
+async fn create_table(client: &mut Client, number: usize) -> String {
     let table_id = format!("0198c0de-0000-7000-8000-{number:012x}");
     let stakes = Some(pb::Stakes { small_bet: 20, ..pb::Stakes::default() });
     let rules = Some(pb::HouseRules { preset: pb::RulesPreset::FullTilt.into(), ..pb::HouseRules::default() });
@@ -45,14 +45,14 @@ async fn make_table(client: &mut Client, number: usize) -> String {
     table_id
 }
 
-async fn resume_token(client: &mut Client, table_id: &str) -> String {
+async fn initial_resume_token(client: &mut Client, table_id: &str) -> String {
     let request = pb::WatchTableRequest { table_id: table_id.to_owned(), ..pb::WatchTableRequest::default() };
     let mut stream = client.watch.watch_table(request).await.expect("a stream").into_inner();
-    stream.message().in_time("a message").await.expect("no error").expect("a first message").resume_token
+    stream.message().with_timeout("a message").await.expect("no error").expect("a first message").resume_token
 }
 
 /// Repeatedly connects and disconnects a player, so that table events race with hand events.
-async fn flap(mut client: Client, table_id: String, stopped: watch::Receiver<bool>) {
+async fn toggle_connection(mut client: Client, table_id: String, stopped: watch::Receiver<bool>) {
     for number in (0..u32::MAX).take_while(|_| !*stopped.borrow()) {
         let request = pb::SetConnectedRequest {
             table_id: table_id.clone(),
@@ -67,7 +67,7 @@ async fn flap(mut client: Client, table_id: String, stopped: watch::Receiver<boo
 }
 
 /// The positions of a player's down cards among their seven cards.
-const DOWN: [usize; 3] = [0, 1, 6];
+const DOWN_CARD_POSITIONS: [usize; 3] = [0, 1, 6];
 
 /// Checks the cards in each message as it arrives (R32). A check after the hand could not detect a card that was shown
 /// too early.
@@ -81,24 +81,26 @@ struct CardCheck {
 }
 
 impl CardCheck {
-    fn message(&mut self, message: &pb::WatchTableResponse) {
+    fn check_message(&mut self, message: &pb::WatchTableResponse) {
         let Some(hand) = &message.table.as_ref().expect("a table").hand else {
             assert!(!message.events.iter().any(is_in_hand), "events without a hand: {message:?}");
             return;
         };
         let viewer = self.viewer;
-        assert_eq!(support::low_cards::mismatch(hand), None, "for {viewer:?}");
+        assert_eq!(support::low_cards::find_mismatch(hand), None, "for {viewer:?}");
         // The table state can be ahead of the events, even by whole hands, and cards that it shows are not secret. For
-        // the events of a finished hand, `compare` checks which cards may be seen.
+        // the events of a finished hand, `assert_same_events` checks which cards may be seen.
         let check = |hand_number: i32, owner: &str, first: usize, cards: &[String]| {
             let is_over = hand_number < hand.hand_number || hand.status() != pb::HandStatus::Playing;
-            let is_shown =
-                hand.players.iter().any(|it| it.player_id == owner && it.status() == pb::HandPlayerStatus::Shown);
-            for (place, card) in (first..).zip(cards) {
-                if owner == viewer || !DOWN.contains(&place) {
-                    assert_ne!(card, "??", "{viewer:?} must see card {place} of {owner}: {message:?}");
+            let is_shown = hand
+                .players
+                .iter()
+                .any(|entry| entry.player_id == owner && entry.status() == pb::HandPlayerStatus::Shown);
+            for (position, card) in (first..).zip(cards) {
+                if owner == viewer || !DOWN_CARD_POSITIONS.contains(&position) {
+                    assert_ne!(card, "??", "{viewer:?} must see card {position} of {owner}: {message:?}");
                 } else if !is_over && !is_shown {
-                    assert_eq!(card, "??", "{viewer:?} must not see card {place} of {owner}: {message:?}");
+                    assert_eq!(card, "??", "{viewer:?} must not see card {position} of {owner}: {message:?}");
                 }
             }
         };
@@ -120,7 +122,7 @@ impl CardCheck {
 
 /// Watches a table, reconnecting as often as needed, and returns all received events. After the end of play, `total`
 /// holds the number of events to wait for.
-async fn listen(
+async fn collect_events(
     addrs: [SocketAddr; 2],
     table_id: String,
     as_player: &'static str,
@@ -130,7 +132,7 @@ async fn listen(
 ) -> Vec<GameEvent> {
     // A connection carries a limited number of streams, so each watcher uses separate connections.
     let clients = addrs.map(Client::lazy);
-    let (mut dice, mut heard) = (Dice::new(seed, 0), Vec::new());
+    let (mut dice, mut received) = (Dice::new(seed, 0), Vec::new());
     let mut check = CardCheck { viewer: as_player, ..CardCheck::default() };
     loop {
         let mut client = clients[usize::try_from(dice.below(2)).expect("0 or 1")].clone();
@@ -142,15 +144,15 @@ async fn listen(
         };
         let mut stream = stream.into_inner();
         for _ in 0..=dice.below(40) {
-            match tokio::time::timeout(SILENCE, stream.message()).await {
+            match tokio::time::timeout(QUIET_PERIOD, stream.message()).await {
                 Ok(Ok(Some(message))) => {
-                    check.message(&message);
-                    heard.extend(message.events);
+                    check.check_message(&message);
+                    received.extend(message.events);
                     resume_token = message.resume_token;
                 }
                 // The dealer was killed.
                 Ok(_) => break,
-                Err(_) if heard.len() >= *total.borrow() => return heard,
+                Err(_) if received.len() >= *total.borrow() => return received,
                 Err(_) => {}
             }
         }
@@ -162,7 +164,7 @@ fn is_in_hand(event: &GameEvent) -> bool {
 }
 
 /// Reads the events of all the table's hands from their stored histories.
-async fn told(client: &mut Client, table_id: &str, as_player: &str) -> Vec<GameEvent> {
+async fn recorded_events(client: &mut Client, table_id: &str, as_player: &str) -> Vec<GameEvent> {
     let filter = Some(pb::HandFilter { table_id: table_id.to_owned(), ..pb::HandFilter::default() });
     let (mut hands, mut page_token) = (Vec::new(), String::new());
     loop {
@@ -186,92 +188,98 @@ async fn told(client: &mut Client, table_id: &str, as_player: &str) -> Vec<GameE
 
 /// Asserts that the received events match the recorded events. A card may be hidden when it is dealt and shown in the
 /// history. [`CardCheck`] has already checked which cards were hidden.
-fn compare(who: &str, heard: &[GameEvent], told: &[GameEvent]) {
-    for (heard, told) in heard.iter().zip(told) {
+fn assert_same_events(label: &str, received: &[GameEvent], recorded: &[GameEvent]) {
+    for (received, recorded) in received.iter().zip(recorded) {
         let bare = |event: &GameEvent| GameEvent { text: String::new(), cards: Vec::new(), ..event.clone() };
-        assert_eq!(bare(heard), bare(told), "{who}");
-        assert_eq!(heard.cards.len(), told.cards.len(), "{who}: {heard:?} and {told:?}");
-        let is_dealt = heard.r#type() == GameEventType::CardsDealt;
-        let fits = |(heard, told): (&String, &String)| heard == told || (is_dealt && heard == "??");
-        assert!(heard.cards.iter().zip(&told.cards).all(fits), "{who}: {heard:?} and {told:?}");
+        assert_eq!(bare(received), bare(recorded), "{label}");
+        assert_eq!(received.cards.len(), recorded.cards.len(), "{label}: {received:?} and {recorded:?}");
+        let is_dealt = received.r#type() == GameEventType::CardsDealt;
+        let fits = |(received, recorded): (&String, &String)| received == recorded || (is_dealt && received == "??");
+        assert!(received.cards.iter().zip(&recorded.cards).all(fits), "{label}: {received:?} and {recorded:?}");
     }
-    assert_eq!(heard.len(), told.len(), "{who}");
+    assert_eq!(received.len(), recorded.len(), "{label}");
 }
 
 /// Returns the timestamp of each table record after the first, in microseconds.
-async fn times_of_changes(store: &dyn Store, table_id: &str) -> Vec<i64> {
+async fn table_change_times(store: &dyn Store, table_id: &str) -> Vec<i64> {
     let table = TableId(uuid::Uuid::parse_str(table_id).expect("an id").into_bytes());
     // Skip the first record, which created the table.
     let records = store.table_records(table, Seq(1), 1_000_000).await.expect("records");
-    records.iter().map(|it| TableRecord::decode(&it.record.bytes).expect("a record").origin.at.0).collect()
+    records.iter().map(|entry| TableRecord::decode(&entry.record.bytes).expect("a record").origin.at.0).collect()
 }
 
-fn micros(event: &GameEvent) -> i64 {
+fn event_time_micros(event: &GameEvent) -> i64 {
     let time = event.time.expect("a time");
     time.seconds * 1_000_000 + i64::from(time.nanos / 1_000)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn every_watcher_hears_everything_once_whoever_dies() {
-    let (tables, watchers) = (setting("RAZZ_SOAK_TABLES", 4), setting("RAZZ_SOAK_WATCHERS", 16));
-    let seconds = setting("RAZZ_SOAK_SECONDS", 8);
-    let fleet = Fleet::fresh().await;
+async fn watchers_receive_each_event_once_despite_dealer_crashes() {
+    let (tables, watchers) = (env_or_default("RAZZ_SOAK_TABLES", 4), env_or_default("RAZZ_SOAK_WATCHERS", 16));
+    let seconds = env_or_default("RAZZ_SOAK_SECONDS", 8);
+    let fleet = Fleet::create().await;
     let addrs = [free_address(), free_address()];
-    let (mut dying, _lasting) = (serve(&fleet, addrs[0]), serve(&fleet, addrs[1]));
+    let (mut crashing, _stable) = (start_dealer(&fleet, addrs[0]), start_dealer(&fleet, addrs[1]));
     let mut client = Client::lazy(addrs[1]);
     let mut ids = Vec::new();
     for number in 1..=tables {
-        ids.push(make_table(&mut client, number).await);
+        ids.push(create_table(&mut client, number).await);
     }
 
     let mut listening = Vec::new();
     for index in 0..watchers {
         let (table, viewer) = (ids[index % tables].clone(), VIEWERS[index / tables % VIEWERS.len()]);
-        let token = resume_token(&mut client, &table).await;
+        let token = initial_resume_token(&mut client, &table).await;
         let total = watch::Sender::new(usize::MAX);
-        let heard = tokio::spawn(listen(addrs, table.clone(), viewer, token, index as u64, total.subscribe()));
-        listening.push((table, viewer, total, heard));
+        let received =
+            tokio::spawn(collect_events(addrs, table.clone(), viewer, token, index as u64, total.subscribe()));
+        listening.push((table, viewer, total, received));
     }
     let (stop, stopped) = watch::channel(false);
     let (mut playing, mut flapping) = (Vec::new(), JoinSet::new());
     for (index, table_id) in ids.iter().enumerate() {
         let plan = Plan { table_id: table_id.clone(), players: 3, buy_in: None, pace: Duration::from_millis(20) };
         let bots = TableBots::new(Client::lazy(addrs[index % 2]), plan, index as u64);
-        flapping.spawn(flap(client.clone(), table_id.clone(), stopped.clone()));
+        flapping.spawn(toggle_connection(client.clone(), table_id.clone(), stopped.clone()));
         let mut stopped = stopped.clone();
         let stop = async move { drop(stopped.wait_for(|stop| *stop).await) };
         playing.push(tokio::spawn(bots.play(stop, |_| {})));
     }
     for _ in 0..seconds / 4 {
         tokio::time::sleep(Duration::from_secs(4)).await;
-        dying.kill();
-        dying = serve(&fleet, addrs[0]);
+        crashing.kill();
+        crashing = start_dealer(&fleet, addrs[0]);
     }
     stop.send(true).expect("bots play");
     for bots in playing {
-        bots.in_time("the bots to stop").await.expect("joined").expect("played to the end");
+        bots.with_timeout("the bots to stop").await.expect("joined").expect("played to the end");
     }
     flapping.join_all().await;
     let store = fleet.database.store().await;
 
-    let (mut stories, mut count, mut flaps) = (BTreeMap::new(), 0, 0);
+    let (mut histories, mut count, mut flaps) = (BTreeMap::new(), 0, 0);
     for (table, viewer, total, _) in &listening {
         let key = (table.clone(), *viewer);
-        if !stories.contains_key(&key) {
-            let recorded = (told(&mut client, table, viewer).await, times_of_changes(&*store, table).await);
-            stories.insert(key.clone(), recorded);
+        if !histories.contains_key(&key) {
+            let recorded =
+                (recorded_events(&mut client, table, viewer).await, table_change_times(&*store, table).await);
+            histories.insert(key.clone(), recorded);
         }
-        total.send_replace(stories[&key].0.len() + stories[&key].1.len());
+        total.send_replace(histories[&key].0.len() + histories[&key].1.len());
     }
-    for (table, viewer, _, heard) in listening {
-        let (recorded, times) = &stories[&(table.clone(), viewer)];
-        let heard = heard.in_time("the last event").await.expect("joined");
-        let (heard, changes): (Vec<_>, _) = heard.into_iter().partition(is_in_hand);
-        assert_eq!(&changes.iter().map(micros).collect::<Vec<_>>(), times, "one event for each change of {table}");
+    for (table, viewer, _, received) in listening {
+        let (recorded, times) = &histories[&(table.clone(), viewer)];
+        let received = received.with_timeout("the last event").await.expect("joined");
+        let (received, changes): (Vec<_>, _) = received.into_iter().partition(is_in_hand);
+        assert_eq!(
+            &changes.iter().map(event_time_micros).collect::<Vec<_>>(),
+            times,
+            "one event for each change of {table}"
+        );
         flaps += changes.iter().filter(|event| event.r#type() == GameEventType::ConnectionChanged).count();
-        compare(&format!("{viewer:?} at {table}"), &heard, recorded);
-        count += heard.len();
+        assert_same_events(&format!("{viewer:?} at {table}"), &received, recorded);
+        count += received.len();
     }
     assert!(count > 50 * watchers, "only {count} events");
     assert!(flaps > 2 * watchers, "only {flaps} changes of a connection");

@@ -2,17 +2,17 @@
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
-use support::command::Serve;
-use support::sixes::{AT_ONCE, Sixes};
-use support::wait::{InTime, eventually};
+use support::command::ServeProcess;
+use support::six_max::{NO_DELAY, SixMaxTable};
+use support::wait::{WithTimeout, eventually};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_connection_full_of_streams_still_has_room_for_calls() {
+async fn connection_at_stream_limit_still_serves_unary_calls() {
     let folder = tempfile::tempdir().expect("a folder");
-    let serve = Serve::start(&folder.path().join("x.db"));
+    let serve = ServeProcess::start(&folder.path().join("x.db"));
     let mut client = serve.client().await;
     let table_id = "0198c0de-0000-7000-8000-00000000000a".to_owned();
-    let settings = Some(Sixes::new(1, 1, AT_ONCE).settings());
+    let settings = Some(SixMaxTable::new(1, 1, NO_DELAY).settings());
     let create = pb::CreateTableRequest { table_id: table_id.clone(), settings, request_id: "create".to_owned() };
     client.tables.create_table(create).await.expect("a table");
     let request = pb::WatchTableRequest { table_id: table_id.clone(), ..pb::WatchTableRequest::default() };
@@ -23,7 +23,7 @@ async fn a_connection_full_of_streams_still_has_room_for_calls() {
     }
     let mut streams = Vec::new();
     let refused = loop {
-        match client.watch.watch_table(request.clone()).in_time("a stream or a refusal").await {
+        match client.watch.watch_table(request.clone()).with_timeout("a stream or a refusal").await {
             Ok(stream) => streams.push(stream),
             Err(status) => break status,
         }

@@ -7,10 +7,10 @@ use razz_dealer::dealer::{DealerError, HandAnswer, TableRequest};
 use razz_dealer::engine::{Cut, Pledge, Rejection, Seat, TableCommand};
 use razz_dealer::fairness::pledge_of;
 
-use super::{Answer, Caller, Step};
+use super::{CallResult, Caller, Step};
 
 /// The rare cases that a full sample of runs must cover.
-pub const CASES: [&str; 8] = [
+pub const REQUIRED_CASES: [&str; 8] = [
     "cut",
     "cut after a kill",
     "cut in a tournament",
@@ -23,13 +23,13 @@ pub const CASES: [&str; 8] = [
 
 /// The state of the cutting programs at one table.
 #[derive(Default)]
-pub struct Cuts {
+pub struct CutState {
     pledged: BTreeMap<Pledge, Cut>,
-    pub met: BTreeSet<&'static str>,
+    pub covered: BTreeSet<&'static str>,
 }
 
-impl Cuts {
-    fn draw(&mut self) -> Pledge {
+impl CutState {
+    fn new_pledge(&mut self) -> Pledge {
         let mut cut = Cut([0; 32]);
         cut.0[..8].copy_from_slice(&(self.pledged.len() as u64).to_le_bytes());
         self.pledged.insert(pledge_of(&cut), cut);
@@ -38,14 +38,14 @@ impl Cuts {
 
     /// Checks that a cut had the expected result or was too late, which a clock jump can always cause. Returns whether
     /// the result was the expected one.
-    fn expect(&mut self, case: &'static str, answer: Answer, refusal: Option<Rejection>) -> bool {
-        let why = answer.err().map(|error| match error {
+    fn check_result(&mut self, case: &'static str, result: CallResult, expected: Option<Rejection>) -> bool {
+        let why = result.err().map(|error| match error {
             DealerError::Rejected { why, .. } => why,
             other => panic!("{case}: {other:?}"),
         });
-        assert!(why == refusal || matches!(why, Some(Rejection::CutTooLate { .. })), "{case}: {why:?}");
-        self.met.extend((why == refusal).then_some(case));
-        why == refusal
+        assert!(why == expected || matches!(why, Some(Rejection::CutTooLate { .. })), "{case}: {why:?}");
+        self.covered.extend((why == expected).then_some(case));
+        why == expected
     }
 }
 
@@ -53,14 +53,14 @@ impl Caller {
     /// Sends a pledge for a random player. This can happen at any point in a hand.
     pub(super) async fn pledge(&mut self) {
         let player = self.dice.pick(&self.players.iter().collect::<Vec<_>>()).expect("players").1.clone();
-        let pledge = self.cuts.draw();
-        let answer = self.carry_out(Step::Table(TableCommand::PledgeCut { player, pledge })).await;
-        assert!(matches!(answer, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{answer:?}");
+        let pledge = self.cuts.new_pledge();
+        let result = self.execute(Step::Table(TableCommand::PledgeCut { player, pledge })).await;
+        assert!(matches!(result, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{result:?}");
     }
 
-    fn cut_of(&mut self, hand: &HandAnswer, seat: Seat, pledge: &Pledge) -> Step {
-        let player = hand.view.seats.iter().find(|it| it.seat == seat).expect("dealt in").player.clone();
-        let next_pledge = self.dice.chance(85).then(|| self.cuts.draw());
+    fn cut_request(&mut self, hand: &HandAnswer, seat: Seat, pledge: &Pledge) -> Step {
+        let player = hand.view.seats.iter().find(|view| view.seat == seat).expect("dealt in").player.clone();
+        let next_pledge = self.dice.chance(85).then(|| self.cuts.new_pledge());
         Step::Hand(TableRequest::Cut { hand: hand.view.number, player, cut: self.cuts.pledged[pledge], next_pledge })
     }
 
@@ -69,10 +69,10 @@ impl Caller {
         let mut awaited = seen.cut.as_ref().expect("a wait").awaited.clone();
         self.dice.shuffle(&mut awaited);
         let (seat, hand) = (awaited[0].0, seen.view.number);
-        let mut step = self.cut_of(&seen, seat, &awaited[0].1);
-        let (case, refusal) = match self.dice.below(100) {
+        let mut step = self.cut_request(&seen, seat, &awaited[0].1);
+        let (case, expected) = match self.dice.below(100) {
             0..3 => {
-                self.let_the_time_pass(hand).await;
+                self.wait_past_cut_deadline(hand).await;
                 ("late cut", Some(Rejection::CutTooLate { hand }))
             }
             3..5 => {
@@ -80,42 +80,42 @@ impl Caller {
                 ("cut after a kill", None)
             }
             5..10 => {
-                let other = self.cuts.draw();
-                step = self.cut_of(&seen, seat, &other);
+                let other = self.cuts.new_pledge();
+                step = self.cut_request(&seen, seat, &other);
                 ("wrong cut", Some(Rejection::CutMismatch { seat }))
             }
             10..15 => {
-                let mut answers = self.race([step.clone(), step]).await;
-                answers.sort_by_key(Result::is_err);
-                let [won, lost] = answers;
-                self.cuts.expect("cut", won, None);
-                self.cuts.expect("cut twice", lost, Some(Rejection::AlreadyCut { seat, hand }));
-                return self.look().await;
+                let mut results = self.race([step.clone(), step]).await;
+                results.sort_by_key(Result::is_err);
+                let [won, lost] = results;
+                self.cuts.check_result("cut", won, None);
+                self.cuts.check_result("cut twice", lost, Some(Rejection::AlreadyCut { seat, hand }));
+                return self.refresh().await;
             }
             15..40 if awaited.len() > 1 => {
-                let other = self.cut_of(&seen, awaited[1].0, &awaited[1].1);
-                for answer in self.race([step, other]).await {
-                    self.cuts.expect("racing cuts", answer, None);
+                let other = self.cut_request(&seen, awaited[1].0, &awaited[1].1);
+                for result in self.race([step, other]).await {
+                    self.cuts.check_result("racing cuts", result, None);
                 }
-                return self.look().await;
+                return self.refresh().await;
             }
             _ if self.settings.tournament.is_some() => ("cut in a tournament", None),
             _ => ("cut", None),
         };
-        let answer = self.carry_out(step).await;
-        if !self.cuts.expect(case, answer, refusal) {
-            self.look().await;
+        let result = self.execute(step).await;
+        if !self.cuts.check_result(case, result, expected) {
+            self.refresh().await;
         }
     }
 
     /// Waits until a dealer deals without the missing cuts. The dealer that held the timer may have been killed.
-    async fn let_the_time_pass(&mut self, number: u64) {
+    async fn wait_past_cut_deadline(&mut self, number: u64) {
         for _ in 0..100_000 {
             if !self.hand.as_ref().is_some_and(|hand| hand.view.number == number && hand.cut.is_some()) {
                 return;
             }
-            self.fleet.settle(self.dice.below(8)).await;
-            self.look().await;
+            self.fleet.settle_overdue(self.dice.below(8)).await;
+            self.refresh().await;
         }
         panic!("table {}: hand {number} waits for ever", self.table);
     }

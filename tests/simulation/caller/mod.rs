@@ -2,7 +2,7 @@
 //! errors, and checks that each request takes effect exactly once.
 
 pub mod cuts;
-mod losses;
+mod data_loss;
 
 use std::rc::Rc;
 
@@ -15,8 +15,8 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::store::RequestKey;
 use support::low_cards;
 
-use crate::fleet::{Fleet, may_pass};
-use crate::tables::{Kind, chips, schedule};
+use crate::fleet::{Fleet, is_retryable};
+use crate::tables::{TableSpec, chips, schedule};
 
 /// A request from the platform. Deposits and withdrawals specify a wallet key.
 #[derive(Clone, Debug)]
@@ -27,7 +27,7 @@ enum Step {
     Withdraw(PlayerId, Chips),
 }
 
-type Answer = Result<Option<HandAnswer>, DealerError>;
+type CallResult = Result<Option<HandAnswer>, DealerError>;
 
 /// The simulated platform for one table.
 pub struct Caller {
@@ -42,7 +42,7 @@ pub struct Caller {
     done: Vec<(String, Step)>,
     /// Acknowledged deposits minus acknowledged withdrawals.
     pub deposited: i64,
-    pub cuts: cuts::Cuts,
+    pub cuts: cuts::CutState,
 }
 
 pub fn context(id: &str) -> RequestContext {
@@ -51,7 +51,7 @@ pub fn context(id: &str) -> RequestContext {
 }
 
 impl Caller {
-    pub fn new(fleet: &Rc<Fleet>, seed: u64, number: u8, kind: Kind) -> Caller {
+    pub fn new(fleet: &Rc<Fleet>, seed: u64, number: u8, kind: TableSpec) -> Caller {
         let mut dice = Dice::new(seed, 10 + u64::from(number));
         let settings = kind.settings(&mut dice, Micros(fleet.store.data().clock));
         let count = 2 + dice.below(u64::from(settings.seat_count) - 1);
@@ -66,26 +66,26 @@ impl Caller {
             requests: 0,
             done: Vec::new(),
             deposited: 0,
-            cuts: cuts::Cuts::default(),
+            cuts: cuts::CutState::default(),
         }
     }
 
     /// Plays until the store has this many records.
     pub async fn play(&mut self, records: u64) {
-        self.create().await;
+        self.create_table().await;
         for (seat, player) in self.players.clone() {
-            self.carry_out(Step::Deposit(self.wallet(&player), chips(1_000))).await.expect("a deposit");
+            self.execute(Step::Deposit(self.wallet(&player), chips(1_000))).await.expect("a deposit");
             let chips = chips(100 + 50 * u64::from(seat.number()));
             let sit = self.take_seat(Some(seat), player, chips);
-            self.carry_out(Step::Table(sit)).await.expect("a free seat");
+            self.execute(Step::Table(sit)).await.expect("a free seat");
         }
         while self.fleet.store.data().records < records {
             match self.dice.below(100) {
-                0 => self.repeat().await,
-                1 => Box::pin(self.compete()).await,
-                2 => self.change_something().await,
+                0 => self.retry_old_request().await,
+                1 => Box::pin(self.race_actions()).await,
+                2 => self.send_random_change().await,
                 3..6 if self.settings.cut_time_ms > 0 => self.pledge().await,
-                _ => self.go_on().await,
+                _ => self.advance().await,
             }
         }
         if self.dice.chance(50) {
@@ -95,10 +95,10 @@ impl Caller {
 
     /// Asks the table to close after the current hand, and plays that hand to its end.
     async fn close(&mut self) {
-        self.carry_out(Step::Table(TableCommand::CloseAfterHand)).await.expect("an open table");
-        self.look().await;
+        self.execute(Step::Table(TableCommand::CloseAfterHand)).await.expect("an open table");
+        self.refresh().await;
         while self.hand.as_ref().is_some_and(|hand| matches!(hand.view.status, Status::Playing | Status::PlayedOut)) {
-            self.go_on().await;
+            self.advance().await;
         }
     }
 
@@ -120,17 +120,17 @@ impl Caller {
         Step::Table(TableCommand::ChangeSettings(TableSettings { tournament, ..self.settings.clone() }))
     }
 
-    async fn create(&mut self) {
+    async fn create_table(&mut self) {
         let context = context("create");
         loop {
             let (table, settings, context) = (self.table, self.settings.clone(), context.clone());
             let number = self.dice.below(8);
-            let ask = async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| {
+            let call = async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| {
                 dealer.create_table(table, settings, &context).await
             };
-            match self.fleet.ask(number, ask).await {
+            match self.fleet.call(number, call).await {
                 Some(Ok(_)) => return,
-                Some(Err(error)) if !may_pass(&error) => panic!("{error:?}"),
+                Some(Err(error)) if !is_retryable(&error) => panic!("{error:?}"),
                 _ => {}
             }
         }
@@ -142,32 +142,34 @@ impl Caller {
     }
 
     /// Sends the request that moves play forward: a cut, an action, a settlement or a deal.
-    async fn go_on(&mut self) {
+    async fn advance(&mut self) {
         let latest = self.hand.as_ref().map_or(0, |hand| hand.view.number);
         let step = match &self.hand {
             Some(hand) if hand.cut.is_some() => return Box::pin(self.cut(hand.clone())).await,
-            Some(hand) if hand.view.status == Status::Playing => self.act(&hand.clone()),
+            Some(hand) if hand.view.status == Status::Playing => self.random_action(&hand.clone()),
             Some(hand) if hand.view.status == Status::PlayedOut && self.dice.chance(50) => {
                 TableRequest::Settle { hand: hand.view.number }
             }
             Some(hand) if hand.view.status == Status::PlayedOut => {
                 let number = self.dice.below(8);
-                self.fleet.settle(number).await;
+                self.fleet.settle_overdue(number).await;
                 TableRequest::Settle { hand: hand.view.number }
             }
             _ => TableRequest::Deal { hand: latest + 1 },
         };
-        match self.carry_out(Step::Hand(step)).await {
+        match self.execute(Step::Hand(step)).await {
             Ok(_) => {}
             Err(DealerError::Rejected { why: Rejection::TooFewStacks { .. }, .. }) => self.refill().await,
             // The database clock was set back by an hour, so restart the levels instead of waiting.
             Err(DealerError::Rejected { why: Rejection::TournamentPaused { until }, .. })
                 if until.0 > self.fleet.store.data().clock + 1_000_000 =>
             {
-                self.carry_out(self.reschedule()).await.expect("new levels");
+                self.execute(self.reschedule()).await.expect("new levels");
             }
             // The dealer timed a player out, or the tournament is on a break.
-            Err(DealerError::HandChanged { .. } | DealerError::Rejected { .. }) if self.is_timed() => self.look().await,
+            Err(DealerError::HandChanged { .. } | DealerError::Rejected { .. }) if self.is_timed() => {
+                self.refresh().await;
+            }
             Err(error) => panic!("table {}: {error:?}", self.table),
         }
     }
@@ -178,20 +180,20 @@ impl Caller {
     }
 
     /// Fetches the table's latest hand, and retries until a dealer responds.
-    async fn look(&mut self) {
+    async fn refresh(&mut self) {
         loop {
             let (table, number) = (self.table, self.dice.below(8));
-            let ask =
+            let call =
                 async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| dealer.table(table, &Viewer::Public).await;
-            match self.fleet.ask(number, ask).await {
-                Some(Ok(table)) => return self.take(Ok(table.hand)),
-                Some(Err(error)) if !may_pass(&error) => panic!("{error:?}"),
+            match self.fleet.call(number, call).await {
+                Some(Ok(table)) => return self.update_hand(Ok(table.hand)),
+                Some(Err(error)) if !is_retryable(&error) => panic!("{error:?}"),
                 _ => {}
             }
         }
     }
 
-    fn act(&mut self, hand: &HandAnswer) -> TableRequest {
+    fn random_action(&mut self, hand: &HandAnswer) -> TableRequest {
         let legal = &hand.view.legal;
         let offers: Vec<_> = legal.offers().map(|offer| offer.action).collect();
         // Offers are ordered by cost. Fold rarely, so that hands last long.
@@ -212,27 +214,26 @@ impl Caller {
     /// Gives every player a seat and chips again.
     async fn refill(&mut self) {
         for (_, player) in self.players.clone() {
-            self.carry_out(Step::Deposit(self.wallet(&player), chips(200))).await.expect("a deposit");
+            self.execute(Step::Deposit(self.wallet(&player), chips(200))).await.expect("a deposit");
             let add = TableCommand::AddChips { player: player.clone(), chips: chips(200) };
-            if let Err(DealerError::Rejected { why: Rejection::NotSeated, .. }) = self.carry_out(Step::Table(add)).await
-            {
+            if let Err(DealerError::Rejected { why: Rejection::NotSeated, .. }) = self.execute(Step::Table(add)).await {
                 if self.settings.tournament.is_some() {
                     // The dealer may not have recorded the elimination yet.
                     let leave = TableCommand::LeaveSeat { player: player.clone(), after_hand: false };
-                    let _ = self.carry_out(Step::Table(leave)).await;
+                    let _ = self.execute(Step::Table(leave)).await;
                 }
                 let sit = self.take_seat(None, player.clone(), chips(200));
-                self.carry_out(Step::Table(sit)).await.expect("a free seat");
+                self.execute(Step::Table(sit)).await.expect("a free seat");
             }
             let play = TableCommand::SetSittingOut { player, sitting_out: false };
-            let plays = self.carry_out(Step::Table(play)).await;
+            let plays = self.execute(Step::Table(play)).await;
             // A player who was leaving, idle or eliminated may have lost their seat in the meantime.
             assert!(matches!(plays, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{plays:?}");
         }
     }
 
     /// Sends a random request other than an action, such as a deposit or a seat change. The dealer may reject it.
-    async fn change_something(&mut self) {
+    async fn send_random_change(&mut self) {
         let latest = self.hand.as_ref().map_or(0, |hand| hand.view.number);
         let (seat, player) =
             self.players[usize::try_from(self.dice.below(self.players.len() as u64)).expect("few")].clone();
@@ -254,29 +255,29 @@ impl Caller {
             10 if self.settings.tournament.is_some() => self.reschedule(),
             _ => Step::Hand(TableRequest::Void { hand: latest.max(1), reason: "a test".into() }),
         };
-        match self.carry_out(step).await {
+        match self.execute(step).await {
             Ok(_) | Err(DealerError::Rejected { .. } | DealerError::BalanceTooLow { .. }) => {}
             Err(error) => panic!("table {}: {error:?}", self.table),
         }
     }
 
     /// Retries an earlier request, as a client does after a lost response, and checks that nothing changes.
-    async fn repeat(&mut self) {
+    async fn retry_old_request(&mut self) {
         let count = self.done.len() as u64;
         let Some((id, step)) = self.done.get(usize::try_from(self.dice.below(count)).expect("an index")).cloned()
         else {
             return;
         };
-        let records = self.records();
-        let answer = self.send(&id, &step).await;
-        answer.unwrap_or_else(|error| panic!("{step:?} was carried out before, and a repeat gets {error:?}"));
-        self.cuts.met.extend(matches!(step, Step::Hand(TableRequest::Cut { .. })).then_some("repeated cut"));
+        let records = self.record_count();
+        let result = self.send(&id, &step).await;
+        result.unwrap_or_else(|error| panic!("{step:?} was carried out before, and a repeat gets {error:?}"));
+        self.cuts.covered.extend(matches!(step, Step::Hand(TableRequest::Cut { .. })).then_some("repeated cut"));
         // The dealers may have settled the hand or timed players out meanwhile, but nothing else may add a record.
-        assert!(self.records() <= records + 1 || self.is_timed(), "the repeat of {step:?} has changed something");
+        assert!(self.record_count() <= records + 1 || self.is_timed(), "the repeat of {step:?} has changed something");
     }
 
     /// Returns the number of records of this table and its latest hand.
-    fn records(&self) -> usize {
+    fn record_count(&self) -> usize {
         let data = self.fleet.store.data();
         let table = &data.tables[&self.table];
         let hand = table.latest.and_then(|latest| data.hands.get(&latest.id));
@@ -284,36 +285,36 @@ impl Caller {
     }
 
     /// Sends two concurrent actions for the same player, and checks that only one succeeds.
-    async fn compete(&mut self) {
+    async fn race_actions(&mut self) {
         let Some(hand) = self.hand.clone().filter(|hand| hand.view.legal.seat.is_some()) else { return };
-        let steps = [self.act(&hand), self.act(&hand)].map(Step::Hand);
+        let steps = [self.random_action(&hand), self.random_action(&hand)].map(Step::Hand);
         let winners = self.race(steps).await.iter().flatten().count();
         let is_late = winners == 0 && self.is_timed();
         assert!(winners == 1 || is_late, "{winners} of two actions on the same state succeed");
     }
 
     /// Sends two requests concurrently.
-    async fn race(&mut self, steps: [Step; 2]) -> [Answer; 2] {
+    async fn race(&mut self, steps: [Step; 2]) -> [CallResult; 2] {
         let ids = [self.next_id(), self.next_id()];
         let mut other = Dice::new(self.requests, 3);
         let (mut mine, fleet) = (Dice::new(self.requests, 4), Rc::clone(&self.fleet));
-        let answers = <[Answer; 2]>::from(tokio::join!(
+        let results = <[CallResult; 2]>::from(tokio::join!(
             Box::pin(send(&fleet, self.table, &mut mine, context(&ids[0]), &steps[0])),
             Box::pin(send(&fleet, self.table, &mut other, context(&ids[1]), &steps[1])),
         ));
-        for ((id, step), answer) in ids.iter().zip(&steps).zip(&answers) {
-            self.check(id, step, answer);
-            self.take(Ok(answer.as_ref().ok().cloned().flatten()));
+        for ((id, step), result) in ids.iter().zip(&steps).zip(&results) {
+            self.check_recorded(id, step, result);
+            self.update_hand(Ok(result.as_ref().ok().cloned().flatten()));
         }
-        answers
+        results
     }
 
     /// Sends a new request, retries it until the result is definite, and checks the result against the store.
-    async fn carry_out(&mut self, step: Step) -> Answer {
+    async fn execute(&mut self, step: Step) -> CallResult {
         let id = self.next_id();
-        let answer = self.send(&id, &step).await;
-        self.check(&id, &step, &answer);
-        if answer.is_ok() {
+        let result = self.send(&id, &step).await;
+        self.check_recorded(&id, &step, &result);
+        if result.is_ok() {
             match &step {
                 Step::Deposit(_, chips) => self.deposited += chips.units(),
                 Step::Withdraw(_, chips) => self.deposited -= chips.units(),
@@ -323,29 +324,29 @@ impl Caller {
                 self.done.push((id, step));
             }
         }
-        answer
+        result
     }
 
-    async fn send(&mut self, id: &str, step: &Step) -> Answer {
+    async fn send(&mut self, id: &str, step: &Step) -> CallResult {
         let (fleet, context) = (Rc::clone(&self.fleet), context(id));
-        let answer = send(&fleet, self.table, &mut self.dice, context, step).await;
-        self.take(answer.as_ref().map(Option::clone).map_err(|_| DealerError::Busy));
-        answer
+        let result = send(&fleet, self.table, &mut self.dice, context, step).await;
+        self.update_hand(result.as_ref().map(Option::clone).map_err(|_| DealerError::Busy));
+        result
     }
 
     /// Saves the hand in the response, unless a newer state is already known.
-    fn take(&mut self, answer: Answer) {
+    fn update_hand(&mut self, result: CallResult) {
         let position = |hand: &HandAnswer| (hand.view.number, hand.tip.seq);
-        if let Ok(Some(hand)) = answer
+        if let Ok(Some(hand)) = result
             && self.hand.as_ref().is_none_or(|before| position(before) <= position(&hand))
         {
-            assert_eq!(low_cards::mismatch(&low_cards::message(hand.view.clone())), None);
+            assert_eq!(low_cards::find_mismatch(&low_cards::hand_message(hand.view.clone())), None);
             self.hand = Some(hand);
         }
     }
 
     /// Checks that a request has a record if and only if it was acknowledged. The store itself checks for duplicates.
-    fn check(&self, id: &str, step: &Step, answer: &Answer) {
+    fn check_recorded(&self, id: &str, step: &Step, result: &CallResult) {
         let data = self.fleet.store.data();
         let key = RequestKey { actor: "platform".to_owned(), id: id.to_owned() };
         let is_recorded = match step {
@@ -373,23 +374,23 @@ impl Caller {
                 .is_some_and(|wallet| wallet.records.iter().any(|stored| stored.stored.request.as_ref() == Some(&key))),
         };
         // A settlement or void that has already taken effect succeeds without a new record.
-        let may_be_nothing = matches!(step, Step::Hand(TableRequest::Settle { .. } | TableRequest::Void { .. }));
-        assert!(is_recorded == answer.is_ok() || may_be_nothing && answer.is_ok(), "{id}: {step:?} got {answer:?}");
+        let may_be_no_op = matches!(step, Step::Hand(TableRequest::Settle { .. } | TableRequest::Void { .. }));
+        assert!(is_recorded == result.is_ok() || may_be_no_op && result.is_ok(), "{id}: {step:?} got {result:?}");
     }
 }
 
 /// Sends a request to random dealers until one returns a success or a permanent error.
-async fn send(fleet: &Fleet, table: TableId, dice: &mut Dice, context: RequestContext, step: &Step) -> Answer {
+async fn send(fleet: &Fleet, table: TableId, dice: &mut Dice, context: RequestContext, step: &Step) -> CallResult {
     loop {
-        let ask = async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| match step.clone() {
+        let call = async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| match step.clone() {
             Step::Hand(request) => dealer.play(table, &context, &request, &Viewer::Public).await.map(Some),
             Step::Table(command) => dealer.change_table(table, command, &context).await.map(|_| None),
             Step::Deposit(player, chips) => dealer.deposit(player, chips, &context).await.map(|_| None),
             Step::Withdraw(player, chips) => dealer.withdraw(player, chips, &context).await.map(|_| None),
         };
-        match fleet.ask(dice.below(8), ask).await {
-            Some(Err(error)) if may_pass(&error) => {}
-            Some(answer) => return answer,
+        match fleet.call(dice.below(8), call).await {
+            Some(Err(error)) if is_retryable(&error) => {}
+            Some(result) => return result,
             None => {}
         }
     }

@@ -15,7 +15,7 @@ pub fn with_cuts() -> TableSettings {
 }
 
 /// Returns a room with a three-player hand that is waiting for the cuts of seats 1 and 2.
-async fn opened(dealers: usize) -> Room {
+async fn room_awaiting_cuts(dealers: usize) -> Room {
     let mut room = Room::new(with_cuts(), dealers, 3).await;
     room.pledge(1, 1).await;
     room.pledge(2, 1).await;
@@ -25,41 +25,41 @@ async fn opened(dealers: usize) -> Room {
 }
 
 #[tokio::test]
-async fn the_deadline_counts_from_the_opening_and_the_first_turn_from_the_cards() {
-    for is_full in [false, true] {
-        let mut room = opened(2).await;
+async fn cut_time_starts_at_opening_and_action_clock_at_deal() {
+    for both_cut in [false, true] {
+        let mut room = room_awaiting_cuts(2).await;
         room.wait(3_000).await;
         room.cut(1, 1, 1).await.expect("in time");
         room.wait(1_999).await;
-        assert_eq!(room.told(1), ["1 cuts"]);
-        if is_full {
+        assert_eq!(room.hand_events(1), ["1 cuts"]);
+        if both_cut {
             room.cut(0, 2, 1).await.expect("in time");
         } else {
             room.wait(1).await;
         }
-        let told = room.told(1);
-        assert_eq!(told[1 + usize::from(is_full)..], ["deck cut"]);
+        let events = room.hand_events(1);
+        assert_eq!(events[1 + usize::from(both_cut)..], ["deck cut"]);
         room.wait(59_999).await;
-        assert_eq!(room.told(1), told);
+        assert_eq!(room.hand_events(1), events);
         room.wait(1).await;
-        assert!(room.told(1)[told.len()].ends_with("timed out"), "{:?}", room.told(1));
+        assert!(room.hand_events(1)[events.len()].ends_with("timed out"), "{:?}", room.hand_events(1));
     }
 }
 
 #[tokio::test]
-async fn a_cut_counts_until_the_deck_is_cut() {
-    let mut room = opened(2).await;
+async fn late_cut_is_accepted_until_deck_is_cut() {
+    let mut room = room_awaiting_cuts(2).await;
     room.pause(5_500);
     room.cut(1, 1, 1).await.expect("no dealer was faster");
     room.wait(0).await;
     let late = room.cut(1, 2, 1).await;
     assert!(matches!(late, Err(DealerError::Rejected { why: Rejection::CutTooLate { hand: 1 }, .. })), "{late:?}");
-    assert_eq!(room.told(1), ["1 cuts", "deck cut"]);
+    assert_eq!(room.hand_events(1), ["1 cuts", "deck cut"]);
 }
 
 #[tokio::test]
-async fn a_dead_program_costs_one_wait() {
-    let mut room = opened(1).await;
+async fn dead_cutting_program_delays_only_one_hand() {
+    let mut room = room_awaiting_cuts(1).await;
     assert!(room.cut(0, 1, 1).await.expect("in time").cut.is_some());
     room.wait(5_000).await;
     for hand in 2..=3 {
@@ -68,57 +68,57 @@ async fn a_dead_program_costs_one_wait() {
         let seen = room.cut(0, 1, hand).await.expect("pledged with the cut before");
         assert!(seen.cut.is_none() && seen.view.legal.seat.is_some() && seen.view.seats.len() == 3);
     }
-    assert_eq!(room.done_by_dealer(), []);
+    assert_eq!(room.automatic_events(), []);
 }
 
 #[tokio::test]
-async fn the_wait_of_a_killed_dealer_ends_within_seconds() {
+async fn wait_for_cuts_ends_promptly_after_dealer_is_killed() {
     for is_restart in [false, true] {
-        let mut room = opened(if is_restart { 1 } else { 2 }).await;
+        let mut room = room_awaiting_cuts(if is_restart { 1 } else { 2 }).await;
         room.cut(0, 1, 1).await.expect("in time");
         room.dealers[0] = None;
         if is_restart {
-            room.start();
+            room.start_dealer();
         }
         room.wait(4_999).await;
-        assert_eq!(room.told(1), ["1 cuts"]);
+        assert_eq!(room.hand_events(1), ["1 cuts"]);
         room.wait(4_000).await;
-        assert_eq!(room.told(1), ["1 cuts", "deck cut"]);
+        assert_eq!(room.hand_events(1), ["1 cuts", "deck cut"]);
     }
 }
 
 #[tokio::test]
-async fn long_turns_after_a_cut_are_not_loaded_again_but_are_taken_over() {
-    let mut room = opened(2).await;
+async fn long_turn_after_cut_is_taken_over_without_polling() {
+    let mut room = room_awaiting_cuts(2).await;
     // The second dealer loads the hand once, and learns that the deck has been cut.
     room.wait(15_000).await;
     let reads = |room: &Room| {
         let data = room.store.data();
-        (data.read, data.positions)
+        (data.records_read, data.position_reads)
     };
     for _ in 0..3 {
-        room.go_on().await;
+        room.check_or_call().await;
         let before = reads(&room);
         room.wait(50_000).await;
         assert_eq!(reads(&room), before);
     }
-    let told = room.told(1).len();
+    let events = room.hand_events(1).len();
     room.dealers[0] = None;
     room.wait(14_000).await;
-    assert!(matches!(&room.told(1)[told..], [one] if one.ends_with("restarted")), "{:?}", room.told(1));
+    assert!(matches!(&room.hand_events(1)[events..], [one] if one.ends_with("restarted")), "{:?}", room.hand_events(1));
 }
 
 /// The audit must also report no findings after the clock is set back.
 #[tokio::test]
-async fn a_clock_that_is_set_back_holds_no_hand_up() {
+async fn setting_clock_back_does_not_prolong_wait_for_cuts() {
     for (step_ms, cuts) in [(500, false), (500, true), (3_600_000, false), (3_600_000, true)] {
-        let mut room = opened(1).await;
+        let mut room = room_awaiting_cuts(1).await;
         room.pause(-step_ms);
         if cuts {
             room.cut(0, 1, 1).await.expect("in time");
         }
         room.wait(8_000).await;
-        assert!(room.told(1).contains(&"deck cut".to_owned()), "{step_ms} ms, with a cut: {cuts}");
+        assert!(room.hand_events(1).contains(&"deck cut".to_owned()), "{step_ms} ms, with a cut: {cuts}");
         room.fold_out().await;
         let audited = reconcile(&*room.store, None, &mut |_| {}).await.expect("it can be read");
         assert_eq!(audited.findings, [], "{step_ms} ms, with a cut: {cuts}");

@@ -8,26 +8,26 @@ use razz_dealer::dealer::{HandAnswer, SettingsUpdate};
 use razz_dealer::engine::{Action, Currency, Level, Micros, TableCommand, TableSettings, Tournament};
 
 use super::room::{Room, player};
-use super::{order, with_clock};
+use super::{turn_order, with_clock};
 
 /// Deals a tournament hand through the first of two dealers. Returns the room, the hand and the seats in turn order.
-async fn dealt() -> (Room, HandAnswer, [u8; 3]) {
+async fn deal_tournament_hand() -> (Room, HandAnswer, [u8; 3]) {
     let settings = with_clock(30_000, 20_000);
     let levels = vec![Level { stakes: Some(settings.hand.stakes), length_ms: 0 }];
     let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels).expect("a schedule")));
     let currency = Currency::new("cup").expect("a currency");
     let mut room = Room::new(TableSettings { currency, tournament, ..settings }, 2, 3).await;
-    let (seen, order) = (room.deal().await, order(&room).await);
+    let (seen, order) = (room.deal().await, turn_order(&room).await);
     (room, seen, order)
 }
 
-async fn change_elsewhere(room: &mut Room, command: TableCommand) {
+async fn change_via_second_dealer(room: &mut Room, command: TableCommand) {
     let context = room.context();
     room.dealer(1).change_table(room.table, command, &context).await.expect("changed");
 }
 
 /// Plays the actions through the first dealer. Fires due timers after each action, but runs no takeover.
-async fn play(room: &mut Room, mut seen: HandAnswer, actions: &[Action]) {
+async fn play_actions(room: &mut Room, mut seen: HandAnswer, actions: &[Action]) {
     for action in actions {
         seen = room.act(0, &seen, *action).await.expect("it is legal");
         for dealer in room.dealers.iter().flatten() {
@@ -40,94 +40,98 @@ fn sit_out(seat: u8, sitting_out: bool) -> TableCommand {
     TableCommand::SetSittingOut { player: player(seat), sitting_out }
 }
 
-fn folded(seat: u8) -> [String; 2] {
+fn timed_out_fold_events(seat: u8) -> [String; 2] {
     [format!("{seat} timed out"), format!("{seat} folds")]
 }
 
 #[tokio::test]
-async fn r42_the_dealer_acts_at_once_for_any_later_player() {
+async fn r42_player_absent_via_other_dealer_is_folded_immediately() {
     for (turn, leaves) in [(1, false), (2, false), (1, true), (2, true)] {
-        let (mut room, seen, order) = dealt().await;
+        let (mut room, seen, order) = deal_tournament_hand().await;
         let leave = TableCommand::LeaveSeat { player: player(order[turn]), after_hand: true };
-        change_elsewhere(&mut room, if leaves { leave } else { sit_out(order[turn], true) }).await;
-        play(&mut room, seen, &[Action::BringIn, Action::Call][..turn]).await;
-        assert_eq!(room.told(1)[turn..], folded(order[turn]), "turn {turn}, leaves: {leaves}");
+        change_via_second_dealer(&mut room, if leaves { leave } else { sit_out(order[turn], true) }).await;
+        play_actions(&mut room, seen, &[Action::BringIn, Action::Call][..turn]).await;
+        assert_eq!(room.hand_events(1)[turn..], timed_out_fold_events(order[turn]), "turn {turn}, leaves: {leaves}");
     }
 }
 
 #[tokio::test]
-async fn r42_a_player_who_is_back_has_their_time() {
-    let (mut room, seen, [_, second, _]) = dealt().await;
+async fn r42_sit_in_via_other_dealer_restores_full_time() {
+    let (mut room, seen, [_, second, _]) = deal_tournament_hand().await;
     room.change(sit_out(second, true)).await;
-    change_elsewhere(&mut room, sit_out(second, false)).await;
-    play(&mut room, seen, &[Action::BringIn]).await;
+    change_via_second_dealer(&mut room, sit_out(second, false)).await;
+    play_actions(&mut room, seen, &[Action::BringIn]).await;
     room.wait(44_999).await;
-    assert_eq!(room.told(1).len(), 1);
+    assert_eq!(room.hand_events(1).len(), 1);
     room.wait(1).await;
-    assert_eq!(room.told(1)[2..], folded(second));
+    assert_eq!(room.hand_events(1)[2..], timed_out_fold_events(second));
 }
 
 #[tokio::test]
-async fn r42_the_table_does_not_wait_if_the_other_dealer_is_gone() {
-    let (mut room, seen, [_, second, _]) = dealt().await;
-    change_elsewhere(&mut room, sit_out(second, true)).await;
+async fn r42_sit_out_takes_effect_after_its_dealer_dies() {
+    let (mut room, seen, [_, second, _]) = deal_tournament_hand().await;
+    change_via_second_dealer(&mut room, sit_out(second, true)).await;
     room.dealers[1] = None;
-    play(&mut room, seen, &[Action::BringIn]).await;
+    play_actions(&mut room, seen, &[Action::BringIn]).await;
     room.wait(1_000).await;
-    assert_eq!(room.told(1)[1..], folded(second));
+    assert_eq!(room.hand_events(1)[1..], timed_out_fold_events(second));
 }
 
 #[tokio::test]
-async fn r42_the_time_bank_runs_only_until_the_player_sits_out() {
-    for (thinks, used) in [(14_000, None), (17_000, Some(2_000))] {
-        let (mut room, _, [first, ..]) = dealt().await;
-        room.wait(thinks).await;
-        change_elsewhere(&mut room, sit_out(first, true)).await;
+async fn r42_time_bank_stops_when_player_sits_out() {
+    for (think_ms, used) in [(14_000, None), (17_000, Some(2_000))] {
+        let (mut room, _, [first, ..]) = deal_tournament_hand().await;
+        room.wait(think_ms).await;
+        change_via_second_dealer(&mut room, sit_out(first, true)).await;
         room.pause(2_000);
         room.wait(0).await;
         let mut expected = Vec::from_iter(used.map(|millis| format!("{first} used {millis}")));
         expected.extend([format!("{first} timed out"), format!("{first} brings in")]);
-        assert_eq!(room.told(1), expected);
+        assert_eq!(room.hand_events(1), expected);
     }
 }
 
 #[tokio::test]
-async fn r38_a_reconnection_elsewhere_does_not_shorten_the_announced_time() {
-    let (mut room, seen, [.., third]) = dealt().await;
+async fn r38_reconnect_via_other_dealer_keeps_announced_deadline() {
+    let (mut room, seen, [.., third]) = deal_tournament_hand().await;
     room.change(TableCommand::SetConnected { player: player(third), connected: false }).await;
     let seen = room.act(0, &seen, Action::BringIn).await.expect("it is legal");
-    change_elsewhere(&mut room, TableCommand::SetConnected { player: player(third), connected: true }).await;
+    change_via_second_dealer(&mut room, TableCommand::SetConnected { player: player(third), connected: true }).await;
     room.pause(500);
     let seen = room.act(0, &seen, Action::Call).await.expect("it is legal");
     room.wait(45_500).await;
-    assert_eq!(room.told(1).len(), 2, "announced: {:?}", seen.clock);
+    assert_eq!(room.hand_events(1).len(), 2, "announced: {:?}", seen.clock);
     room.wait(19_000).await;
-    assert!(!room.told(1).contains(&folded(third)[0]), "{:?}", room.told(1));
+    assert!(!room.hand_events(1).contains(&timed_out_fold_events(third)[0]), "{:?}", room.hand_events(1));
     room.wait(50_000).await;
-    assert!(room.told(1).windows(2).any(|told| told == folded(third)), "{:?}", room.told(1));
+    assert!(
+        room.hand_events(1).windows(2).any(|pair| pair == timed_out_fold_events(third)),
+        "{:?}",
+        room.hand_events(1)
+    );
 }
 
-const WHOLE_HAND: [Action; 3] = [Action::BringIn, Action::Fold, Action::Fold];
+const FOLD_TO_BRING_IN: [Action; 3] = [Action::BringIn, Action::Fold, Action::Fold];
 
 #[tokio::test]
-async fn r45_seats_are_free_as_soon_as_the_hand_is_over() {
+async fn r45_leave_via_other_dealer_frees_seats_at_hand_end() {
     // Closing the table causes four events: three players leave, and then the table closes.
-    for (command, chores) in
+    for (command, expected_events) in
         [(TableCommand::LeaveAfterPlay { player: player(1) }, 1), (TableCommand::CloseAfterHand, 4)]
     {
-        let (mut room, seen, _) = dealt().await;
-        change_elsewhere(&mut room, command).await;
-        play(&mut room, seen, &WHOLE_HAND).await;
-        assert_eq!(room.done_by_dealer().len(), chores);
+        let (mut room, seen, _) = deal_tournament_hand().await;
+        change_via_second_dealer(&mut room, command).await;
+        play_actions(&mut room, seen, &FOLD_TO_BRING_IN).await;
+        assert_eq!(room.automatic_events().len(), expected_events);
     }
 }
 
 #[tokio::test]
-async fn the_next_deal_follows_the_new_settings() {
-    let (mut room, seen, _) = dealt().await;
+async fn next_deal_uses_settings_changed_via_other_dealer() {
+    let (mut room, seen, _) = deal_tournament_hand().await;
     let apply = Arc::new(|old: &TableSettings| Ok(TableSettings { deal_after_ms: Some(0), ..old.clone() }));
     let (update, context) = (SettingsUpdate { bytes: Vec::new(), apply }, room.context());
     room.dealer(1).update_settings(room.table, update, &context).await.expect("changed");
-    play(&mut room, seen, &WHOLE_HAND).await;
+    play_actions(&mut room, seen, &FOLD_TO_BRING_IN).await;
     assert_eq!(room.hand().await.view.number, 2);
 }

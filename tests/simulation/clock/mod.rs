@@ -1,16 +1,16 @@
 //! Tests of the action clock (R38 and R40). If a player does not act in time, the dealer acts for them. Each turn times
 //! out at most once, regardless of which dealers are running and which faults they suffer.
 
+mod automatic;
 mod backlog;
 pub mod cut;
 mod elsewhere;
-mod fair;
+mod fair_time;
 mod idle;
 mod no_chips;
-mod overtaken;
 pub mod room;
+mod stale_timers;
 mod tournament;
-mod unasked;
 
 use razz_dealer::dealer::DealerError;
 use razz_dealer::engine::{Action, Clock, TableCommand, TableEvent, TableSettings};
@@ -24,46 +24,46 @@ pub fn with_clock(time_bank_ms: u32, reconnect_ms: u32) -> TableSettings {
 }
 
 /// Returns the three seats in turn order, starting with the player to act.
-async fn order(room: &Room) -> [u8; 3] {
+async fn turn_order(room: &Room) -> [u8; 3] {
     let first = room.hand().await.view.legal.seat.expect("somebody's turn").number();
     [first, first % 3 + 1, (first + 1) % 3 + 1]
 }
 
 #[tokio::test]
-async fn a_player_is_timed_out_when_the_time_is_up_and_not_before() {
+async fn player_times_out_exactly_at_deadline() {
     let mut room = Room::new(settings(), 1, 3).await;
     let clock = room.deal().await.clock.expect("a clock");
     assert_eq!((clock.left.as_secs(), clock.bank.as_secs()), (15, 0));
-    let [first, second, _] = order(&room).await;
+    let [first, second, _] = turn_order(&room).await;
     room.wait(14_999).await;
-    assert!(room.told(1).is_empty());
+    assert!(room.hand_events(1).is_empty());
     room.wait(1).await;
-    let mut told = vec![format!("{first} timed out"), format!("{first} brings in")];
-    assert_eq!(room.told(1), told);
+    let mut expected = vec![format!("{first} timed out"), format!("{first} brings in")];
+    assert_eq!(room.hand_events(1), expected);
     // The next player gets their full time.
     room.wait(14_999).await;
-    assert_eq!(room.told(1), told);
+    assert_eq!(room.hand_events(1), expected);
     room.wait(1).await;
-    told.extend([format!("{second} timed out"), format!("{second} folds")]);
-    assert_eq!(room.told(1), told);
+    expected.extend([format!("{second} timed out"), format!("{second} folds")]);
+    assert_eq!(room.hand_events(1), expected);
 }
 
 #[tokio::test]
-async fn an_action_in_the_last_millisecond_counts_and_nobody_else_pays_for_it() {
+async fn last_millisecond_action_leaves_next_player_full_time() {
     let mut room = Room::new(settings(), 2, 3).await;
     let seen = room.deal().await;
-    let [first, second, _] = order(&room).await;
+    let [first, second, _] = turn_order(&room).await;
     room.wait(14_999).await;
     // The second dealer handles the action, so the first dealer's timer is stale.
     room.act(1, &seen, Action::BringIn).await.expect("in time");
     room.wait(14_998).await;
-    assert_eq!(room.told(1), [format!("{first} brings in")]);
+    assert_eq!(room.hand_events(1), [format!("{first} brings in")]);
     room.wait(2).await;
-    assert_eq!(room.told(1)[1..], [format!("{second} timed out"), format!("{second} folds")]);
+    assert_eq!(room.hand_events(1)[1..], [format!("{second} timed out"), format!("{second} folds")]);
 }
 
 #[tokio::test]
-async fn a_late_action_finds_that_the_dealer_has_acted() {
+async fn late_action_is_rejected_only_after_time_out_is_recorded() {
     let mut room = Room::new(settings(), 2, 3).await;
     let seen = room.deal().await;
     room.wait(15_000).await;
@@ -74,14 +74,14 @@ async fn a_late_action_finds_that_the_dealer_has_acted() {
     room.pause(15_500);
     room.act(1, &seen, Action::Call).await.expect("nobody was faster");
     room.wait(0).await;
-    assert_eq!(room.told(1).len(), 3);
+    assert_eq!(room.hand_events(1).len(), 3);
 }
 
 #[tokio::test]
-async fn two_dealers_time_a_player_out_once() {
+async fn concurrent_dealers_time_player_out_once() {
     let mut room = Room::new(settings(), 3, 3).await;
     room.deal().await;
-    let [first, second, _] = order(&room).await;
+    let [first, second, _] = turn_order(&room).await;
     // Change the table through the other two dealers, so that all three have a timer.
     for dealer in 1..=2 {
         let (context, connected) = (room.context(), dealer == 2);
@@ -93,70 +93,70 @@ async fn two_dealers_time_a_player_out_once() {
     let dealers = [room.dealer(0), room.dealer(1), room.dealer(2)];
     tokio::join!(dealers[0].do_due(), dealers[1].do_due(), dealers[2].do_due());
     room.wait(14_900).await;
-    assert_eq!(room.told(1), [format!("{first} timed out"), format!("{first} brings in")]);
+    assert_eq!(room.hand_events(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
 
 #[tokio::test]
-async fn after_a_pause_of_the_process_the_clock_begins_anew() {
+async fn action_clock_restarts_after_long_process_pause() {
     let mut room = Room::new(settings(), 1, 3).await;
     let seen = room.deal().await;
-    let [first, ..] = order(&room).await;
+    let [first, ..] = turn_order(&room).await;
     room.wait(5_000).await;
     room.pause(3_600_000);
     room.wait(0).await;
-    assert_eq!(room.told(1), [format!("{first} restarted")]);
+    assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
     room.wait(14_000).await;
     // An action based on the view from before the clock restart is still accepted.
     room.act(0, &seen, Action::BringIn).await.expect("nobody has acted");
-    assert_eq!(room.told(1), [format!("{first} restarted"), format!("{first} brings in")]);
+    assert_eq!(room.hand_events(1), [format!("{first} restarted"), format!("{first} brings in")]);
 }
 
 #[tokio::test]
-async fn a_short_pause_costs_a_player_no_time_either() {
+async fn action_clock_restarts_after_short_process_pause() {
     let mut room = Room::new(settings(), 1, 3).await;
     room.deal().await;
-    let [first, ..] = order(&room).await;
+    let [first, ..] = turn_order(&room).await;
     room.pause(13_000);
     room.wait(2_000).await;
-    assert_eq!(room.told(1), [format!("{first} restarted")], "there were two seconds to act");
+    assert_eq!(room.hand_events(1), [format!("{first} restarted")], "there were two seconds to act");
 }
 
 #[tokio::test]
-async fn another_dealer_takes_over_from_one_that_is_gone() {
+async fn surviving_dealer_takes_over_action_clock() {
     let mut room = Room::new(settings(), 2, 3).await;
     room.deal().await;
-    let [first, ..] = order(&room).await;
+    let [first, ..] = turn_order(&room).await;
     room.wait(3_000).await;
     room.dealers[0] = None;
     room.wait(13_000).await;
-    assert!(room.told(1).is_empty(), "nobody knows yet that it is gone");
+    assert!(room.hand_events(1).is_empty(), "nobody knows yet that it is gone");
     room.wait(3_000).await;
-    assert_eq!(room.told(1), [format!("{first} restarted")]);
+    assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
     room.wait(13_000).await;
-    assert_eq!(room.told(1).len(), 1);
+    assert_eq!(room.hand_events(1).len(), 1);
     room.wait(1_000).await;
-    assert_eq!(room.told(1)[1..], [format!("{first} timed out"), format!("{first} brings in")]);
+    assert_eq!(room.hand_events(1)[1..], [format!("{first} timed out"), format!("{first} brings in")]);
 }
 
 #[tokio::test]
-async fn a_restarted_dealer_goes_on_with_the_clock() {
+async fn action_clock_restarts_after_dealer_restart() {
     let mut room = Room::new(settings(), 1, 3).await;
     room.deal().await;
-    let [first, ..] = order(&room).await;
+    let [first, ..] = turn_order(&room).await;
     room.dealers[0] = None;
     room.pause(60_000);
-    room.start();
+    room.start_dealer();
     room.wait(1_000).await;
-    assert_eq!(room.told(1), [format!("{first} restarted")]);
+    assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
     room.wait(15_000).await;
-    assert_eq!(room.told(1)[1..], [format!("{first} timed out"), format!("{first} brings in")]);
+    assert_eq!(room.hand_events(1)[1..], [format!("{first} timed out"), format!("{first} brings in")]);
 }
 
 #[tokio::test]
-async fn after_an_outage_of_the_database_the_clock_begins_anew() {
+async fn database_outage_restarts_clock_without_using_time_bank() {
     let mut room = Room::new(with_clock(60_000, 0), 1, 3).await;
     let seen = room.deal().await;
-    let [first, second, _] = order(&room).await;
+    let [first, second, _] = turn_order(&room).await;
     room.wait(10_000).await;
     room.store.data().is_down = true;
     let refused = room.act(0, &seen, Action::BringIn).await;
@@ -164,7 +164,7 @@ async fn after_an_outage_of_the_database_the_clock_begins_anew() {
     room.wait(70_000).await;
     room.store.data().is_down = false;
     room.wait(2_000).await;
-    assert_eq!(room.told(1), [format!("{first} restarted")]);
+    assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
     room.act(0, &seen, Action::BringIn).await.expect("nobody has acted");
     // An outage does not use up the player's time bank.
     let seen = room.hand().await;
@@ -172,19 +172,19 @@ async fn after_an_outage_of_the_database_the_clock_begins_anew() {
     room.wait(20_000).await;
     room.store.data().is_down = false;
     room.act(0, &seen, Action::Call).await.expect("nobody has acted");
-    assert_eq!(room.told(1)[1..], [format!("{first} brings in"), format!("{second} calls")]);
+    assert_eq!(room.hand_events(1)[1..], [format!("{first} brings in"), format!("{second} calls")]);
 }
 
 #[tokio::test]
-async fn the_time_bank_lasts_for_the_whole_stay() {
+async fn time_bank_carries_over_hands_until_player_leaves() {
     let mut room = Room::new(with_clock(10_000, 0), 1, 3).await;
     room.deal().await;
-    let [first, ..] = order(&room).await;
+    let [first, ..] = turn_order(&room).await;
     room.wait(19_000).await;
     let clock = room.hand().await.clock.expect("a clock");
     assert_eq!((clock.left.as_secs(), clock.bank.as_secs()), (6, 6));
-    room.go_on().await;
-    assert_eq!(room.told(1), [format!("{first} used 4000"), format!("{first} brings in")]);
+    room.check_or_call().await;
+    assert_eq!(room.hand_events(1), [format!("{first} used 4000"), format!("{first} brings in")]);
     // The other players fold immediately, and the next hand begins.
     while room.hand().await.view.legal.seat.is_some() {
         let seen = room.hand().await;
@@ -192,91 +192,91 @@ async fn the_time_bank_lasts_for_the_whole_stay() {
     }
     room.deal().await;
     while room.hand().await.view.legal.seat.expect("a turn").number() != first {
-        room.go_on().await;
+        room.check_or_call().await;
     }
     let clock = room.hand().await.clock.expect("a clock");
     assert_eq!((clock.left.as_secs(), clock.bank.as_secs()), (21, 6));
-    let before = room.told(2).len();
+    let before = room.hand_events(2).len();
     room.wait(21_000).await;
-    assert_eq!(room.told(2)[before..before + 2], [format!("{first} used 6000"), format!("{first} timed out")]);
+    assert_eq!(room.hand_events(2)[before..before + 2], [format!("{first} used 6000"), format!("{first} timed out")]);
     // A player who leaves and sits down again gets a full time bank.
     while room.hand().await.view.legal.seat.is_some() {
-        room.go_on().await;
+        room.check_or_call().await;
     }
     room.change(TableCommand::LeaveSeat { player: player(first), after_hand: false }).await;
     room.sit(first).await;
     assert!(room.deal().await.clock.is_some());
     while room.hand().await.view.legal.seat.expect("a turn").number() != first {
-        room.go_on().await;
+        room.check_or_call().await;
     }
     assert_eq!(room.hand().await.clock.expect("a clock").left.as_secs(), 25);
 }
 
 #[tokio::test]
-async fn a_lost_connection_gives_more_time() {
+async fn disconnect_adds_reconnect_time_to_current_turn() {
     let mut room = Room::new(with_clock(0, 20_000), 2, 3).await;
     room.deal().await;
-    let [first, ..] = order(&room).await;
+    let [first, ..] = turn_order(&room).await;
     let connect = |connected| TableCommand::SetConnected { player: player(first), connected };
     room.wait(10_000).await;
     let context = room.context();
     // Report the disconnect to the second dealer. Both dealers must take it into account.
     room.dealer(1).change_table(room::TABLE, connect(false), &context).await.expect("changed");
     room.wait(10_000).await;
-    assert!(room.told(1).is_empty());
+    assert!(room.hand_events(1).is_empty());
     assert_eq!(room.hand().await.clock.expect("a clock").left.as_secs(), 15);
     room.change(connect(true)).await;
     room.change(connect(true)).await;
     assert_eq!(room.hand().await.clock.expect("a clock").left.as_secs(), 15, "it came back in this turn");
     room.wait(1_000).await;
-    room.go_on().await;
+    room.check_or_call().await;
     while room.hand().await.view.legal.seat.expect("a turn").number() != first {
-        room.go_on().await;
+        room.check_or_call().await;
     }
     assert_eq!(room.hand().await.clock.expect("a clock").left.as_secs(), 15, "the next turn is as any other");
 }
 
 #[tokio::test]
-async fn who_misses_two_turns_in_a_row_sits_out_and_delays_nobody() {
+async fn player_sits_out_after_two_consecutive_missed_turns() {
     let mut room = Room::new(settings(), 2, 3).await;
     room.deal().await;
-    let [first, ..] = order(&room).await;
+    let [first, ..] = turn_order(&room).await;
     room.wait(15_000).await;
     while room.hand().await.view.legal.seat.expect("a turn").number() != first {
-        room.go_on().await;
+        room.check_or_call().await;
     }
-    assert!(room.done_by_dealer().is_empty());
+    assert!(room.automatic_events().is_empty());
     room.wait(15_000).await;
     let seat = razz_dealer::engine::Seat::new(first).expect("a seat");
-    assert_eq!(room.done_by_dealer(), [TableEvent::FoundAbsent { seat, hand: 1 }]);
+    assert_eq!(room.automatic_events(), [TableEvent::FoundAbsent { seat, hand: 1 }]);
     // The dealer acts immediately for the absent player for the rest of the hand.
     while room.hand().await.view.legal.seat.is_some() {
         assert_ne!(room.hand().await.view.legal.seat, Some(seat));
-        room.go_on().await;
+        room.check_or_call().await;
         room.wait(0).await;
     }
     assert_eq!(room.deal().await.view.seats.len(), 2);
     while room.hand().await.view.legal.seat.is_some() {
-        room.go_on().await;
+        room.check_or_call().await;
     }
     room.change(TableCommand::SetSittingOut { player: player(first), sitting_out: false }).await;
     assert_eq!(room.deal().await.view.seats.len(), 3);
     // Sitting in resets the count, so a single missed turn does not sit the player out again.
     while room.hand().await.view.legal.seat.expect("a turn") != seat {
-        room.go_on().await;
+        room.check_or_call().await;
     }
     room.wait(15_000).await;
-    assert_eq!(room.done_by_dealer().len(), 1);
+    assert_eq!(room.automatic_events().len(), 1);
 }
 
 #[tokio::test]
-async fn who_only_sits_out_plays_the_hand_to_its_end() {
+async fn player_who_sits_out_mid_hand_can_still_act() {
     let mut room = Room::new(settings(), 1, 3).await;
     room.deal().await;
-    let [first, ..] = order(&room).await;
+    let [first, ..] = turn_order(&room).await;
     room.change(TableCommand::SetSittingOut { player: player(first), sitting_out: true }).await;
     room.wait(14_000).await;
-    assert!(room.told(1).is_empty());
-    room.go_on().await;
-    assert_eq!(room.told(1), [format!("{first} brings in")]);
+    assert!(room.hand_events(1).is_empty());
+    room.check_or_call().await;
+    assert_eq!(room.hand_events(1), [format!("{first} brings in")]);
 }

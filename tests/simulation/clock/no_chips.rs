@@ -7,7 +7,7 @@ use razz_dealer::engine::{Currency, LeaveCause, Level, Micros, Stakes, TableEven
 use super::room::{Room, chips, settings};
 
 #[tokio::test]
-async fn r44_a_seat_without_chips_is_freed_although_its_dealer_is_gone() {
+async fn r44_seat_without_chips_is_freed_after_dealer_dies() {
     // Both players are all-in for the ante, so the deal also ends the hand.
     let stakes = Stakes::new(chips(1_000), chips(1_000), chips(2_000)).expect("stakes");
     let schedule = Tournament::new(Micros(0), vec![Level { stakes: Some(stakes), length_ms: 0 }]).expect("a schedule");
@@ -26,6 +26,6 @@ async fn r44_a_seat_without_chips_is_freed_although_its_dealer_is_gone() {
         room.dealers[0] = None;
         room.wait(10_000).await;
         let cause = |event| if let TableEvent::SeatLeft { cause, .. } = event { Some(cause) } else { None };
-        assert_eq!(room.done_by_dealer().into_iter().filter_map(cause).collect::<Vec<_>>(), causes);
+        assert_eq!(room.automatic_events().into_iter().filter_map(cause).collect::<Vec<_>>(), causes);
     }
 }

@@ -55,7 +55,7 @@ impl Room {
         store.data().clock = 1_750_000_000 * SECOND;
         let mut room = Room { store, table: TABLE, dealers: Vec::new(), idle: Vec::new(), requests: 0 };
         for _ in 0..dealers {
-            room.start();
+            room.start_dealer();
         }
         room.wait(1_000).await;
         room.open_table(TABLE, settings, players).await;
@@ -73,7 +73,7 @@ impl Room {
     }
 
     /// Starts an additional dealer with an empty cache.
-    pub fn start(&mut self) {
+    pub fn start_dealer(&mut self) {
         let (store, seed) = (Arc::clone(&self.store), 40 + self.dealers.len() as u64);
         let dealer = Dealer::new(store, World::scripted(0, 1, seed), SealingKey::new([1; 32]), Decks::OsEntropy);
         self.dealers.push(Some(Arc::new(dealer)));
@@ -131,16 +131,16 @@ impl Room {
     }
 
     /// Makes a passive move for the player to act: a check, bring-in, call or muck.
-    pub async fn go_on(&mut self) -> HandAnswer {
+    pub async fn check_or_call(&mut self) -> HandAnswer {
         let seen = self.hand().await;
-        let mild = [Action::Check, Action::BringIn, Action::Call, Action::Muck];
-        let action = mild.into_iter().find(|action| seen.view.legal.offer(*action).is_some()).expect("a mild one");
+        let passive = [Action::Check, Action::BringIn, Action::Call, Action::Muck];
+        let action = passive.into_iter().find(|action| seen.view.legal.offer(*action).is_some()).expect("a mild one");
         self.act(0, &seen, action).await.expect("it is legal")
     }
 
     /// Makes one passive move, and then folds every player until play ends.
     pub async fn fold_out(&mut self) {
-        let mut seen = self.go_on().await;
+        let mut seen = self.check_or_call().await;
         while seen.view.legal.seat.is_some() {
             seen = self.act(0, &seen, Action::Fold).await.expect("it is legal");
         }
@@ -177,27 +177,27 @@ impl Room {
     }
 
     /// Returns a hand's clock, action and cut events as short strings, such as `1 timed out`.
-    pub fn told(&self, hand: u64) -> Vec<String> {
+    pub fn hand_events(&self, hand: u64) -> Vec<String> {
         let data = self.store.data();
         let records = &data.hands[&data.numbers[&(self.table, hand)]].records;
         let records = records.iter().map(|stored| HandRecord::decode(&stored.record.bytes).expect("a record"));
-        records.skip(1).flat_map(|record| record.events).filter_map(|event| tell(&event)).collect()
+        records.skip(1).flat_map(|record| record.events).filter_map(|event| describe_event(&event)).collect()
     }
 
     /// Returns the table events that the dealers caused automatically.
-    pub fn done_by_dealer(&self) -> Vec<TableEvent> {
+    pub fn automatic_events(&self) -> Vec<TableEvent> {
         let data = self.store.data();
         let records = data.tables[&self.table].records.iter();
         let records = records.map(|stored| TableRecord::decode(&stored.record.bytes).expect("a record"));
         records.filter(|record| record.origin.actor == "dealer").map(|record| record.event).collect()
     }
 
-    pub fn wallet(&self, seat: u8) -> i64 {
+    pub fn balance(&self, seat: u8) -> i64 {
         self.store.data().wallets[&player(seat)].balance
     }
 }
 
-fn tell(event: &Event) -> Option<String> {
+fn describe_event(event: &Event) -> Option<String> {
     Some(match event {
         Event::TimedOut { seat, .. } => format!("{seat} timed out"),
         Event::TimeBankUsed { seat, millis } => format!("{seat} used {millis}"),

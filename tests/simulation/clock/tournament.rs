@@ -17,47 +17,54 @@ fn level(ante: i64, seconds: u32) -> Level {
     Level { stakes, length_ms: seconds * 1000 }
 }
 
-fn cup() -> Currency {
+fn tournament_currency() -> Currency {
     Currency::new("cup").expect("a currency")
 }
 
 /// Opens a table whose tournament starts in ten seconds, and seats players with the given stacks.
-async fn open(room: &mut Room, id: u8, levels: &[Level], deal_after_ms: Option<u32>, stacks: &[i64]) {
+async fn open_tournament_table(room: &mut Room, id: u8, levels: &[Level], deal_after_ms: Option<u32>, stacks: &[i64]) {
     let start = Micros(room.store.data().clock + 10_000_000);
     let tournament = Some(Arc::new(Tournament::new(start, levels.to_vec()).expect("a schedule")));
-    room.open_table(TableId([id; 16]), TableSettings { currency: cup(), tournament, deal_after_ms, ..settings() }, 0)
-        .await;
+    room.open_table(
+        TableId([id; 16]),
+        TableSettings { currency: tournament_currency(), tournament, deal_after_ms, ..settings() },
+        0,
+    )
+    .await;
     for (seat, &stack) in (1..).zip(stacks) {
         let context = room.context();
-        room.dealer(0).deposit(player(seat).wallet_key(&cup()), chips(stack), &context).await.expect("a deposit");
+        room.dealer(0)
+            .deposit(player(seat).wallet_key(&tournament_currency()), chips(stack), &context)
+            .await
+            .expect("a deposit");
         room.change(TableCommand::TakeSeat { seat: Seat::new(seat), player: player(seat), chips: chips(stack) }).await;
     }
 }
 
-async fn tournament(levels: &[Level], deal_after_ms: Option<u32>, stacks: &[i64]) -> Room {
+async fn tournament_room(levels: &[Level], deal_after_ms: Option<u32>, stacks: &[i64]) -> Room {
     let mut room = Room::new(settings(), 1, 0).await;
-    open(&mut room, 2, levels, deal_after_ms, stacks).await;
+    open_tournament_table(&mut room, 2, levels, deal_after_ms, stacks).await;
     room
 }
 
-async fn table(room: &Room) -> TableAnswer {
+async fn fetch_table(room: &Room) -> TableAnswer {
     let dealer = room.dealers.iter().flatten().next().expect("a dealer that lives");
     dealer.table(room.table, &Viewer::Public).await.expect("a table")
 }
 
 /// Returns the number and the ante of the latest hand.
-async fn dealt(room: &Room) -> Option<(u64, i64)> {
-    table(room).await.hand.map(|hand| (hand.view.number, hand.view.stakes.ante().units()))
+async fn latest_hand_and_ante(room: &Room) -> Option<(u64, i64)> {
+    fetch_table(room).await.hand.map(|hand| (hand.view.number, hand.view.stakes.ante().units()))
 }
 
 async fn play_out(room: &mut Room) {
     while room.hand().await.view.legal.seat.is_some() {
-        room.go_on().await;
+        room.check_or_call().await;
     }
 }
 
-fn restart(room: &mut Room) {
-    room.start();
+fn restart_dealer(room: &mut Room) {
+    room.start_dealer();
     room.dealers.swap_remove(0);
 }
 
@@ -66,56 +73,56 @@ async fn sit_out(room: &mut Room, seat: u8, sitting_out: bool) {
 }
 
 #[tokio::test]
-async fn r43_a_hand_keeps_its_level_and_the_next_one_has_the_new_level() {
-    let mut room = tournament(&[level(1, 5), level(2, 0)], Some(1_000), &[1_000, 1_000]).await;
+async fn r43_level_change_applies_from_next_hand() {
+    let mut room = tournament_room(&[level(1, 5), level(2, 0)], Some(1_000), &[1_000, 1_000]).await;
     room.wait(9_999).await;
-    assert_eq!(dealt(&room).await, None, "no hand before the start");
+    assert_eq!(latest_hand_and_ante(&room).await, None, "no hand before the start");
     room.wait(1).await;
-    assert_eq!(dealt(&room).await, Some((1, 1)));
+    assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
     room.wait(6_000).await;
-    let now = table(&room).await.level.expect("a level");
+    let now = fetch_table(&room).await.level.expect("a level");
     assert_eq!((now.number, now.ends_at), (2, None));
     play_out(&mut room).await;
-    assert_eq!(dealt(&room).await, Some((1, 1)));
+    assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
     room.wait(1_000).await;
-    assert_eq!(dealt(&room).await, Some((2, 2)));
+    assert_eq!(latest_hand_and_ante(&room).await, Some((2, 2)));
 }
 
 #[tokio::test]
-async fn r43_no_hand_is_dealt_in_a_break() {
+async fn r43_no_hand_is_dealt_during_break() {
     let levels = [level(1, 5), level(0, 30), level(0, 30), level(3, 0)];
     // The delay after the first hand ends before or during the break. Either way, the dealer runs only during the
     // break.
     for pause_ms in [1_000, 8_000] {
-        let mut room = tournament(&levels, Some(pause_ms), &[1_000, 1_000]).await;
+        let mut room = tournament_room(&levels, Some(pause_ms), &[1_000, 1_000]).await;
         room.wait(10_000).await;
         play_out(&mut room).await;
         room.pause(6_000);
         room.wait(58_999).await;
-        assert_eq!(dealt(&room).await, Some((1, 1)));
+        assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
         let (context, resumes) = (room.context(), Micros(room.store.data().clock + 1_000));
         let refused = room.dealer(0).play(room.table, &context, &TableRequest::Deal { hand: 2 }, &Viewer::Public).await;
         let paused = Rejection::TournamentPaused { until: resumes };
         assert!(matches!(refused, Err(DealerError::Rejected { why, .. }) if why == paused), "{refused:?}");
         room.wait(1).await;
-        assert_eq!(dealt(&room).await, Some((2, 3)));
+        assert_eq!(latest_hand_and_ante(&room).await, Some((2, 3)));
     }
 }
 
 #[tokio::test]
-async fn r43_a_dealer_that_starts_some_levels_later_deals_at_the_level_of_that_time() {
+async fn r43_restarted_dealer_deals_at_current_level() {
     let levels = [level(1, 20), level(2, 20), level(3, 20), level(4, 0)];
-    let mut room = tournament(&levels, Some(3_000), &[1_000, 1_000]).await;
+    let mut room = tournament_room(&levels, Some(3_000), &[1_000, 1_000]).await;
     room.wait(10_000).await;
     play_out(&mut room).await;
     room.pause(45_000);
-    restart(&mut room);
+    restart_dealer(&mut room);
     room.wait(1_000).await;
-    assert_eq!(dealt(&room).await, Some((2, 3)));
+    assert_eq!(latest_hand_and_ante(&room).await, Some((2, 3)));
 }
 
 /// Returns the events expected when both short stacks, of 30 and 20 chips, are eliminated in the first hand.
-fn both_out() -> Vec<TableEvent> {
+fn expected_eliminations() -> Vec<TableEvent> {
     let out = |(seat, stack)| TableEvent::SeatLeft {
         seat: Seat::new(seat).expect("a seat"),
         player: player(seat),
@@ -126,14 +133,14 @@ fn both_out() -> Vec<TableEvent> {
 }
 
 /// Plays the first hand at new tables, where the ante puts two players all-in, until both lose the same hand.
-async fn two_lose(large_stacks: usize) -> Room {
+async fn play_until_short_stacks_lose(large_stacks: usize) -> Room {
     let mut room = Room::new(settings(), 1, 0).await;
     for id in 2..100 {
-        open(&mut room, id, &[level(50, 0)], None, &[1_000, 30, 20, 1_000][..2 + large_stacks]).await;
+        open_tournament_table(&mut room, id, &[level(50, 0)], None, &[1_000, 30, 20, 1_000][..2 + large_stacks]).await;
         room.wait(10_000).await;
         room.deal().await;
         play_out(&mut room).await;
-        let stacks = table(&room).await.chips;
+        let stacks = fetch_table(&room).await.chips;
         if [2, 3].into_iter().all(|seat| stacks[Seat::new(seat).expect("a seat")].is_zero()) {
             return room;
         }
@@ -142,42 +149,42 @@ async fn two_lose(large_stacks: usize) -> Room {
 }
 
 #[tokio::test]
-async fn r44_two_go_out_in_one_hand_also_if_the_dealer_dies_after_paying_it() {
+async fn r44_double_elimination_is_recorded_even_if_dealer_dies() {
     for dies in [false, true] {
-        let mut room = two_lose(1).await;
+        let mut room = play_until_short_stacks_lose(1).await;
         if dies {
-            restart(&mut room);
+            restart_dealer(&mut room);
         }
         room.wait(if dies { 4_000 } else { 0 }).await;
-        assert_eq!(room.done_by_dealer(), both_out(), "dies: {dies}");
+        assert_eq!(room.automatic_events(), expected_eliminations(), "dies: {dies}");
     }
 }
 
 #[tokio::test]
-async fn r44_a_request_that_is_faster_than_the_clock_cannot_hide_an_elimination() {
-    let mut room = two_lose(2).await;
+async fn r44_immediate_rebuy_or_deal_cannot_prevent_elimination() {
+    let mut room = play_until_short_stacks_lose(2).await;
     let (context, rebuy) = (room.context(), TableCommand::AddChips { player: player(2), chips: chips(1) });
     let refused = room.dealer(0).change_table(room.table, rebuy, &context).await;
     assert!(matches!(refused, Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{refused:?}");
     assert_eq!(room.deal().await.view.number, 2);
-    assert_eq!(room.done_by_dealer(), both_out());
+    assert_eq!(room.automatic_events(), expected_eliminations());
 }
 
 #[tokio::test]
-async fn r42_a_table_where_everybody_is_absent_deals_slowly_until_one_has_all_chips() {
-    let mut room = tournament(&[level(1, 40), level(100, 0)], Some(0), &[300, 300, 300]).await;
+async fn r42_table_of_absent_players_deals_slowly_until_one_wins() {
+    let mut room = tournament_room(&[level(1, 40), level(100, 0)], Some(0), &[300, 300, 300]).await;
     for seat in 1..=3 {
         sit_out(&mut room, seat, true).await;
     }
     room.wait(10_000).await;
     assert!(room.hand().await.ended_at.is_some(), "the dealer acts at once for all");
     room.wait(14_999).await;
-    assert_eq!(dealt(&room).await, Some((1, 1)), "the time to act passes between hands");
+    assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)), "the time to act passes between hands");
     room.wait(1).await;
-    assert_eq!(dealt(&room).await, Some((2, 1)));
+    assert_eq!(latest_hand_and_ante(&room).await, Some((2, 1)));
     for _ in 0..200 {
         room.wait(15_000).await;
-        let now = table(&room).await;
+        let now = fetch_table(&room).await;
         let left: Vec<_> = now.state.seats.iter().filter(|(_, player)| player.is_some()).collect();
         if let [(winner, _)] = left[..] {
             return assert_eq!(now.chips[winner], chips(900));
@@ -187,21 +194,24 @@ async fn r42_a_table_where_everybody_is_absent_deals_slowly_until_one_has_all_ch
 }
 
 #[tokio::test]
-async fn r42_a_player_who_is_back_has_their_time_again() {
-    let mut room = tournament(&[level(1, 0)], Some(0), &[1_000, 1_000]).await;
+async fn r42_returning_player_gets_normal_time_to_act() {
+    let mut room = tournament_room(&[level(1, 0)], Some(0), &[1_000, 1_000]).await;
     sit_out(&mut room, 1, true).await;
     sit_out(&mut room, 2, true).await;
     room.wait(10_000 + 5 * 15_000).await;
-    assert_eq!(dealt(&room).await, Some((6, 1)));
+    assert_eq!(latest_hand_and_ante(&room).await, Some((6, 1)));
     sit_out(&mut room, 1, false).await;
     sit_out(&mut room, 2, false).await;
     room.wait(14_000).await;
-    assert_eq!((dealt(&room).await, room.told(7), room.done_by_dealer()), (Some((7, 1)), vec![], vec![]));
+    assert_eq!(
+        (latest_hand_and_ante(&room).await, room.hand_events(7), room.automatic_events()),
+        (Some((7, 1)), vec![], vec![])
+    );
 }
 
 #[tokio::test]
-async fn r45_a_player_who_is_moved_plays_the_hand_to_its_end() {
-    let mut room = tournament(&[level(1, 0)], Some(0), &[1_000, 1_000, 1_000]).await;
+async fn r45_moved_player_finishes_current_hand() {
+    let mut room = tournament_room(&[level(1, 0)], Some(0), &[1_000, 1_000, 1_000]).await;
     room.wait(10_000).await;
     let seat = room.hand().await.view.legal.seat.expect("somebody's turn");
     room.change(TableCommand::LeaveAfterPlay { player: player(seat.number()) }).await;
@@ -211,11 +221,11 @@ async fn r45_a_player_who_is_moved_plays_the_hand_to_its_end() {
     let sit_in = TableCommand::SetSittingOut { player: player(seat.number()), sitting_out: false };
     room.dealer(0).change_table(room.table, sit_in, &context).await.expect("back");
     room.wait(14_000).await;
-    assert_eq!(room.told(1), [""; 0], "nobody acts for them");
+    assert_eq!(room.hand_events(1), [""; 0], "nobody acts for them");
     play_out(&mut room).await;
-    let left = table(&room).await.chips[seat];
+    let left = fetch_table(&room).await.chips[seat];
     room.wait(0).await;
     let event = TableEvent::SeatLeft { seat, player: player(seat.number()), chips: left, cause: LeaveCause::Asked };
-    assert_eq!(room.done_by_dealer(), [event]);
+    assert_eq!(room.automatic_events(), [event]);
     assert_eq!(room.hand().await.view.seats.len(), 2, "the next hand is dealt without them");
 }

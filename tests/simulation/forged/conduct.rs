@@ -6,12 +6,12 @@ use std::sync::Arc;
 use razz_dealer::engine::{Event, Micros, Stops, TableEvent, TableSettings};
 use razz_dealer::record::{HandRecord, Origin, Stream, TableRecord, WalletRecord};
 
-use self::Rig::{Actor, Hand, Settings, Table, Wallet};
+use self::Tampering::{Actor, Hand, Settings, Table, Wallet};
 use super::{Forgery, Original};
 use crate::clock::room::chips;
 
 /// A forged change to the history. A variant's function returns `None` for records to which it does not apply.
-enum Rig {
+enum Tampering {
     /// Changes the first matching hand record. The function also receives the time of the previous record.
     Hand(fn(&mut HandRecord, Micros) -> Option<()>),
     /// Changes the first matching table record.
@@ -28,7 +28,7 @@ const WARNING: &str = "if the clock is set back (a warning)";
 const SECOND: i64 = 1_000_000;
 
 /// Turns a player's check into a time-out, one millisecond into the turn.
-fn time_out(record: &mut HandRecord, before: Micros, away: bool) -> Option<()> {
+fn forge_time_out(record: &mut HandRecord, before: Micros, away: bool) -> Option<()> {
     let Event::Checked { seat } = record.events[0] else { return None };
     record.events.insert(0, Event::TimedOut { seat, away });
     (record.origin.actor, record.origin.at) = ("dealer".into(), Micros(before.0 + 1_000));
@@ -36,7 +36,7 @@ fn time_out(record: &mut HandRecord, before: Micros, away: bool) -> Option<()> {
 }
 
 /// Turns a change of a tournament's settings into a pause.
-fn pause(record: &mut TableRecord, actor: &str, stops_in_outage: bool) -> Option<()> {
+fn forge_pause(record: &mut TableRecord, actor: &str, stops_in_outage: bool) -> Option<()> {
     let schedule = record.state.settings.tournament.as_mut().filter(|_| record.event.name() == "SettingsChanged")?;
     let stops = Stops { version: 1, pause_time: Some(record.origin.at), paused_ms: 0 };
     *schedule = Arc::new((**schedule).clone().with_clock(stops_in_outage, stops));
@@ -46,46 +46,50 @@ fn pause(record: &mut TableRecord, actor: &str, stops_in_outage: bool) -> Option
 
 /// Changes the deck root. The test in `fields.rs` cannot require this to be detected, because the manual lists the root
 /// as an exception for hands without cards.
-fn other_root(record: &mut HandRecord) -> Option<()> {
+fn change_deck_root(record: &mut HandRecord) -> Option<()> {
     let Event::HandOpened(opening) = &mut record.events[0] else { return None };
     Arc::make_mut(opening).bond.root[0] ^= 1;
     Some(())
 }
 
 /// Moves a record back in time by `micros`, if the condition holds.
-fn sooner(origin: &mut Origin, micros: i64, is_it: bool) -> Option<()> {
-    is_it.then(|| origin.at.0 -= micros)
+fn backdate(origin: &mut Origin, micros: i64, applies: bool) -> Option<()> {
+    applies.then(|| origin.at.0 -= micros)
 }
 
-fn times_out(record: &HandRecord, number: u8) -> bool {
-    record.events.iter().any(|it| matches!(it, Event::TimedOut { seat, away: false } if seat.number() == number))
+fn has_time_out(record: &HandRecord, number: u8) -> bool {
+    record.events.iter().any(|event| matches!(event, Event::TimedOut { seat, away: false } if seat.number() == number))
 }
 
 /// Each case has a forged change, a substring of the first finding (or else the first warning), and the verifiers'
 /// verdict on the hand. An empty string means that none is expected.
-const CASES: &[(Rig, &str, &str)] = &[
-    (Hand(|it, _| other_root(it)), "the proof of the cards does not hold", "ROOT_MISMATCH"),
-    (Hand(|it, at| time_out(it, at, false)), "timed out after 1 ms, but had 25 s", "PROVED early time-out"),
-    (Hand(|it, at| time_out(it, at, true)), "was timed out as away. By the records, the player was not", "PROVED"),
-    (Hand(|it, _| times_out(it, 1).then(|| it.origin.at.0 -= 10_000)), "", "PROVED"),
-    (Hand(|it, _| times_out(it, 1).then(|| it.origin.at.0 -= 10_001)), ".989 s, but had", "PROVED early time-out"),
-    (Hand(|it, _| times_out(it, 2).then(|| it.origin.at.0 -= SECOND)), "had 45 s with the reconnect time", "PROVED"),
+const CASES: &[(Tampering, &str, &str)] = &[
+    (Hand(|it, _| change_deck_root(it)), "the proof of the cards does not hold", "ROOT_MISMATCH"),
+    (Hand(|it, at| forge_time_out(it, at, false)), "timed out after 1 ms, but had 25 s", "PROVED early time-out"),
     (
-        Hand(|it, _| sooner(&mut it.origin, SECOND, it.events[0].name() == "TimeBankUsed")),
+        Hand(|it, at| forge_time_out(it, at, true)),
+        "was timed out as away. By the records, the player was not",
+        "PROVED",
+    ),
+    (Hand(|it, _| has_time_out(it, 1).then(|| it.origin.at.0 -= 10_000)), "", "PROVED"),
+    (Hand(|it, _| has_time_out(it, 1).then(|| it.origin.at.0 -= 10_001)), ".989 s, but had", "PROVED early time-out"),
+    (Hand(|it, _| has_time_out(it, 2).then(|| it.origin.at.0 -= SECOND)), "had 45 s with the reconnect time", "PROVED"),
+    (
+        Hand(|it, _| backdate(&mut it.origin, SECOND, it.events[0].name() == "TimeBankUsed")),
         "lost 1.500 s of its time bank, but the turn took 15.500 s and 15 s were free",
         "PROVED time bank overcharged",
     ),
     (
-        Hand(|it, _| sooner(&mut it.origin, SECOND, it.events[0].name() == "HandSettled")),
+        Hand(|it, _| backdate(&mut it.origin, SECOND, it.events[0].name() == "HandSettled")),
         "settled the hand after 4 s, but settle_after is 5 s",
         "PROVED early settlement",
     ),
-    (Hand(|it, _| sooner(&mut it.origin, 30 * SECOND, it.start.is_none())), WARNING, "PROVED time runs backwards"),
-    (Table(|it| sooner(&mut it.origin, 900 * SECOND, it.event.name() == "DeckOpened")), WARNING, ""),
+    (Hand(|it, _| backdate(&mut it.origin, 30 * SECOND, it.start.is_none())), WARNING, "PROVED time runs backwards"),
+    (Table(|it| backdate(&mut it.origin, 900 * SECOND, it.event.name() == "DeckOpened")), WARNING, ""),
     // This makes the next deal older than the table record that it follows.
-    (Table(|it| sooner(&mut it.origin, -2 * SECOND, it.event.name() == "SettingsChanged")), WARNING, ""),
+    (Table(|it| backdate(&mut it.origin, -2 * SECOND, it.event.name() == "SettingsChanged")), WARNING, ""),
     // This makes the table record older than the deal that it follows.
-    (Table(|it| sooner(&mut it.origin, 2 * SECOND, it.event.name() == "LeavesAfterHand")), WARNING, ""),
+    (Table(|it| backdate(&mut it.origin, 2 * SECOND, it.event.name() == "LeavesAfterHand")), WARNING, ""),
     (
         Hand(|it, _| {
             let Event::Called { seat, .. } = it.events[0] else { return None };
@@ -96,7 +100,11 @@ const CASES: &[(Rig, &str, &str)] = &[
         "after this time-out, the action must be",
         "AGAINST_RULES",
     ),
-    (Hand(|it, _| times_out(it, 1).then(|| it.origin.caller = "lobby".into())), "a platform's caller", "WRONG_ACTOR"),
+    (
+        Hand(|it, _| has_time_out(it, 1).then(|| it.origin.caller = "lobby".into())),
+        "a platform's caller",
+        "WRONG_ACTOR",
+    ),
     (
         Hand(|it, _| {
             let Event::Called { seat, .. } = it.events[0] else { return None };
@@ -118,9 +126,9 @@ const CASES: &[(Rig, &str, &str)] = &[
     (Actor("HandVoided", "dealer"), "asked for a void", "WRONG_ACTOR"),
     (Actor("SettingsChanged", "player:p1"), "asked for SettingsChanged", ""),
     (Actor("SettingsChanged", "dealer"), "the dealer asked for SettingsChanged", ""),
-    (Table(|it| pause(it, "platform", false)), "a platform asked for SettingsChanged, but only the dealer", ""),
-    (Table(|it| pause(it, "dealer", true)), "but also changes another setting", ""),
-    (Table(|it| pause(it, "dealer", false)), "dealt it unasked, but the tournament is paused", ""),
+    (Table(|it| forge_pause(it, "platform", false)), "a platform asked for SettingsChanged, but only the dealer", ""),
+    (Table(|it| forge_pause(it, "dealer", true)), "but also changes another setting", ""),
+    (Table(|it| forge_pause(it, "dealer", false)), "dealt it unasked, but the tournament is paused", ""),
     (Actor("CardKeySet", "player:p1"), "", ""),
     (Actor("CardKeySet", "player:p2"), "only the player p1 or a platform can", ""),
     (Actor("CutPledged", "player:p1"), "", ""),
@@ -154,43 +162,47 @@ const CASES: &[(Rig, &str, &str)] = &[
     (Settings(|it| it.max_buy_in = Some(chips(1_200))), "but the maximum buy-in is 1200", ""),
 ];
 
-impl Rig {
+impl Tampering {
     fn apply(&self, Original { stream, record }: &Original, before: &mut Micros) -> Option<Vec<u8>> {
-        let blame = |name: &str, origin: &mut Origin| match self {
+        let set_actor = |name: &str, origin: &mut Origin| match self {
             Actor(event, actor) => (*event == name).then(|| origin.actor = (*actor).into()),
             _ => None,
         };
         match stream {
             Stream::Hand(_) => {
-                let mut it = HandRecord::decode(&record.bytes).ok()?;
-                let before = std::mem::replace(before, it.origin.at);
-                if let Hand(rig) = self { rig(&mut it, before) } else { blame(it.events[0].name(), &mut it.origin) }?;
-                Some(it.encode())
+                let mut decoded = HandRecord::decode(&record.bytes).ok()?;
+                let before = std::mem::replace(before, decoded.origin.at);
+                if let Hand(tamper) = self {
+                    tamper(&mut decoded, before)
+                } else {
+                    set_actor(decoded.events[0].name(), &mut decoded.origin)
+                }?;
+                Some(decoded.encode())
             }
             Stream::Table(_) => {
-                let mut it = TableRecord::decode(&record.bytes).ok()?;
+                let mut decoded = TableRecord::decode(&record.bytes).ok()?;
                 match self {
-                    Table(rig) => rig(&mut it)?,
-                    Settings(rig) => rig(&mut it.state.settings),
-                    _ => blame(it.event.name(), &mut it.origin)?,
+                    Table(tamper) => tamper(&mut decoded)?,
+                    Settings(tamper) => tamper(&mut decoded.state.settings),
+                    _ => set_actor(decoded.event.name(), &mut decoded.origin)?,
                 }
-                Some(it.encode())
+                Some(decoded.encode())
             }
             Stream::Wallet(_) => {
-                let mut it = WalletRecord::decode(&record.bytes).ok()?;
+                let mut decoded = WalletRecord::decode(&record.bytes).ok()?;
                 match self {
-                    Wallet(rig) => rig(&mut it)?,
-                    _ => blame(&format!("{:?}", it.transfer.kind), &mut it.origin)?,
+                    Wallet(tamper) => tamper(&mut decoded)?,
+                    _ => set_actor(&format!("{:?}", decoded.transfer.kind), &mut decoded.origin)?,
                 }
-                Some(it.encode())
+                Some(decoded.encode())
             }
         }
     }
 
     /// Rewrites the history with this change. Returns the stream that was changed.
-    fn forge(&self, house: &Forgery) -> Stream {
+    fn forge(&self, forgery: &Forgery) -> Stream {
         let (mut changed, mut before) = (None, Micros(0));
-        house.rewrite(|original| {
+        forgery.rewrite(|original| {
             let bytes =
                 self.apply(original, &mut before).filter(|_| changed.is_none() || matches!(self, Settings(_)))?;
             changed = Some(original.stream.clone());
@@ -203,45 +215,45 @@ impl Rig {
 impl Forgery {
     /// Compares the first finding or warning and the verifiers' verdict with the expected ones, and describes any
     /// difference.
-    pub(super) async fn mismatch(&self, stream: &Stream, finding: &str, answer: &str) -> Option<String> {
+    pub(super) async fn describe_mismatch(&self, stream: &Stream, finding: &str, verdict: &str) -> Option<String> {
         let verified = self.verify(stream);
         let verified = verified.map(|(word, warnings)| [vec![word], warnings].concat().join(" ")).unwrap_or_default();
         let report = self.reconcile().await;
         let warning = report.warnings.first().map(|warning| format!("{warning} (a warning)"));
         let found = report.records.findings.first().map(ToString::to_string).or(warning).unwrap_or_default();
         assert_eq!(found.ends_with(WARNING), finding == WARNING, "expected {finding:?}, got {found:?}");
-        (!found.contains(finding) || found.is_empty() != finding.is_empty() || verified != answer)
-            .then(|| format!("expected {finding:?} and {answer:?}, got {found:?} and {verified:?}"))
+        (!found.contains(finding) || found.is_empty() != finding.is_empty() || verified != verdict)
+            .then(|| format!("expected {finding:?} and {verdict:?}, got {found:?} and {verified:?}"))
     }
 }
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn a_record_must_fit_its_actor_its_time_and_its_table() {
-    let (house, mut wrong) = (Forgery::new().await, Vec::new());
-    for (rig, finding, answer) in CASES {
-        wrong.extend(house.mismatch(&rig.forge(&house), finding, answer).await);
+async fn forged_actors_times_and_table_settings_are_detected() {
+    let (forgery, mut mismatches) = (Forgery::new().await, Vec::new());
+    for (tampering, finding, verdict) in CASES {
+        mismatches.extend(forgery.describe_mismatch(&tampering.forge(&forgery), finding, verdict).await);
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
 /// Version 0.1.0 wrote such a record if the player returned while the time-out was waiting for the table's lock.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn an_early_time_out_of_a_player_who_was_away_is_only_a_warning() {
-    let house = Forgery::new().await;
-    let after_missed_turns = Hand(|it, _| match &mut it.events[..] {
+async fn early_time_out_of_absent_player_is_only_a_warning() {
+    let forgery = Forgery::new().await;
+    let after_missed_turns = Hand(|record, _| match &mut record.events[..] {
         [Event::TimedOut { away, .. }, ..] => std::mem::take(away).then_some(()),
         _ => None,
     });
-    let while_leaving = Hand(|it, _| match &mut it.events[..] {
+    let while_leaving = Hand(|record, _| match &mut record.events[..] {
         [Event::TimedOut { away, .. }, Event::Folded { .. }, ..] => std::mem::take(away).then_some(()),
         _ => None,
     });
-    for rig in [after_missed_turns, while_leaving] {
-        let (word, warnings) = house.verify(&rig.forge(&house)).expect("a hand");
-        assert_eq!((word, warnings.last()), ("PROVED", Some(&"early time-out")));
-        let report = house.reconcile().await;
+    for tampering in [after_missed_turns, while_leaving] {
+        let (verdict, warnings) = forgery.verify(&tampering.forge(&forgery)).expect("a hand");
+        assert_eq!((verdict, warnings.last()), ("PROVED", Some(&"early time-out")));
+        let report = forgery.reconcile().await;
         assert_eq!((report.records.findings, report.coverage.warnings), (vec![], 1));
         assert!(report.warnings[0].contains("The player was away in this hand"), "{:?}", report.warnings);
     }
@@ -249,14 +261,14 @@ async fn an_early_time_out_of_a_player_who_was_away_is_only_a_warning() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn small_steps_back_add_up() {
-    let house = Forgery::new().await;
-    let first = &house.originals.iter().find(|it| matches!(it.stream, Stream::Hand(_))).expect("a hand").stream;
-    house.rewrite(|Original { stream, record }| {
+async fn accumulated_backward_time_steps_cause_warning() {
+    let forgery = Forgery::new().await;
+    let first = &forgery.originals.iter().find(|it| matches!(it.stream, Stream::Hand(_))).expect("a hand").stream;
+    forgery.rewrite(|Original { stream, record }| {
         let mut it = HandRecord::decode(&record.bytes).ok().filter(|_| stream == first)?;
         it.origin.at.0 -= [0, 0, 600_000, 1_200_000, 1_800_000].get(usize::try_from(record.seq.0).ok()?)?;
         Some(it.encode())
     });
-    assert_eq!(house.verify(first), Some(("PROVED", vec!["time runs backwards"])));
-    assert!(matches!(&house.reconcile().await.warnings[..], [one] if one.contains("record 3: its time is 1.200 s")));
+    assert_eq!(forgery.verify(first), Some(("PROVED", vec!["time runs backwards"])));
+    assert!(matches!(&forgery.reconcile().await.warnings[..], [one] if one.contains("record 3: its time is 1.200 s")));
 }

@@ -7,22 +7,22 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::record::{HandRecord, Stream};
 
 use super::Forgery;
-use super::history::{FULL, PARTIAL, VOIDED};
+use super::history::{BOTH_CUT, ONE_CUT, VOIDED};
 
 /// A forged change to the records of a hand.
-type Rig = fn(&mut Vec<HandRecord>);
+type Tampering = fn(&mut Vec<HandRecord>);
 
-fn opening(records: &mut [HandRecord]) -> &mut Opening {
+fn opening_mut(records: &mut [HandRecord]) -> &mut Opening {
     let Event::HandOpened(opening) = &mut records[0].events[0] else { panic!("no opening") };
     Arc::make_mut(opening)
 }
 
-fn pledge(records: &mut [HandRecord], index: usize, byte: Option<u8>) {
-    opening(records).dealt_in[index].cut_pledge = byte.map(|byte| Pledge::new([byte; 32]));
+fn set_pledge(records: &mut [HandRecord], index: usize, byte: Option<u8>) {
+    opening_mut(records).dealt_in[index].cut_pledge = byte.map(|byte| Pledge::new([byte; 32]));
 }
 
 /// Changes the cut if `is_cut` is set, and otherwise removes the pledge for the next hand.
-fn spoil(event: &mut Event, is_cut: bool) {
+fn alter_cut(event: &mut Event, is_cut: bool) {
     let Event::CutMade { cut, next_pledge, .. } = event else { panic!("no cut") };
     if is_cut {
         cut.0[31] ^= 1;
@@ -32,7 +32,7 @@ fn spoil(event: &mut Event, is_cut: bool) {
 }
 
 /// Swaps two positions that are never dealt, so that only recomputing the order from the cuts can detect the change.
-fn reorder(event: &mut Event) {
+fn swap_positions(event: &mut Event) {
     let Event::DeckCut { positions } = event else { panic!("no positions") };
     let mut order = *positions.order();
     order.swap(50, 51);
@@ -40,14 +40,14 @@ fn reorder(event: &mut Event) {
 }
 
 /// Merges the record after `index` into the record at `index`.
-fn join(records: &mut Vec<HandRecord>, index: usize) {
+fn merge_with_next(records: &mut Vec<HandRecord>, index: usize) {
     let next = records.remove(index + 1);
     records[index].events.extend(next.events);
     records[index].proof = next.proof;
 }
 
 /// Moves the deal that follows the last cut into a separate record, with the dealer as its actor.
-fn deal_later(records: &mut Vec<HandRecord>) {
+fn split_off_deal(records: &mut Vec<HandRecord>) {
     let mut deal = records[2].clone();
     deal.events = records[2].events.split_off(1);
     records[2].proof.salts.clear();
@@ -56,7 +56,7 @@ fn deal_later(records: &mut Vec<HandRecord>) {
 }
 
 /// Dates the cut before the hand's opening, and the deal `wait_us` after the cut.
-fn set_back(records: &mut [HandRecord], wait_us: i64) {
+fn backdate_cut(records: &mut [HandRecord], wait_us: i64) {
     records[1].origin.at.0 = records[0].origin.at.0 - 500_000;
     records[2].origin.at.0 = records[1].origin.at.0 + wait_us;
 }
@@ -65,52 +65,52 @@ const PLEDGE: &str = "a cut_pledge of HandOpened";
 const POSITIONS: &str = "the positions do not follow from the cuts";
 
 /// Each case has a table, a hand number, a forged change, a substring of the first finding, and the verifiers' verdict.
-const CASES: &[(TableId, u64, Rig, &str, &str)] = &[
+const CASES: &[(TableId, u64, Tampering, &str, &str)] = &[
     // A pledge is omitted, replaced or invented. A verifier can detect that only with the player's receipts.
-    (VOIDED, 2, |it| pledge(it, 2, None), PLEDGE, "PROVED"),
-    (VOIDED, 1, |it| pledge(it, 1, Some(9)), PLEDGE, "PROVED"),
-    (VOIDED, 1, |it| pledge(it, 2, Some(9)), PLEDGE, "PROVED"),
-    (VOIDED, 2, |it| pledge(it, 0, None), PLEDGE, "PROVED"),
-    (VOIDED, 1, |it| spoil(&mut it[1].events[0], false), PLEDGE, "PROVED"),
-    (VOIDED, 1, |it| pledge(it, 0, None), "CutMade", "WRONG_CUT"),
-    (VOIDED, 1, |it| spoil(&mut it[1].events[0], true), "seat 1 has another cut than it pledged", "WRONG_CUT"),
+    (VOIDED, 2, |it| set_pledge(it, 2, None), PLEDGE, "PROVED"),
+    (VOIDED, 1, |it| set_pledge(it, 1, Some(9)), PLEDGE, "PROVED"),
+    (VOIDED, 1, |it| set_pledge(it, 2, Some(9)), PLEDGE, "PROVED"),
+    (VOIDED, 2, |it| set_pledge(it, 0, None), PLEDGE, "PROVED"),
+    (VOIDED, 1, |it| alter_cut(&mut it[1].events[0], false), PLEDGE, "PROVED"),
+    (VOIDED, 1, |it| set_pledge(it, 0, None), "CutMade", "WRONG_CUT"),
+    (VOIDED, 1, |it| alter_cut(&mut it[1].events[0], true), "seat 1 has another cut than it pledged", "WRONG_CUT"),
     (VOIDED, 1, |it| it.insert(1, it[1].clone()), "CutMade", "WRONG_CUT"),
-    (FULL, 1, |it| spoil(&mut it[2].events[0], true), "seat 2 has another cut than it pledged", "WRONG_CUT"),
-    (FULL, 1, |it| reorder(&mut it[2].events[1]), POSITIONS, "WRONG_CUT"),
-    (PARTIAL, 1, |it| reorder(&mut it[2].events[0]), POSITIONS, "WRONG_CUT"),
-    (FULL, 1, |it| it[0].origin.trace.push('x'), POSITIONS, "WRONG_CUT"),
-    (PARTIAL, 1, |it| drop(it.remove(1)), POSITIONS, "WRONG_CUT"),
-    (PARTIAL, 1, |it| it.swap(1, 2), POSITIONS, "WRONG_CUT"),
+    (BOTH_CUT, 1, |it| alter_cut(&mut it[2].events[0], true), "seat 2 has another cut than it pledged", "WRONG_CUT"),
+    (BOTH_CUT, 1, |it| swap_positions(&mut it[2].events[1]), POSITIONS, "WRONG_CUT"),
+    (ONE_CUT, 1, |it| swap_positions(&mut it[2].events[0]), POSITIONS, "WRONG_CUT"),
+    (BOTH_CUT, 1, |it| it[0].origin.trace.push('x'), POSITIONS, "WRONG_CUT"),
+    (ONE_CUT, 1, |it| drop(it.remove(1)), POSITIONS, "WRONG_CUT"),
+    (ONE_CUT, 1, |it| it.swap(1, 2), POSITIONS, "WRONG_CUT"),
     // The last cut is not followed by a `DeckCut` event.
-    (VOIDED, 1, |it| pledge(it, 1, None), "record 3: it is not the effect of a command", "AGAINST_RULES"),
-    (FULL, 1, |it| drop(it[2].events.remove(1)), "AntePosted", "WRONG_CUT"),
-    (FULL, 1, deal_later, "command", "AGAINST_RULES"),
+    (VOIDED, 1, |it| set_pledge(it, 1, None), "record 3: it is not the effect of a command", "AGAINST_RULES"),
+    (BOTH_CUT, 1, |it| drop(it[2].events.remove(1)), "AntePosted", "WRONG_CUT"),
+    (BOTH_CUT, 1, split_off_deal, "command", "AGAINST_RULES"),
     // Two commands are merged into one record.
-    (FULL, 1, |it| join(it, 1), "seat 2 cuts, but that needs a record of its own", "AGAINST_RULES"),
-    (PARTIAL, 1, |it| join(it, 1), "the deck is cut, but that needs a record of its own", "AGAINST_RULES"),
+    (BOTH_CUT, 1, |it| merge_with_next(it, 1), "seat 2 cuts, but that needs a record of its own", "AGAINST_RULES"),
+    (ONE_CUT, 1, |it| merge_with_next(it, 1), "the deck is cut, but that needs a record of its own", "AGAINST_RULES"),
     // In the original history, the cut is at 1 s and the deal at 5 s.
-    (PARTIAL, 1, |it| it[2].origin.at.0 -= 10_000, "", "PROVED"),
-    (PARTIAL, 1, |it| it[2].origin.at.0 -= 10_001, "after 4.989 s, but cut_time is 5 s", "PROVED cuts not awaited"),
-    (PARTIAL, 1, |it| it[2].origin.at = it[1].origin.at, "after 1 s, but cut_time", "PROVED cuts not awaited"),
+    (ONE_CUT, 1, |it| it[2].origin.at.0 -= 10_000, "", "PROVED"),
+    (ONE_CUT, 1, |it| it[2].origin.at.0 -= 10_001, "after 4.989 s, but cut_time is 5 s", "PROVED cuts not awaited"),
+    (ONE_CUT, 1, |it| it[2].origin.at = it[1].origin.at, "after 1 s, but cut_time", "PROVED cuts not awaited"),
     // If the clock was set back before the cut, the wait is measured from the cut.
-    (PARTIAL, 1, |it| set_back(it, 5_000_000), "", "PROVED"),
-    (PARTIAL, 1, |it| set_back(it, 4_000_000), "after 4 s, but cut_time", "PROVED cuts not awaited"),
-    (FULL, 1, |it| it[2].origin.actor = "player:p2".into(), "", "PROVED"),
-    (FULL, 1, |it| it[2].origin.actor = "player:p1".into(), "the player p1 asked for this cut", "WRONG_ACTOR"),
-    (FULL, 1, |it| it[1].origin.actor = "dealer".into(), "the dealer asked for this cut", "WRONG_ACTOR"),
-    (PARTIAL, 1, |it| it[2].origin.actor = "platform".into(), "asked for the end of the wait", "WRONG_ACTOR"),
-    (PARTIAL, 1, |it| it[2].origin.actor = "player:p1".into(), "asked for the end of the wait", "WRONG_ACTOR"),
+    (ONE_CUT, 1, |it| backdate_cut(it, 5_000_000), "", "PROVED"),
+    (ONE_CUT, 1, |it| backdate_cut(it, 4_000_000), "after 4 s, but cut_time", "PROVED cuts not awaited"),
+    (BOTH_CUT, 1, |it| it[2].origin.actor = "player:p2".into(), "", "PROVED"),
+    (BOTH_CUT, 1, |it| it[2].origin.actor = "player:p1".into(), "the player p1 asked for this cut", "WRONG_ACTOR"),
+    (BOTH_CUT, 1, |it| it[1].origin.actor = "dealer".into(), "the dealer asked for this cut", "WRONG_ACTOR"),
+    (ONE_CUT, 1, |it| it[2].origin.actor = "platform".into(), "asked for the end of the wait", "WRONG_ACTOR"),
+    (ONE_CUT, 1, |it| it[2].origin.actor = "player:p1".into(), "asked for the end of the wait", "WRONG_ACTOR"),
 ];
 
 /// Builds a history in which one hand has the given change. The change may add or remove records.
-async fn forge(table: TableId, number: u64, rig: Rig) -> (Forgery, Stream) {
-    let mut house = Forgery::of(Box::pin(super::history::only_cuts()).await).await;
-    let id = house.store.data().numbers[&(table, number)];
+async fn forge(table: TableId, number: u64, tamper: Tampering) -> (Forgery, Stream) {
+    let mut forgery = Forgery::from_store(Box::pin(super::history::history_with_only_cuts()).await).await;
+    let id = forgery.store.data().numbers[&(table, number)];
     {
-        let mut data = house.store.data();
+        let mut data = forgery.store.data();
         let rows = &mut data.hands.get_mut(&id).expect("a hand").records;
         let mut records = rows.iter().map(|it| HandRecord::decode(&it.record.bytes).expect("a record")).collect();
-        rig(&mut records);
+        tamper(&mut records);
         // Give all rows the old hash of the last record, which `rewrite` needs to relink the next hand.
         let last = rows.last().expect("records").clone();
         *rows = vec![last; records.len()];
@@ -118,18 +118,20 @@ async fn forge(table: TableId, number: u64, rig: Rig) -> (Forgery, Stream) {
             (row.record.seq.0, row.record.bytes) = (seq, record.encode());
         }
     }
-    house.read_originals();
-    house.rewrite(|_| None);
-    (house, Stream::Hand(id))
+    forgery.read_originals();
+    forgery.rewrite(|_| None);
+    (forgery, Stream::Hand(id))
 }
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn a_cut_must_fit_its_pledge_its_record_its_time_and_its_actor() {
-    let mut wrong = Vec::new();
-    for (index, &(table, number, rig, finding, answer)) in CASES.iter().enumerate() {
-        let (house, stream) = forge(table, number, rig).await;
-        wrong.extend(house.mismatch(&stream, finding, answer).await.map(|what| format!("case {index}: {what}")));
+async fn forged_cuts_and_pledges_are_detected() {
+    let mut mismatches = Vec::new();
+    for (index, &(table, number, tamper, finding, verdict)) in CASES.iter().enumerate() {
+        let (forgery, stream) = forge(table, number, tamper).await;
+        mismatches.extend(
+            forgery.describe_mismatch(&stream, finding, verdict).await.map(|what| format!("case {index}: {what}")),
+        );
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }

@@ -17,7 +17,7 @@ const PACKAGE: &str = "razz.record.v1";
 const MANUAL: &str = "docs/audit/evidence-format.md";
 
 /// A message with one changed field.
-struct Change {
+struct FieldChange {
     /// The qualified name of the changed field, such as `Wager.to`.
     field: String,
     /// The path to the field, with a suffix that identifies this change among the field's changes.
@@ -25,30 +25,30 @@ struct Change {
     message: DynamicMessage,
 }
 
-fn name(field: &FieldDescriptor) -> String {
+fn qualified_name(field: &FieldDescriptor) -> String {
     format!("{}.{}", field.parent_message().name(), field.name())
 }
 
 /// Returns values that differ minimally from `value`.
-fn neighbours(value: &Value) -> Vec<Value> {
+fn nearby_values(value: &Value) -> Vec<Value> {
     match value {
-        Value::Bool(it) => vec![Value::Bool(!it)],
-        Value::I32(it) => [it + 1, it - 1].map(Value::I32).into(),
-        Value::I64(it) => [it + 1, it - 1].map(Value::I64).into(),
-        Value::U32(it) => [it + 1, it.wrapping_sub(1)].map(Value::U32).into(),
-        Value::U64(it) => [it + 1, it.wrapping_sub(1)].map(Value::U64).into(),
-        Value::EnumNumber(it) => [it + 1, it - 1].map(Value::EnumNumber).into(),
-        Value::String(it) => vec![Value::String(format!("{it}x"))],
-        Value::Bytes(it) if it.is_empty() => vec![Value::Bytes(vec![1; 32].into())],
-        Value::Bytes(it) => vec![Value::Bytes([&[it[0] ^ 1], &it[1..]].concat().into())],
-        Value::List(it) => vec![Value::List(it[1..].to_vec()), Value::List([&it[..1], it].concat())],
+        Value::Bool(inner) => vec![Value::Bool(!inner)],
+        Value::I32(inner) => [inner + 1, inner - 1].map(Value::I32).into(),
+        Value::I64(inner) => [inner + 1, inner - 1].map(Value::I64).into(),
+        Value::U32(inner) => [inner + 1, inner.wrapping_sub(1)].map(Value::U32).into(),
+        Value::U64(inner) => [inner + 1, inner.wrapping_sub(1)].map(Value::U64).into(),
+        Value::EnumNumber(inner) => [inner + 1, inner - 1].map(Value::EnumNumber).into(),
+        Value::String(inner) => vec![Value::String(format!("{inner}x"))],
+        Value::Bytes(inner) if inner.is_empty() => vec![Value::Bytes(vec![1; 32].into())],
+        Value::Bytes(inner) => vec![Value::Bytes([&[inner[0] ^ 1], &inner[1..]].concat().into())],
+        Value::List(inner) => vec![Value::List(inner[1..].to_vec()), Value::List([&inner[..1], inner].concat())],
         Value::Message(_) => Vec::new(),
         other => panic!("add changes for {other:?}"),
     }
 }
 
 /// Returns all single-field changes of a message, including those in nested messages.
-fn changes(message: &DynamicMessage) -> Vec<Change> {
+fn single_field_changes(message: &DynamicMessage) -> Vec<FieldChange> {
     let mut all = Vec::new();
     for field in message.descriptor().fields() {
         let (value, is_set) = (message.get_field(&field), message.has_field(&field));
@@ -61,21 +61,21 @@ fn changes(message: &DynamicMessage) -> Vec<Change> {
                 Some(value) => message.set_field(&field, value),
                 None => message.clear_field(&field),
             }
-            all.push(Change { field: changed, path: format!("{}.{path}", field.name()), message });
+            all.push(FieldChange { field: changed, path: format!("{}.{path}", field.name()), message });
         };
-        for (index, value) in neighbours(&value).into_iter().map(Some).chain(is_set.then_some(None)).enumerate() {
-            add(name(&field), format!("{is_set}{index}"), value);
+        for (index, value) in nearby_values(&value).into_iter().map(Some).chain(is_set.then_some(None)).enumerate() {
+            add(qualified_name(&field), format!("{is_set}{index}"), value);
         }
-        for inner in value.as_message().into_iter().flat_map(changes) {
+        for inner in value.as_message().into_iter().flat_map(single_field_changes) {
             add(inner.field, inner.path, Some(Value::Message(inner.message)));
         }
         let items = value.as_list().unwrap_or_default();
         for (index, item) in items.iter().enumerate() {
             let with = |item| Some(Value::List([&items[..index], &[item], &items[index + 1..]].concat()));
-            for (number, other) in neighbours(item).into_iter().enumerate() {
-                add(name(&field), format!("item{number}"), with(other));
+            for (number, other) in nearby_values(item).into_iter().enumerate() {
+                add(qualified_name(&field), format!("item{number}"), with(other));
             }
-            for inner in item.as_message().into_iter().flat_map(changes) {
+            for inner in item.as_message().into_iter().flat_map(single_field_changes) {
                 add(inner.field, inner.path, with(Value::Message(inner.message)));
             }
         }
@@ -84,7 +84,7 @@ fn changes(message: &DynamicMessage) -> Vec<Change> {
 }
 
 /// Returns a record's message name and its kind of event or transfer, or `None` if the record cannot be decoded.
-fn kind_of(stream: &Stream, bytes: &[u8]) -> Option<(&'static str, String)> {
+fn record_kind(stream: &Stream, bytes: &[u8]) -> Option<(&'static str, String)> {
     Some(match stream {
         Stream::Hand(_) => ("HandRecord", HandRecord::decode(bytes).ok()?.events.first()?.name().to_owned()),
         Stream::Table(_) => ("TableRecord", TableRecord::decode(bytes).ok()?.event.name().to_owned()),
@@ -95,18 +95,18 @@ fn kind_of(stream: &Stream, bytes: &[u8]) -> Option<(&'static str, String)> {
 }
 
 /// Encodes a changed message with the first record format in which it can be decoded, as a careful forger would.
-fn bytes_of(stream: &Stream, change: &Change) -> Vec<u8> {
+fn encode_change(stream: &Stream, change: &FieldChange) -> Vec<u8> {
     let with_format = |format| {
         let mut message = change.message.clone();
         message.set_field_by_name("format", Value::U32(format));
         message.encode_to_vec()
     };
     let mut tries = (1..=FORMAT).filter(|_| !change.path.starts_with("format")).map(with_format);
-    tries.find(|bytes| kind_of(stream, bytes).is_some()).unwrap_or_else(|| change.message.encode_to_vec())
+    tries.find(|bytes| record_kind(stream, bytes).is_some()).unwrap_or_else(|| change.message.encode_to_vec())
 }
 
 /// Returns the fields in the first column of the manual's table under `heading`.
-fn listed(heading: &str) -> BTreeSet<String> {
+fn documented_fields(heading: &str) -> BTreeSet<String> {
     let manual = std::fs::read_to_string(support::root().join(MANUAL)).expect("the manual");
     let section = manual.split("\n## ").find(|section| section.starts_with(heading)).expect("the heading");
     let mut fields = BTreeSet::new();
@@ -124,31 +124,32 @@ fn listed(heading: &str) -> BTreeSet<String> {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn a_changed_field_is_found_unless_the_manual_says_why_not() {
-    let (house, pool) = (Forgery::new().await, DescriptorPool::decode(DESCRIPTORS).expect("descriptors"));
+async fn every_forged_field_is_detected_or_documented() {
+    let (forgery, pool) = (Forgery::new().await, DescriptorPool::decode(DESCRIPTORS).expect("descriptors"));
     let messages = pool.all_messages();
     let mut untried: BTreeSet<String> =
-        messages.flat_map(|message| message.fields().map(|field| name(&field)).collect::<Vec<_>>()).collect();
+        messages.flat_map(|message| message.fields().map(|field| qualified_name(&field)).collect::<Vec<_>>()).collect();
     let (mut tried, mut pass_reconcile, mut pass_verify) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     let is_long = std::env::var_os("RAZZ_FORGE_ALL").is_some();
-    for Original { stream, record } in &house.originals {
-        let (message, kind) = kind_of(stream, &record.bytes).expect("a record");
+    for Original { stream, record } in &forgery.originals {
+        let (message, kind) = record_kind(stream, &record.bytes).expect("a record");
         let message = pool.get_message_by_name(&format!("{PACKAGE}.{message}")).expect("a message");
         let message = DynamicMessage::decode(message, &record.bytes[..]).expect("a record");
         // Check that re-encoding alone passes. Otherwise every change would be detected for the wrong reason.
-        house.rewrite(|it| (it.record == *record).then(|| message.encode_to_vec()));
-        let report = house.reconcile().await;
+        forgery.rewrite(|it| (it.record == *record).then(|| message.encode_to_vec()));
+        let report = forgery.reconcile().await;
         assert_eq!((report.records.findings, report.warnings), (vec![], vec![]));
-        let honest = house.verify(stream);
-        assert!(honest.as_ref().is_none_or(|(word, _)| *word == "PROVED"), "{honest:?}");
+        let honest = forgery.verify(stream);
+        assert!(honest.as_ref().is_none_or(|(verdict, _)| *verdict == "PROVED"), "{honest:?}");
 
-        for change in
-            changes(&message).into_iter().filter(|it| tried.insert((kind.clone(), it.path.clone())) || is_long)
+        for change in single_field_changes(&message)
+            .into_iter()
+            .filter(|it| tried.insert((kind.clone(), it.path.clone())) || is_long)
         {
             untried.remove(&change.field);
-            house.rewrite(|it| (it.record == *record).then(|| bytes_of(stream, &change)));
-            let is_proved = honest.is_some() && house.verify(stream) == honest;
-            if house.reconcile().await.records.findings.is_empty() {
+            forgery.rewrite(|it| (it.record == *record).then(|| encode_change(stream, &change)));
+            let is_proved = honest.is_some() && forgery.verify(stream) == honest;
+            if forgery.reconcile().await.records.findings.is_empty() {
                 pass_reconcile.insert(change.field);
             } else if is_proved {
                 pass_verify.insert(change.field);
@@ -156,17 +157,19 @@ async fn a_changed_field_is_found_unless_the_manual_says_why_not() {
         }
     }
     assert_eq!(untried, BTreeSet::new(), "history.rs must make a record with each of these fields");
-    let mut wrong = Vec::new();
-    for (heading, passed) in [("What nothing", pass_reconcile), ("What only", &pass_verify - &listed("What nothing"))] {
+    let mut problems = Vec::new();
+    for (heading, passed) in
+        [("What nothing", pass_reconcile), ("What only", &pass_verify - &documented_fields("What nothing"))]
+    {
         let covers = |entry: &String, field: &String| {
             entry == field
                 || heading == "What only" && entry.strip_suffix('*').is_some_and(|all| field.starts_with(all))
         };
-        let listed = listed(heading);
+        let listed = documented_fields(heading);
         let missing = passed.iter().filter(|field| !listed.iter().any(|entry| covers(entry, field)));
-        wrong.extend(missing.map(|field| format!("check {field}, or list it under \"{heading}\"")));
+        problems.extend(missing.map(|field| format!("check {field}, or list it under \"{heading}\"")));
         let found = listed.iter().filter(|entry| is_long && !passed.iter().any(|field| covers(entry, field)));
-        wrong.extend(found.map(|entry| format!("every change of {entry} is found: remove it from \"{heading}\"")));
+        problems.extend(found.map(|entry| format!("every change of {entry} is found: remove it from \"{heading}\"")));
     }
-    assert!(wrong.is_empty(), "{MANUAL}:\n{}", wrong.join("\n"));
+    assert!(problems.is_empty(), "{MANUAL}:\n{}", problems.join("\n"));
 }

@@ -23,11 +23,11 @@ use crate::memory::MemoryStore;
 /// The table with two hands that are voided while they wait for cuts.
 pub const VOIDED: TableId = TableId([4; 16]);
 /// The table with one hand in which both pledged cuts arrive.
-pub const FULL: TableId = TableId([5; 16]);
+pub const BOTH_CUT: TableId = TableId([5; 16]);
 /// The table with one hand in which seat 2 does not cut.
-pub const PARTIAL: TableId = TableId([6; 16]);
+pub const ONE_CUT: TableId = TableId([6; 16]);
 
-pub async fn play() -> Arc<MemoryStore> {
+pub async fn full_history() -> Arc<MemoryStore> {
     let mut cash = with_clock(10_000, 20_000);
     (cash.hand.settle_after_ms, cash.hand.open_decks) = (5_000, true);
     cash.hand.rules.rake = Rake::new(chips(1), chips(5), [Some(chips(3)); 7], true).ok();
@@ -35,7 +35,7 @@ pub async fn play() -> Arc<MemoryStore> {
     let mut room = Room::new(cash.clone(), 1, 8).await;
     room.change(ChangeSettings(TableSettings { return_window_ms: 3_600_000, ..cash })).await;
     room.deal().await;
-    while room.go_on().await.view.legal.seat.is_some() {}
+    while room.check_or_call().await.view.legal.seat.is_some() {}
     room.wait(5_000).await;
     change_seats(&mut room).await;
     miss_turns(&mut room).await;
@@ -47,7 +47,7 @@ pub async fn play() -> Arc<MemoryStore> {
     room.store
 }
 
-pub async fn only_cuts() -> Arc<MemoryStore> {
+pub async fn history_with_only_cuts() -> Arc<MemoryStore> {
     let mut room = Room::new(settings(), 1, 0).await;
     cut_decks(&mut room).await;
     room.store
@@ -56,7 +56,7 @@ pub async fn only_cuts() -> Arc<MemoryStore> {
 /// Plays the hands with cuts at separate tables. The positions of a cut deck depend on the hash of all earlier records
 /// at its table, so they would reveal any change there and hide a missing check. The main table therefore has no cuts.
 async fn cut_decks(room: &mut Room) {
-    for table in [VOIDED, FULL, PARTIAL] {
+    for table in [VOIDED, BOTH_CUT, ONE_CUT] {
         room.open_table(table, with_cuts(), if table == VOIDED { 3 } else { 2 }).await;
         room.pledge(1, 1).await;
         room.pledge(2, 1).await;
@@ -70,7 +70,7 @@ async fn cut_decks(room: &mut Room) {
             void(room, 2).await;
             continue;
         }
-        if table == FULL {
+        if table == BOTH_CUT {
             room.cut(0, 2, 1).await.expect("in time");
         }
         room.wait(4_000).await;
@@ -102,9 +102,9 @@ async fn miss_turns(room: &mut Room) {
     room.deal().await;
     room.pause(60_000);
     room.wait(17_000).await;
-    room.go_on().await;
+    room.check_or_call().await;
     room.wait(17_000).await;
-    while room.go_on().await.view.street == Street::Third {}
+    while room.check_or_call().await.view.street == Street::Third {}
     room.wait(300_000).await;
     for seat in 1..=3 {
         room.change(SetSittingOut { player: player(seat), sitting_out: false }).await;
@@ -125,7 +125,7 @@ async fn void(room: &mut Room, hand: u64) {
 
 /// Plays a hand with a scripted deck, in which the two other players leave after a bet on fourth street.
 async fn leave_in_a_hand(room: &mut Room) {
-    let script = Decks::Scripted(Arc::new(|_, hand| Some(support::world::deck(1, hand))));
+    let script = Decks::Scripted(Arc::new(|_, hand| Some(support::random_tables::deck(1, hand))));
     let store = Arc::clone(&room.store);
     room.dealers[0] = Some(Arc::new(Dealer::new(store, World::scripted(0, 1, 9), SealingKey::new([1; 32]), script)));
     let mut seen = room.deal().await;
@@ -133,8 +133,11 @@ async fn leave_in_a_hand(room: &mut Room) {
         seen = room.act(0, &seen, action).await.expect("it is legal");
     }
     let next = seen.view.legal.seat.expect("a turn").number();
-    let own = RequestContext { actor: format!("player:{}", player(next)), ..room.context() };
-    room.dealer(0).change_table(TABLE, LeaveSeat { player: player(next), after_hand: true }, &own).await.expect("left");
+    let as_player = RequestContext { actor: format!("player:{}", player(next)), ..room.context() };
+    room.dealer(0)
+        .change_table(TABLE, LeaveSeat { player: player(next), after_hand: true }, &as_player)
+        .await
+        .expect("left");
     room.change(LeaveSeat { player: player(next % 3 + 1), after_hand: true }).await;
     room.change(LeaveAfterPlay { player: player((next + 1) % 3 + 1) }).await;
     room.wait(10_000).await;
@@ -154,12 +157,12 @@ async fn lose_all_chips(room: &mut Room) {
         room.open_table(TableId([id; 16]), settings.clone(), 2).await;
         room.change(ChangeSettings(settings)).await;
         room.wait(0).await;
-        let seen = room.go_on().await;
+        let seen = room.check_or_call().await;
         room.act(0, &seen, Action::Fold).await.expect("it is legal");
         for _ in 0..20 {
             room.wait(3_000).await;
             while room.hand().await.view.legal.seat.is_some() {
-                room.go_on().await;
+                room.check_or_call().await;
             }
         }
         room.change(CloseAfterHand).await;

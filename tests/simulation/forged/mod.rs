@@ -5,7 +5,7 @@ mod conduct;
 mod cuts;
 mod fields;
 mod history;
-mod nights;
+mod incremental;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,14 +36,14 @@ struct Forgery {
 
 impl Forgery {
     async fn new() -> Forgery {
-        Forgery::of(Box::pin(history::play()).await).await
+        Forgery::from_store(Box::pin(history::full_history()).await).await
     }
 
-    async fn of(store: Arc<MemoryStore>) -> Forgery {
-        let mut house = Forgery { store, originals: Vec::new(), marks: Vec::new() };
-        house.read_originals();
-        house.mark_each_leaf().await;
-        house
+    async fn from_store(store: Arc<MemoryStore>) -> Forgery {
+        let mut forgery = Forgery { store, originals: Vec::new(), marks: Vec::new() };
+        forgery.read_originals();
+        forgery.collect_marks().await;
+        forgery
     }
 
     fn read_originals(&mut self) {
@@ -71,7 +71,7 @@ impl Forgery {
             let mut bytes = change(original).unwrap_or_else(|| record.bytes.clone());
             if index == 0 {
                 tip = Tip::default();
-                bytes = if matches!(stream, Stream::Hand(_)) { relinked(&bytes, &new_hashes) } else { bytes };
+                bytes = if matches!(stream, Stream::Hand(_)) { relink_hand_start(&bytes, &new_hashes) } else { bytes };
             }
             let sealed = Sealed::next(stream, tip, bytes);
             tip = sealed.tip();
@@ -102,8 +102,8 @@ impl Forgery {
     fn verify(&self, stream: &Stream) -> Option<(&'static str, Vec<&'static str>)> {
         let Stream::Hand(id) = stream else { return None };
         let records = self.store.data().hands[id].records.iter().map(|stored| stored.record.bytes.clone()).collect();
-        let file = forger::signed(*id, records).to_json(Root([0; 32]));
-        Some(verifiers::answer_with(file.as_bytes(), forger::signer().verifier()))
+        let file = forger::signed_evidence(*id, records).to_json(Root([0; 32]));
+        Some(verifiers::verify_with_key(file.as_bytes(), forger::signer().verifier()))
     }
 }
 
@@ -115,7 +115,7 @@ struct AnyRecord {
 }
 
 /// Returns the first record of a hand, with its links to the table and the previous hand updated to the new hashes.
-fn relinked(bytes: &[u8], new_hashes: &BTreeMap<Vec<u8>, Hash>) -> Vec<u8> {
+fn relink_hand_start(bytes: &[u8], new_hashes: &BTreeMap<Vec<u8>, Hash>) -> Vec<u8> {
     let mut record = pb::HandRecord::decode(bytes).expect("a record");
     for hash in record.start.iter_mut().flat_map(|start| [&mut start.table_hash, &mut start.previous_hand_hash]) {
         if let Some(new) = new_hashes.get(hash) {

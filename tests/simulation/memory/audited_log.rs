@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 use super::{MemoryStore, page};
 
-type Read<T> = Result<T, StoreError>;
+type StoreResult<T> = Result<T, StoreError>;
 
 /// A complete log, which a test builds in one step.
 #[derive(Default)]
@@ -39,38 +39,38 @@ impl AuditedLog {
 
 #[async_trait]
 impl LogStore for MemoryStore {
-    async fn state(&self) -> Read<StoredLog> {
+    async fn state(&self) -> StoreResult<StoredLog> {
         let data = self.data();
         let (head, leaves) = (data.audited_log.head, data.audited_log.leaves.len() as u64);
         Ok(StoredLog { epoch: data.epoch, head, checkpoint: None, leaves, has_queued: false })
     }
 
-    async fn leaves(&self, indexes: Range<u64>) -> Read<Vec<StoredLeaf>> {
+    async fn leaves(&self, indexes: Range<u64>) -> StoreResult<Vec<StoredLeaf>> {
         self.first_leaves(indexes, u32::MAX).await
     }
 
-    async fn subtrees(&self, level: u32, indexes: Range<u64>) -> Read<Vec<Subtree>> {
+    async fn subtrees(&self, level: u32, indexes: Range<u64>) -> StoreResult<Vec<Subtree>> {
         let all = self.data().audited_log.subtrees.clone();
         Ok(all.into_iter().filter(|one| one.level == level && indexes.contains(&one.index)).collect())
     }
 
-    async fn append(&self, _: u32) -> Read<u64> {
+    async fn append(&self, _: u32) -> StoreResult<u64> {
         panic!("an audit only reads")
     }
 
-    async fn advance(&self, _: &StoredLog, _: &Advance) -> Read<bool> {
+    async fn advance(&self, _: &StoredLog, _: &Advance) -> StoreResult<bool> {
         panic!("an audit only reads")
     }
 
-    async fn reset(&self) -> Read<()> {
+    async fn reset(&self) -> StoreResult<()> {
         panic!("an audit only reads")
     }
 
-    async fn find(&self, _: &Subject) -> Read<Vec<StoredLeaf>> {
+    async fn find(&self, _: &Subject) -> StoreResult<Vec<StoredLeaf>> {
         panic!("an audit reads whole series")
     }
 
-    async fn records(&self, _: &[Subject]) -> Read<Vec<Option<LinkedRecord>>> {
+    async fn records(&self, _: &[Subject]) -> StoreResult<Vec<Option<LinkedRecord>>> {
         panic!("an audit reads whole series")
     }
 
@@ -81,38 +81,38 @@ impl LogStore for MemoryStore {
 
 #[async_trait]
 impl LogAudit for MemoryStore {
-    async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Read<Vec<StoredLeaf>> {
+    async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> StoreResult<Vec<StoredLeaf>> {
         Ok(page(self.data().audited_log.leaves.iter().filter(|leaf| indexes.contains(&leaf.index)).cloned(), limit))
     }
 
-    async fn leaves_by_key(&self, keys: Range<Vec<u8>>, _: bool, limit: u32) -> Read<Vec<KnownLeaf>> {
+    async fn leaves_by_key(&self, keys: Range<Vec<u8>>, _: bool, limit: u32) -> StoreResult<Vec<KnownLeaf>> {
         let data = self.data();
         let leaves = data.audited_log.leaves.iter().filter(|leaf| keys.contains(&leaf.bytes));
         Ok(page(leaves.map(|leaf| KnownLeaf { index: Some(leaf.index), bytes: leaf.bytes.clone() }), limit))
     }
 
-    async fn decks_of(&self, hands: &[HandId]) -> Read<Vec<(HandId, SealedDeck)>> {
+    async fn decks_of(&self, hands: &[HandId]) -> StoreResult<Vec<(HandId, SealedDeck)>> {
         Ok(hands.iter().map(|id| (*id, self.data().hands[id].deck.clone())).collect())
     }
 
-    async fn totals(&self) -> Read<BTreeMap<String, Total>> {
+    async fn totals(&self) -> StoreResult<BTreeMap<String, Total>> {
         let data = self.data();
         Ok(data.deposited.keys().map(|currency| (currency.as_str().to_owned(), data.total(currency))).collect())
     }
 
-    async fn queued(&self, _: i64, _: u32) -> Read<Vec<(i64, Vec<u8>)>> {
+    async fn queued(&self, _: i64, _: u32) -> StoreResult<Vec<(i64, Vec<u8>)>> {
         Ok(Vec::new())
     }
 
-    async fn table_columns(&self, _: TableId) -> Read<Option<TableColumns>> {
+    async fn table_columns(&self, _: TableId) -> StoreResult<Option<TableColumns>> {
         Ok(None)
     }
 
-    async fn hand_columns(&self, _: TableId, _: (i64, HandId), _: u32) -> Read<Vec<HandColumns>> {
+    async fn hand_columns(&self, _: TableId, _: (i64, HandId), _: u32) -> StoreResult<Vec<HandColumns>> {
         Ok(Vec::new())
     }
 
-    async fn ends_from(&self, _: i64, _: u32) -> Read<Vec<(i64, Uuid)>> {
+    async fn ends_from(&self, _: i64, _: u32) -> StoreResult<Vec<(i64, Uuid)>> {
         Ok(Vec::new())
     }
 }

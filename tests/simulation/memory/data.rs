@@ -86,44 +86,44 @@ pub struct Data {
     /// The number of stored records.
     pub records: u64,
     /// The number of records that dealers have read.
-    pub read: u64,
+    pub records_read: u64,
     /// The number of times that dealers have read a table's position.
-    pub positions: u64,
+    pub position_reads: u64,
     /// The simulated duration of a position read, for each table that is slow.
     pub position_millis: BTreeMap<TableId, i64>,
     /// If set, the next commit waits for this notification, and then fails with `StoreError::Busy`.
-    pub held: Option<Arc<Notify>>,
+    pub fail_next_commit: Option<Arc<Notify>>,
     /// If set, the next commit waits for this notification, and then proceeds normally.
-    pub delayed: Option<Arc<Notify>>,
+    pub delay_next_commit: Option<Arc<Notify>>,
     /// The hand, actor and request ID of each hand record, used to detect duplicates.
     pub requests: BTreeSet<(HandId, String, String)>,
     /// All commits with their times. Only runs that use [`Data::fail_over`] keep this journal.
     pub journal: Option<Vec<(i64, Commit)>>,
 }
 
-type Done = Result<(), StoreError>;
+type CommitResult = Result<(), StoreError>;
 
 impl Data {
-    pub fn check_reachable(&self) -> Done {
+    pub fn check_reachable(&self) -> CommitResult {
         if self.is_down { Err(StoreError::Unreachable("the simulation".to_owned())) } else { Ok(()) }
     }
 
     /// Applies a commit, or returns an error and changes nothing.
-    pub fn commit(&mut self, epoch: Epoch, commit: &Commit) -> Done {
+    pub fn commit(&mut self, epoch: Epoch, commit: &Commit) -> CommitResult {
         self.check_reachable()?;
         let is_new_table = matches!(commit, Commit::Table(change) if change.record.seq == Seq(1));
         if epoch != self.epoch && !is_new_table {
             return Err(StoreError::Conflict);
         }
-        let moved_player = self.admit(commit)?;
+        let moved_player = self.check_suspension(commit)?;
         match commit {
-            Commit::Act(act) => self.act(act)?,
-            Commit::Deal(deal) => self.deal(deal)?,
-            Commit::End(end) => self.end(end)?,
-            Commit::Table(change) => self.change(change)?,
+            Commit::Act(act) => self.apply_act(act)?,
+            Commit::Deal(deal) => self.apply_deal(deal)?,
+            Commit::End(end) => self.apply_end(end)?,
+            Commit::Table(change) => self.apply_table_change(change)?,
             Commit::Transfer(moved) => {
                 self.check_transfer(moved)?;
-                self.transfer(moved);
+                self.apply_transfer(moved);
             }
         }
         if let Some(player) = moved_player {
@@ -160,18 +160,18 @@ impl Data {
     }
 
     /// Saves the request key of a hand record, and checks that the request has not been executed before.
-    fn remember(&mut self, hand: HandId, record: &Sealed) {
+    fn remember_request(&mut self, hand: HandId, record: &Sealed) {
         let HandRecord { origin, .. } = HandRecord::decode(&record.bytes).expect("a record can be read");
         let name = format!("{} of {}", origin.request_id, origin.actor);
         assert!(self.requests.insert((hand, origin.actor, origin.request_id)), "{name} was carried out twice");
     }
 
-    fn stored(&self, record: &Sealed, request: Option<&RequestKey>) -> StoredRecord {
+    fn stored_record(&self, record: &Sealed, request: Option<&RequestKey>) -> StoredRecord {
         StoredRecord { record: record.clone(), stored_at: Micros(self.clock), request: request.cloned() }
     }
 
     /// Returns the hand's row if `record` is its next record, and a conflict otherwise.
-    fn next_of(&mut self, hand: HandId, record: &Sealed) -> Result<&mut HandRow, StoreError> {
+    fn hand_for_append(&mut self, hand: HandId, record: &Sealed) -> Result<&mut HandRow, StoreError> {
         let row = self.hands.get_mut(&hand).ok_or(StoreError::Conflict)?;
         let tip = row.records.last().map_or(Tip::default(), |last| last.record.tip());
         if record.seq <= tip.seq {
@@ -182,9 +182,9 @@ impl Data {
     }
 
     /// Checks that a time-out applies to a player who is away or out of time, not to one whose turn has just begun.
-    fn check_time(&self, hand: HandId, record: &Sealed) {
-        let of = |record: &Sealed| HandRecord::decode(&record.bytes).expect("a record can be read");
-        let now = of(record);
+    fn check_time_out(&self, hand: HandId, record: &Sealed) {
+        let decode = |record: &Sealed| HandRecord::decode(&record.bytes).expect("a record can be read");
+        let now = decode(record);
         let timed_out = now.events.iter().find_map(|event| match event {
             Event::TimedOut { seat, .. } => Some(*seat),
             _ => None,
@@ -194,8 +194,10 @@ impl Data {
         let mut is_absent = false;
         for stored in self.tables[&row.table].records.iter().rev().take(2) {
             let TableRecord { event, state, .. } = TableRecord::decode(&stored.record.bytes).expect("a record");
-            let sits_out = |it: &Occupant| it.sitting_out && state.settings.tournament.is_some();
-            let is_away = |it: &Occupant| it.leaving && !it.plays_on || it.absent_in == row.number || sits_out(it);
+            let sits_out = |player: &Occupant| player.sitting_out && state.settings.tournament.is_some();
+            let is_away = |player: &Occupant| {
+                player.leaving && !player.plays_on || player.absent_in == row.number || sits_out(player)
+            };
             is_absent |= state.seats[seat].as_ref().is_none_or(is_away);
             // Also check the previous state, because a player can return between the dealer's decision and its commit.
             match event {
@@ -203,27 +205,27 @@ impl Data {
                 _ => break,
             }
         }
-        let first = of(&row.records[0].record);
+        let first = decode(&row.records[0].record);
         let Some(Event::HandOpened(opening)) = first.events.first() else { panic!("a hand opens") };
-        let took = now.origin.at.0 - of(&row.records.last().expect("a record").record).origin.at.0;
+        let took = now.origin.at.0 - decode(&row.records.last().expect("a record").record).origin.at.0;
         let time = i64::from(opening.settings.clock.time_to_act_ms) * 1000;
         assert!(is_absent || !(0..time).contains(&took), "seat {seat} of hand {hand} had only {took} microseconds");
     }
 
-    fn act(&mut self, act: &Act) -> Done {
-        let stored = self.stored(&act.record, None);
-        self.next_of(act.hand, &act.record)?;
-        self.check_time(act.hand, &act.record);
-        self.next_of(act.hand, &act.record)?.records.push(stored);
-        self.remember(act.hand, &act.record);
+    fn apply_act(&mut self, act: &Act) -> CommitResult {
+        let stored = self.stored_record(&act.record, None);
+        self.hand_for_append(act.hand, &act.record)?;
+        self.check_time_out(act.hand, &act.record);
+        self.hand_for_append(act.hand, &act.record)?.records.push(stored);
+        self.remember_request(act.hand, &act.record);
         Ok(())
     }
 
-    fn deal(&mut self, deal: &Deal) -> Done {
+    fn apply_deal(&mut self, deal: &Deal) -> CommitResult {
         if self.old_keys.get(&deal.deck.key_id) == Some(&true) {
             return Err(StoreError::KeyRetired);
         }
-        let first = self.stored(&deal.record, None);
+        let first = self.stored_record(&deal.record, None);
         let table = self.tables.get_mut(&deal.table).ok_or(StoreError::Conflict)?;
         let tip = table.records.last().map(|last| last.record.hash);
         let is_open = table.latest.is_some_and(|latest| latest.is_open);
@@ -237,23 +239,23 @@ impl Data {
         let before = self.hands.insert(deal.hand, HandRow { table, number, deck, wake_after_ms, records, results });
         assert!(before.is_none(), "hand {} was dealt twice", deal.hand);
         self.numbers.insert((table, number), deal.hand);
-        self.remember(deal.hand, &deal.record);
+        self.remember_request(deal.hand, &deal.record);
         // Ending the hand cannot conflict, because no other dealer knows the new hand yet.
-        deal.end.as_ref().map_or(Ok(()), |end| self.end(end))
+        deal.end.as_ref().map_or(Ok(()), |end| self.apply_end(end))
     }
 
-    fn end(&mut self, end: &End) -> Done {
+    fn apply_end(&mut self, end: &End) -> CommitResult {
         let is_open = |latest: LatestHand| latest == LatestHand { id: end.hand, is_open: true };
         if !self.tables.get(&end.table).and_then(|table| table.latest).is_some_and(is_open) {
             return Err(StoreError::Conflict);
         }
-        let last = self.stored(&end.record, None);
-        self.next_of(end.hand, &end.record)?;
-        self.check_time(end.hand, &end.record);
-        let hand = self.next_of(end.hand, &end.record)?;
+        let last = self.stored_record(&end.record, None);
+        self.hand_for_append(end.hand, &end.record)?;
+        self.check_time_out(end.hand, &end.record);
+        let hand = self.hand_for_append(end.hand, &end.record)?;
         hand.records.push(last);
         hand.results.clone_from(&end.results);
-        self.remember(end.hand, &end.record);
+        self.remember_request(end.hand, &end.record);
         let table = self.tables.get_mut(&end.table).ok_or(StoreError::Conflict)?;
         table.latest = Some(LatestHand { id: end.hand, is_open: false });
         table.last_hand = end.record.hash;
@@ -268,7 +270,7 @@ impl Data {
         Ok(())
     }
 
-    fn change(&mut self, change: &TableChange) -> Done {
+    fn apply_table_change(&mut self, change: &TableChange) -> CommitResult {
         let tip = |table: &TableRow| table.records.last().map_or(Tip::default(), |last| last.record.tip());
         let is_new = change.record.seq == Seq(1);
         let default = TableRow::default();
@@ -297,7 +299,7 @@ impl Data {
             }
             self.check_transfer(moved)?;
         }
-        let stored = self.stored(&change.record, Some(&change.request));
+        let stored = self.stored_record(&change.record, Some(&change.request));
         let table = self.tables.entry(change.table).or_default();
         table.records.push(stored);
         self.log.enqueue(Subject::Table { table: change.table, seq: change.record.seq }, change.record.hash);
@@ -306,11 +308,11 @@ impl Data {
         (table.deal_after_ms, table.leaving) = (change.deal_after_ms, change.leaving);
         (table.currency, table.frees_seats) = (change.currency.clone(), change.frees_seats);
         table.guests = change.guests.as_deref().map(<[_]>::to_vec);
-        change.transfer.iter().for_each(|moved| self.transfer(moved));
+        change.transfer.iter().for_each(|moved| self.apply_transfer(moved));
         Ok(())
     }
 
-    fn check_transfer(&self, moved: &NewTransfer) -> Done {
+    fn check_transfer(&self, moved: &NewTransfer) -> CommitResult {
         let wallet = self.wallets.get(&moved.transfer.wallet());
         let (tip, balance) = wallet.map_or((Tip::default(), 0), |wallet| (wallet.tip, wallet.balance));
         let is_outside = moved.transfer.kind.table().is_none();
@@ -329,8 +331,8 @@ impl Data {
         }
     }
 
-    fn transfer(&mut self, moved: &NewTransfer) {
-        let stored = self.stored(&moved.record, Some(&moved.request));
+    fn apply_transfer(&mut self, moved: &NewTransfer) {
+        let stored = self.stored_record(&moved.record, Some(&moved.request));
         let gain = moved.transfer.gain();
         let subject = Subject::Wallet { player: moved.transfer.wallet(), seq: moved.record.seq };
         self.log.enqueue(subject, moved.record.hash);
@@ -365,7 +367,7 @@ impl Data {
     }
 
     /// Returns the IDs of the keys that seal the stored decks.
-    pub fn keys(&self) -> BTreeSet<&[u8]> {
+    pub fn sealing_key_ids(&self) -> BTreeSet<&[u8]> {
         self.hands.values().map(|hand| &hand.deck.key_id[..]).collect()
     }
 }

@@ -21,7 +21,7 @@ pub fn lobby(
 ) -> Vec<Row<(Micros, TableId), ListedTable>> {
     let created_at = |table: &TableRow| table.records.first().map_or(Micros(0), |first| first.stored_at);
     let mut found: Vec<_> = data.tables.iter().map(|(id, table)| ((created_at(table), *id), table)).collect();
-    found.retain(|(key, table)| before.is_none_or(|before| *key < before) && matches(filter, table));
+    found.retain(|(key, table)| before.is_none_or(|before| *key < before) && matches_lobby_filter(filter, table));
     found.sort_by_key(|(key, _)| Reverse(*key));
     let row = |(key, table): ((Micros, TableId), &TableRow)| {
         let record = table.records.last().expect("a table has a record").record.clone();
@@ -31,7 +31,7 @@ pub fn lobby(
     page(found.into_iter().map(row), limit)
 }
 
-fn matches(filter: &LobbyFilter, table: &TableRow) -> bool {
+fn matches_lobby_filter(filter: &LobbyFilter, table: &TableRow) -> bool {
     let players: Vec<_> = table.players.iter().filter_map(|(_, player)| player.as_ref()).collect();
     (filter.closed || !table.is_closed)
         && filter.currencies.only().is_none_or(|currency| table.currency == *currency)
@@ -44,13 +44,13 @@ fn matches(filter: &LobbyFilter, table: &TableRow) -> bool {
             .viewer
             .as_ref()
             .zip(table.guests.as_ref())
-            .is_none_or(|(it, guests)| guests.contains(it) || players.contains(&it))
+            .is_none_or(|(viewer, guests)| guests.contains(viewer) || players.contains(&viewer))
 }
 
 pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: u32) -> Vec<StoredTransfer> {
     let belongs = |stored: &&StoredTransfer| {
         let at = stored.transfer.kind.table().map(|(table, _)| table);
-        let is_asked = match &query.of {
+        let is_selected = match &query.of {
             TransfersOf::Wallet { player, table } => {
                 stored.transfer.wallet() == *player && table.is_none_or(|table| at == Some(table))
             }
@@ -58,7 +58,7 @@ pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: 
         };
         let (position, stored_at) = (query.of.position(stored), stored.stored.stored_at);
         let follows = |after| if query.oldest_first { position > after } else { position < after };
-        is_asked
+        is_selected
             && after.is_none_or(follows)
             && query.from.is_none_or(|from| stored_at >= from)
             && query.until.is_none_or(|until| stored_at < until)
@@ -73,7 +73,7 @@ pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: 
 }
 
 /// Returns whether a hand matches the query, ignoring the query's time range.
-fn listed(data: &Data, query: &HandQuery, id: HandId, hand: &HandRow) -> bool {
+fn matches_hand_query(data: &Data, query: &HandQuery, id: HandId, hand: &HandRow) -> bool {
     let plays = |player: &PlayerId| {
         let is_open = data.tables[&hand.table].latest.is_some_and(|latest| latest.id == id && latest.is_open);
         let sits = |(_, seated): (_, &Option<PlayerId>)| seated.as_ref() == Some(player);
@@ -87,7 +87,10 @@ fn listed(data: &Data, query: &HandQuery, id: HandId, hand: &HandRow) -> bool {
 
 pub fn hands(data: &Data, query: &HandQuery, after: Option<HandId>, limit: u32) -> Vec<HandId> {
     let (first, end) = query.ids(after);
-    let found = data.hands.iter().filter(|(id, hand)| **id >= first && **id < end && listed(data, query, **id, hand));
+    let found = data
+        .hands
+        .iter()
+        .filter(|(id, hand)| **id >= first && **id < end && matches_hand_query(data, query, **id, hand));
     page(found.map(|(id, _)| *id).rev(), limit)
 }
 
@@ -96,7 +99,7 @@ pub fn ends(data: &Data, query: &HandQuery, numbers: Range<u64>, limit: u32) -> 
     let (first, end) = query.ids(None);
     let all = (1..).zip(&data.ended).map(|(number, hand)| HandEnd { number, hand: *hand });
     let found = all.filter(|ended| numbers.contains(&(ended.number - 1)) && (first..end).contains(&ended.hand));
-    page(found.filter(|ended| listed(data, query, ended.hand, &data.hands[&ended.hand])), limit)
+    page(found.filter(|ended| matches_hand_query(data, query, ended.hand, &data.hands[&ended.hand])), limit)
 }
 
 pub fn records_of(data: &Data, hands: &[HandId]) -> Vec<RecordsOf> {

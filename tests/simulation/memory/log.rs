@@ -9,7 +9,7 @@ use razz_dealer::store::Advance;
 
 /// The rows that `advance` writes.
 #[derive(Clone, Default)]
-pub struct Hashed {
+pub struct TreeRows {
     pub head: Head,
     pub checkpoint: Option<String>,
     pub subtrees: BTreeMap<(u32, u64), TreeHash>,
@@ -20,11 +20,11 @@ pub struct Hashed {
 pub struct LogRows {
     pub queue: Vec<Vec<u8>>,
     pub leaves: Vec<Vec<u8>>,
-    pub hashed: Hashed,
+    pub hashed: TreeRows,
     /// The number of leaves that the standby has confirmed.
     confirmed_leaves: usize,
     /// The head, checkpoint and subtrees that the standby has confirmed.
-    confirmed: Hashed,
+    confirmed: TreeRows,
     /// Every checkpoint that was ever stored, including those lost in a failover.
     pub signed: Vec<String>,
 }
@@ -43,7 +43,7 @@ impl LogRows {
 
     pub fn advance(&mut self, to: &Advance) {
         assert!(to.head.size <= self.confirmed_leaves as u64, "a head covers leaves that a failover can lose");
-        let Hashed { head, checkpoint, subtrees } = &mut self.hashed;
+        let TreeRows { head, checkpoint, subtrees } = &mut self.hashed;
         assert!(to.head.size > head.size || to.head == *head, "the log only grows");
         *head = to.head;
         if let Some(note) = &to.checkpoint {

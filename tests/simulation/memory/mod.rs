@@ -36,7 +36,7 @@ impl MemoryStore {
     }
 }
 
-fn stored(data: &Data, id: TableId, table: &TableRow) -> StoredTable {
+fn stored_table(data: &Data, id: TableId, table: &TableRow) -> StoredTable {
     let last = table.records.last().expect("a table has a record");
     let previous = table.records.iter().rev().nth(1).map_or(Tip::default(), |before| before.record.tip());
     StoredTable {
@@ -53,7 +53,7 @@ fn stored(data: &Data, id: TableId, table: &TableRow) -> StoredTable {
     }
 }
 
-fn idle(data: &Data, hand: &HandRow) -> Duration {
+fn idle_time(data: &Data, hand: &HandRow) -> Duration {
     let stored_at = hand.records.last().map_or(data.clock, |last| last.stored_at.0);
     u64::try_from(data.clock - stored_at).map_or(Duration::MAX, Duration::from_micros)
 }
@@ -62,7 +62,7 @@ fn open_hand((id, table): (&TableId, &TableRow), data: &Data) -> Option<OpenHand
     let latest = table.latest.filter(|latest| latest.is_open)?;
     let hand = data.hands.get(&latest.id)?;
     let seq = hand.records.last()?.record.seq;
-    Some(OpenHand { table: *id, hand: latest.id, number: hand.number, seq, idle: idle(data, hand) })
+    Some(OpenHand { table: *id, hand: latest.id, number: hand.number, seq, idle: idle_time(data, hand) })
 }
 
 /// Collects the first `limit` rows.
@@ -77,9 +77,9 @@ impl CatchUp for MemoryStore {
         let mut data = self.data();
         let added = data.hands.get(&hand).map_or_else(StoredHand::default, |hand| {
             let records = hand.records.iter().map(|stored| &stored.record).filter(|record| record.seq > seen);
-            StoredHand { records: records.cloned().collect(), idle: idle(&data, hand) }
+            StoredHand { records: records.cloned().collect(), idle: idle_time(&data, hand) }
         });
-        data.read += added.records.len() as u64;
+        data.records_read += added.records.len() as u64;
         Ok(Some(Progress { position, added }))
     }
 }
@@ -107,14 +107,14 @@ impl Store for MemoryStore {
 
     async fn table(&self, table: TableId) -> Result<Option<StoredTable>, StoreError> {
         let mut data = self.data();
-        data.read += 1;
-        Ok(data.tables.get(&table).map(|row| stored(&data, table, row)))
+        data.records_read += 1;
+        Ok(data.tables.get(&table).map(|row| stored_table(&data, table, row)))
     }
 
     async fn position(&self, table: TableId, latest: Option<HandId>) -> Result<Option<Position>, StoreError> {
         let mut data = self.data();
         data.check_reachable()?;
-        data.positions += 1;
+        data.position_reads += 1;
         data.clock += data.position_millis.get(&table).map_or(0, |millis| millis * 1_000);
         let Some(row) = data.tables.get(&table) else { return Ok(None) };
         let records = latest.and_then(|hand| data.hands.get(&hand)).map(|hand| &hand.records);
@@ -130,8 +130,8 @@ impl Store for MemoryStore {
         let mut data = self.data();
         let Some(hand) = data.hands.get(&hand) else { return Ok(StoredHand::default()) };
         let records: Vec<Sealed> = hand.records.iter().map(|stored| stored.record.clone()).collect();
-        let idle = idle(&data, hand);
-        data.read += records.len() as u64;
+        let idle = idle_time(&data, hand);
+        data.records_read += records.len() as u64;
         Ok(StoredHand { records, idle })
     }
 
@@ -178,7 +178,7 @@ impl Store for MemoryStore {
     async fn tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<Row<TableId, StoredTable>>, StoreError> {
         let data = self.data();
         let rows = data.tables.iter().filter(|(id, _)| Some(**id) > after);
-        Ok(page(rows.map(|(id, row)| Row { key: *id, row: Ok(stored(&data, *id, row)) }), limit))
+        Ok(page(rows.map(|(id, row)| Row { key: *id, row: Ok(stored_table(&data, *id, row)) }), limit))
     }
 
     async fn open_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError> {
@@ -203,7 +203,8 @@ impl Store for MemoryStore {
         data.check_reachable()?;
         let is_idle = |table: &TableRow| {
             let is_between = !table.latest.is_some_and(|latest| latest.is_open);
-            let has_run_out = table.players.iter().any(|(seat, it)| it.is_some() && table.chips.seats[seat].is_zero());
+            let has_run_out =
+                table.players.iter().any(|(seat, player)| player.is_some() && table.chips.seats[seat].is_zero());
             let is_seat_due = table.leaving || !table.is_closed && table.frees_seats && is_between && has_run_out;
             let stacks = table.chips.seats.iter().filter(|(_, chips)| !chips.is_zero()).count();
             let hand = table.latest.and_then(|latest| data.hands.get(&latest.id));
@@ -233,11 +234,11 @@ impl Store for MemoryStore {
     }
 
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError> {
-        let delayed = self.data().delayed.take();
+        let delayed = self.data().delay_next_commit.take();
         if let Some(released) = delayed {
             released.notified().await;
         }
-        let held = self.data().held.take();
+        let held = self.data().fail_next_commit.take();
         if let Some(released) = held {
             released.notified().await;
             return Err(StoreError::Busy);

@@ -87,7 +87,7 @@ impl DeckKeys for MemoryStore {
 
     async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError> {
         let mut data = self.data();
-        if data.keys().contains(key_id) {
+        if data.sealing_key_ids().contains(key_id) {
             return Err(StoreError::KeyNeeded);
         }
         *data.old_keys.get_mut(key_id).ok_or(StoreError::KeyUnknown)? = true;

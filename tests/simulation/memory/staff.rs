@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
 use razz_dealer::engine::{Micros, PlayerId, TournamentClock, TournamentKey};
-use razz_dealer::store::staff::{Pending, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore};
-use razz_dealer::store::suspension::{Guarded, Verdict};
+use razz_dealer::store::staff::{PendingSuspension, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore};
+use razz_dealer::store::suspension::{SuspensionCheck, SuspensionVerdict};
 use razz_dealer::store::tournaments::{ClockChange, ClockStore, StoredClock};
 use razz_dealer::store::{Commit, StoreError};
 
 use super::{Data, page};
-use crate::scheduler::Connected;
+use crate::scheduler::SimulatedStore;
 
 #[derive(Default)]
 pub struct StaffRows {
@@ -32,19 +32,19 @@ impl StaffRows {
         let mut seen = BTreeSet::new();
         self.records.iter().rev().filter(move |record| {
             let StaffRequest { kind, subject, case_id, .. } = &record.request;
-            subject == player && (kind.suspends() || *kind == StaffKind::Reinstate) && seen.insert(case_id.clone())
+            subject == player && (kind.is_suspension() || *kind == StaffKind::Reinstate) && seen.insert(case_id.clone())
         })
     }
 
-    fn first_try(&self, request: &StaffRequest) -> Option<&StaffRecord> {
-        self.records.iter().find(|it| it.request.subject == request.subject && it.request.id == request.id)
+    fn find_request(&self, request: &StaffRequest) -> Option<&StaffRecord> {
+        self.records.iter().find(|record| record.request.subject == request.subject && record.request.id == request.id)
     }
 
     fn is_current(&self, change: ClockChange<'_>) -> bool {
         self.clocks.get(change.key).is_none_or(|(clock, _)| *clock == change.old)
     }
 
-    fn swap(&mut self, change: ClockChange<'_>) -> bool {
+    fn compare_and_swap(&mut self, change: ClockChange<'_>) -> bool {
         let is_current = self.is_current(change);
         if is_current {
             self.clocks.entry(change.key.clone()).or_insert((change.new, 0)).0 = change.new;
@@ -56,23 +56,27 @@ impl StaffRows {
 impl Data {
     /// Rejects a commit that a suspension forbids. If the commit moves a suspended player within a tournament, returns
     /// that player.
-    pub(super) fn admit(&self, commit: &Commit) -> Result<Option<PlayerId>, StoreError> {
-        let Some(guarded) = Guarded::of(commit) else { return Ok(None) };
+    pub(super) fn check_suspension(&self, commit: &Commit) -> Result<Option<PlayerId>, StoreError> {
+        let Some(guarded) = SuspensionCheck::for_commit(commit) else { return Ok(None) };
         let Some(newest) = self.staff.cases(guarded.player.as_str()).next() else { return Ok(None) };
         let transfers = self.wallets.get(&guarded.wallet).into_iter().flat_map(|wallet| &wallet.records);
-        let last = transfers.map(|it| &it.transfer).rfind(|it| it.kind.table().is_some() || it.gain() < 0);
-        let at_table = last.and_then(|it| it.kind.table());
-        let record = at_table.and_then(|(id, seq)| self.tables[&id].records.iter().find(|it| it.record.seq == seq));
-        match guarded.verdict(Some((newest.standing.name().to_owned(), record.map(|it| it.record.bytes.clone())))) {
-            Verdict::Allowed => Ok(None),
-            Verdict::Moved => Ok(Some(guarded.player)),
-            Verdict::Forbidden => Err(StoreError::Suspended),
+        let last =
+            transfers.map(|entry| &entry.transfer).rfind(|entry| entry.kind.table().is_some() || entry.gain() < 0);
+        let at_table = last.and_then(|entry| entry.kind.table());
+        let record =
+            at_table.and_then(|(id, seq)| self.tables[&id].records.iter().find(|entry| entry.record.seq == seq));
+        match guarded
+            .verdict(Some((newest.effective_kind.name().to_owned(), record.map(|entry| entry.record.bytes.clone()))))
+        {
+            SuspensionVerdict::Allowed => Ok(None),
+            SuspensionVerdict::TournamentMove => Ok(Some(guarded.player)),
+            SuspensionVerdict::Forbidden => Err(StoreError::Suspended),
         }
     }
 
     fn add_staff_record(&mut self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
         let staff = &mut self.staff;
-        if staff.first_try(request).is_some() {
+        if staff.find_request(request).is_some() {
             return Err(StoreError::DuplicateRequest);
         }
         let others = staff.cases(&request.subject).filter(|case| case.request.case_id != request.case_id);
@@ -82,9 +86,9 @@ impl Data {
             number: staff.records.last().map_or(1, |last| last.number + 1),
             at: Micros(self.clock),
             request: request.clone(),
-            standing: strictest.unwrap_or(request.kind),
+            effective_kind: strictest.unwrap_or(request.kind),
         };
-        if request.kind.suspends() {
+        if request.kind.is_suspension() {
             staff.add_pending(PlayerId::new(&request.subject).expect("a player"));
         }
         staff.records.push(record.clone());
@@ -93,7 +97,7 @@ impl Data {
 }
 
 #[async_trait]
-impl StaffStore for Connected {
+impl StaffStore for SimulatedStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
         self.write(async { self.store.data().add_staff_record(request) }).await
     }
@@ -103,16 +107,23 @@ impl StaffStore for Connected {
             let data = self.store.data();
             Ok(match query {
                 StaffQuery::Cases(player) => page(data.staff.cases(player).cloned(), limit),
-                StaffQuery::Request(request) => Vec::from_iter(data.staff.first_try(request).cloned()),
+                StaffQuery::Request(request) => Vec::from_iter(data.staff.find_request(request).cloned()),
                 _ => unimplemented!("no command needs the other queries"),
             })
         })
         .await
     }
 
-    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<Pending>, StoreError> {
+    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<PendingSuspension>, StoreError> {
         self.read(async {
-            let all = self.store.data().staff.pending.clone().into_iter().map(|(id, player)| Pending { id, player });
+            let all = self
+                .store
+                .data()
+                .staff
+                .pending
+                .clone()
+                .into_iter()
+                .map(|(id, player)| PendingSuspension { id, player });
             Ok(all.filter(|pending| player.is_none_or(|player| *player == pending.player)).collect())
         })
         .await
@@ -124,7 +135,7 @@ impl StaffStore for Connected {
 }
 
 #[async_trait]
-impl ClockStore for Connected {
+impl ClockStore for SimulatedStore {
     async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError> {
         self.read(async {
             let data = self.store.data();
@@ -135,17 +146,19 @@ impl ClockStore for Connected {
                 read_at: Some(Micros(data.clock)),
             });
             Ok(all
-                .filter(|it| key.map_or(it.clock.alive_at.is_some() || !it.is_copied, |key| *key == it.key))
+                .filter(|stored| {
+                    key.map_or(stored.clock.alive_at.is_some() || !stored.is_copied, |key| *key == stored.key)
+                })
                 .collect())
         })
         .await
     }
 
     async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError> {
-        self.write(async { Ok(self.store.data().staff.swap(change)) }).await
+        self.write(async { Ok(self.store.data().staff.compare_and_swap(change)) }).await
     }
 
-    async fn change_clock_for(
+    async fn change_clock_with_record(
         &self,
         change: ClockChange<'_>,
         request: &StaffRequest,
@@ -156,13 +169,13 @@ impl ClockStore for Connected {
                 return Err(StoreError::Conflict);
             }
             let record = data.add_staff_record(request)?;
-            data.staff.swap(change);
+            data.staff.compare_and_swap(change);
             Ok(record)
         })
         .await
     }
 
-    async fn beat_clocks(&self, now: Micros) -> Result<(), StoreError> {
+    async fn record_heartbeats(&self, now: Micros) -> Result<(), StoreError> {
         self.write(async {
             let is_recent = |last: Micros| (0..=TournamentClock::MAX_GAP).contains(&(now.0 - last.0));
             for (clock, _) in self.store.data().staff.clocks.values_mut() {

@@ -13,7 +13,7 @@ use url::{Host, Url};
 use super::tokens::{self, Claims};
 use crate::cli::args::zone;
 use crate::cli::exit::CLEAN;
-use crate::cli::files::{Draft, PRIVATE};
+use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::cli::output::warn;
 use crate::engine::{Micros, PlayerId, TableSettings};
 use crate::identity::Role;
@@ -29,7 +29,7 @@ pub(in crate::cli) struct InviteArgs {
     #[arg(long, value_name = "PRIVATE.pem")]
     key: PathBuf,
     /// The URL at which the players reach the console, such as `https://poker.example`.
-    #[arg(long, value_name = "URL", value_parser = console_url)]
+    #[arg(long, value_name = "URL", value_parser = parse_console_url)]
     url: Url,
     /// Also invite the person who runs the game, with the roles table-manager, cashier and operator. To play as well,
     /// the host needs a second name in the list of players.
@@ -52,13 +52,13 @@ pub(in crate::cli) struct InviteArgs {
 }
 
 pub(in crate::cli) fn run(args: &InviteArgs) -> anyhow::Result<u8> {
-    args.check()?;
+    args.validate()?;
     let now = Micros(World::system().now());
-    let expires = tokens::after_days(now, args.days);
-    let until = zone::of_machine().to_datetime(Timestamp::from_microsecond(expires.0)?);
+    let expires = tokens::add_days(now, args.days);
+    let until = zone::system_zone().to_datetime(Timestamp::from_microsecond(expires.0)?);
     let until = until.strftime("%Y-%m-%d %H:%M").to_string();
-    let (page, file) = (page::draw(&args.invitations(now, expires)?, &until)?, args.out.display());
-    match Draft::with(&args.out, PRIVATE, page.as_bytes()).and_then(Draft::publish) {
+    let (page, file) = (page::render(&args.create_invitations(now, expires)?, &until)?, args.out.display());
+    match AtomicFile::with_contents(&args.out, PRIVATE_MODE, page.as_bytes()).and_then(AtomicFile::publish) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
             bail!("{file} already exists: delete it, or specify another file with --out")
         }
@@ -72,7 +72,7 @@ pub(in crate::cli) fn run(args: &InviteArgs) -> anyhow::Result<u8> {
 }
 
 impl InviteArgs {
-    fn check(&self) -> anyhow::Result<()> {
+    fn validate(&self) -> anyhow::Result<()> {
         ensure!(
             self.url.scheme() == "https" || self.plain_http || is_loopback(&self.url),
             "--url: with http://, others on the network can read the links and the cards. Use https://, or add \
@@ -96,7 +96,7 @@ impl InviteArgs {
     }
 
     /// Creates one invitation per person, starting with the host.
-    fn invitations(&self, now: Micros, expires: Micros) -> anyhow::Result<Vec<Invitation<'_>>> {
+    fn create_invitations(&self, now: Micros, expires: Micros) -> anyhow::Result<Vec<Invitation<'_>>> {
         let key = tokens::read_key(&self.key)?;
         let people = self.host.iter().map(|name| (name, true)).chain(self.players.iter().map(|name| (name, false)));
         let mut invitations = Vec::new();
@@ -107,26 +107,30 @@ impl InviteArgs {
                 link.query_pairs_mut().append_pair("players", &self.players.join(" "));
             }
             // Put the token in the URL fragment, which browsers never send to a server.
-            link.set_fragment(Some(&key.issue(&tokens::caller(name, roles, expires)?, &self.claims.rules()?, now)?));
+            link.set_fragment(Some(&key.issue(
+                &tokens::build_caller(name, roles, expires)?,
+                &self.claims.rules()?,
+                now,
+            )?));
             invitations.push(Invitation { name, is_host, link });
         }
         Ok(invitations)
     }
 }
 
-fn console_url(text: &str) -> Result<Url, &'static str> {
+fn parse_console_url(text: &str) -> Result<Url, &'static str> {
     let url = Url::parse(text).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
     let url = url.ok_or("expected an address such as https://poker.example or http://192.168.1.20:8080")?;
     if url.as_str() != url.origin().ascii_serialization() + "/" {
         return Err("expected only a host and a port, as in https://poker.example, without a path or user name");
     }
-    if ip(&url).is_some_and(|ip| ip.is_unspecified()) || url.port() == Some(0) {
+    if host_ip(&url).is_some_and(|ip| ip.is_unspecified()) || url.port() == Some(0) {
         return Err("no phone can open this URL: expected this machine's address, such as http://192.168.1.20:8080");
     }
     Ok(url)
 }
 
-fn ip(url: &Url) -> Option<IpAddr> {
+fn host_ip(url: &Url) -> Option<IpAddr> {
     match url.host()? {
         Host::Ipv4(ip) => Some(ip.into()),
         Host::Ipv6(ip) => Some(ip.into()),
@@ -135,5 +139,5 @@ fn ip(url: &Url) -> Option<IpAddr> {
 }
 
 fn is_loopback(url: &Url) -> bool {
-    url.domain() == Some("localhost") || ip(url).is_some_and(|ip| ip.is_loopback())
+    url.domain() == Some("localhost") || host_ip(url).is_some_and(|ip| ip.is_loopback())
 }

@@ -14,7 +14,7 @@ pub struct Invitation<'a> {
     pub link: Url,
 }
 
-pub fn draw(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<String> {
+pub fn render(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<String> {
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -36,7 +36,7 @@ pub fn draw(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<Strin
                 }
                 // The first invitation is visible until another is selected. The style sheet needs it to come last.
                 main { @for (index, it) in invitations.iter().enumerate().rev() {
-                    section id=(index) { (invitation(it)?) }
+                    section id=(index) { (render_invitation(it)?) }
                 } }
             }
         }
@@ -44,9 +44,9 @@ pub fn draw(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<Strin
     Ok(page.into_string())
 }
 
-fn invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> anyhow::Result<Markup> {
-    let code =
-        qr_code(link).with_context(|| format!("{name}'s link is too long for a QR code: invite fewer players"))?;
+fn render_invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> anyhow::Result<Markup> {
+    let code = render_qr_code(link)
+        .with_context(|| format!("{name}'s link is too long for a QR code: invite fewer players"))?;
     let open = |label: &str| html! { a.open href=(link) target="_blank" rel="noreferrer" { (label) } };
     Ok(html! {
         h2 { bdi { (name) } }
@@ -68,7 +68,7 @@ fn invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> anyhow::Re
 }
 
 /// Renders the link as an SVG QR code. Returns `None` if the link is too long.
-fn qr_code(link: &Url) -> Option<Markup> {
+fn render_qr_code(link: &Url) -> Option<Markup> {
     // Low error correction is enough on a screen, and gives larger modules.
     let code = QrCode::encode_text(link.as_str(), QrCodeEcc::Low).ok()?;
     let (size, width) = (code.size(), code.size() + 2 * QUIET_ZONE);

@@ -7,30 +7,32 @@ use anyhow::Context;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::time::{error::Elapsed, sleep, timeout};
 
-use super::{EvidenceArgs, PATIENCE, PAUSE, is_refused, say_how_to_check, when_logged, without_receipt};
+use super::{
+    EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, fetch_when_logged, has_error_reason, print_verify_hint, without_receipt,
+};
 use crate::cli::args::database::Mode;
-use crate::cli::args::{quoted, remedy};
-use crate::cli::audit::source::{Source, reason};
+use crate::cli::args::{error_hints, shell_quote};
+use crate::cli::audit::source::{HandSource, error_reason};
 use crate::cli::audit::verify::read_receipts;
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE, exit_code};
-use crate::cli::files::{Draft, PRIVATE, SHARED};
+use crate::cli::files::{AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{in_words, warn};
 use crate::evidence::receipts::Receipts;
 use crate::pb;
 
 /// The characters that are percent-encoded in file names, because a player ID can contain slashes.
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
+const ESCAPED_CHARS: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
 /// After this many consecutive hands are unavailable, the remaining hands are reported as missing without a request.
 const MAX_UNAVAILABLE: u32 = 3;
 
 #[derive(Default)]
 struct Counts {
     written: usize,
-    kept: usize,
+    existing: usize,
     /// The number of missing hands that a later run may be able to fetch.
     postponed: usize,
     /// The number of hands that the dealer refused, or whose ID is not in the receipts.
-    lacking: usize,
+    failed: usize,
 }
 
 pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
@@ -43,56 +45,62 @@ pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     code
 }
 
-async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts) -> anyhow::Result<u8> {
+async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Receipts) -> anyhow::Result<u8> {
     // Also fetch hands that the player was dealt into although the receipts say otherwise: the summary must count them.
-    let mut dealt_in = Box::pin(without_receipt::find(source, receipts, &args.out)).await?;
+    let mut dealt_in = Box::pin(without_receipt::find_and_report(source, receipts, &args.out)).await?;
     dealt_in.retain(|(at, _, player)| receipts.was_shown_as_not_playing(player, *at));
-    let hands = receipts.all().filter_map(|it| Some(((it.table, it.number), it.hand()?, &it.player))).chain(dealt_in);
-    let (mut counts, mut unavailable) = (Counts { lacking: name_unknown(receipts), ..Counts::default() }, 0);
+    let hands = receipts
+        .all()
+        .filter_map(|receipt| Some(((receipt.table, receipt.number), receipt.hand()?, &receipt.player)))
+        .chain(dealt_in);
+    let (mut counts, mut unavailable) = (Counts { failed: warn_about_unknown_hands(receipts), ..Counts::default() }, 0);
     for ((table, number), id, player) in hands.collect::<BTreeSet<_>>() {
         let player = player.as_str();
-        let path = args.out.join(format!("{id}-{}.json", utf8_percent_encode(player, ESCAPED)));
-        let name = |why: &str| warn(&format!("no evidence for hand {number} of table {table} ({id}): {why}"));
+        let path = args.out.join(format!("{id}-{}.json", utf8_percent_encode(player, ESCAPED_CHARS)));
+        let warn_missing = |why: &str| warn(&format!("no evidence for hand {number} of table {table} ({id}): {why}"));
         if path.is_file() {
-            counts.kept += 1;
+            counts.existing += 1;
             continue;
         }
         if unavailable == MAX_UNAVAILABLE {
-            name("not requested, because the previous hands were unavailable");
+            warn_missing("not requested, because the previous hands were unavailable");
             counts.postponed += 1;
             continue;
         }
-        let ask = pb::GetEvidenceRequest { hand_id: id.to_string(), as_player: player.to_owned(), open_deck: None };
-        let answer = timeout(PATIENCE, fetch(args, source, &ask)).await.context("the request timed out").flatten();
+        let request = pb::GetEvidenceRequest { hand_id: id.to_string(), as_player: player.to_owned(), open_deck: None };
+        let response = timeout(FETCH_TIMEOUT, fetch_evidence(args, source, &request))
+            .await
+            .context("the request timed out")
+            .flatten();
         let is_unavailable =
-            answer.as_ref().is_err_and(|error| error.is::<Elapsed>() || exit_code(error) == UNAVAILABLE);
+            response.as_ref().is_err_and(|error| error.is::<Elapsed>() || exit_code(error) == UNAVAILABLE);
         unavailable = if is_unavailable { unavailable + 1 } else { 0 };
-        match answer {
-            Ok(answer) => {
-                let mode = if answer.confidential { PRIVATE } else { SHARED };
-                let draft = Draft::with(&path, mode, answer.evidence.as_bytes());
-                draft.and_then(Draft::publish).with_context(|| path.display().to_string())?;
+        match response {
+            Ok(response) => {
+                let mode = if response.confidential { PRIVATE_MODE } else { DEFAULT_MODE };
+                let draft = AtomicFile::with_contents(&path, mode, response.evidence.as_bytes());
+                draft.and_then(AtomicFile::publish).with_context(|| path.display().to_string())?;
                 counts.written += 1;
             }
             // Only an authentication failure ends the run. `NOT_ALLOWED` must not, because an unknown hand gets it too.
-            Err(error) if reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
+            Err(error) if error_reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
             Err(error) => {
-                let may_come = is_unavailable || reason(&error) == "HAND_IN_PROGRESS";
-                name(&in_words(&remedy::explain(error).await));
-                *(if may_come { &mut counts.postponed } else { &mut counts.lacking }) += 1;
+                let is_retryable = is_unavailable || error_reason(&error) == "HAND_IN_PROGRESS";
+                warn_missing(&in_words(&error_hints::add_hint(error).await));
+                *(if is_retryable { &mut counts.postponed } else { &mut counts.failed }) += 1;
             }
         }
     }
-    let Counts { written, kept, postponed, lacking } = counts;
-    say!("Evidence: {written} written, {kept} already there, {} missing.", postponed + lacking);
+    let Counts { written, existing, postponed, failed } = counts;
+    say!("Evidence: {written} written, {existing} already there, {} missing.", postponed + failed);
     if postponed > 0 {
         warn(&format!("run this command again later to retry {postponed} of the missing hands"));
     }
-    let files: Vec<String> = args.receipts.iter().map(|path| format!("--receipts {}", quoted(path))).collect();
-    let arguments = format!("{} {}", quoted(&args.out), files.join(" "));
+    let files: Vec<String> = args.receipts.iter().map(|path| format!("--receipts {}", shell_quote(path))).collect();
+    let arguments = format!("{} {}", shell_quote(&args.out), files.join(" "));
     // Ignore a timeout, because the message is only a hint.
-    let _ = timeout(PATIENCE, say_how_to_check(source, &arguments)).await;
-    Ok(match (lacking, postponed) {
+    let _ = timeout(FETCH_TIMEOUT, print_verify_hint(source, &arguments)).await;
+    Ok(match (failed, postponed) {
         (0, 0) => CLEAN,
         (0, _) => UNAVAILABLE,
         _ => FINDING,
@@ -100,33 +108,33 @@ async fn write_all(args: &EvidenceArgs, source: &mut Source, receipts: &Receipts
 }
 
 /// Warns about each hand whose ID is in no receipt. Returns the number of such hands, including torn receipt lines.
-fn name_unknown(receipts: &Receipts) -> usize {
-    for (table, number) in receipts.not_shown() {
+fn warn_about_unknown_hands(receipts: &Receipts) -> usize {
+    for (table, number) in receipts.hands_not_shown() {
         warn(&format!(
             "no evidence for hand {number} of table {table}: it was not shown to your cutting program, so no receipt \
              has its ID"
         ));
     }
-    if receipts.not_shown().next().is_some() {
+    if receipts.hands_not_shown().next().is_some() {
         warn(
             "`razz-dealer hands --table TABLE_ID` lists the IDs of these hands. You did not cut them, so none can \
              count as full",
         );
     }
-    receipts.not_shown().count() + receipts.torn()
+    receipts.hands_not_shown().count() + receipts.torn_lines()
 }
 
 /// Fetches the evidence of a hand, retrying while rate-limited. Fetching many hands soon hits a player's rate limit.
-async fn fetch(
+async fn fetch_evidence(
     args: &EvidenceArgs,
-    source: &mut Source,
-    ask: &pb::GetEvidenceRequest,
+    source: &mut HandSource,
+    request: &pb::GetEvidenceRequest,
 ) -> anyhow::Result<pb::GetEvidenceResponse> {
     loop {
-        let answer = when_logged(args, source, ask).await;
-        if !is_refused(&answer, "RATE_LIMITED") {
-            return answer;
+        let response = fetch_when_logged(args, source, request).await;
+        if !has_error_reason(&response, "RATE_LIMITED") {
+            return response;
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_DELAY).await;
     }
 }

@@ -12,12 +12,12 @@ use uuid::Uuid;
 
 use super::opening::OpeningArgs;
 use super::output::Output;
-use super::source::{Source, SourceArgs, reason};
+use super::source::{HandSource, SourceArgs, error_reason};
 use crate::cli::args::database::Mode;
 use crate::cli::args::parse_hand;
 use crate::cli::args::{log_keys, parse_player};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::files::{PRIVATE, SHARED};
+use crate::cli::files::{DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{in_words, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::engine::PlayerId;
@@ -26,13 +26,13 @@ use crate::pb;
 use crate::store::sqlite;
 
 /// The timeout for fetching one hand or one page of hands, with `--receipts`.
-const PATIENCE: Duration = Duration::from_secs(30);
+const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
 /// The delay before retrying a request that was rate-limited, or whose hand is not in the signed log yet.
-const PAUSE: Duration = Duration::from_millis(250);
+const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// The number of retries after which the command tells the user why it is waiting.
-const PAUSES_IN_SILENCE: u32 = 8;
+const SILENT_RETRIES: u32 = 8;
 /// The number of retries after which the command gives up. They take 15 seconds in total.
-const MAX_PAUSES: u32 = 60;
+const MAX_RETRIES: u32 = 60;
 
 /// Options of `evidence`.
 #[derive(Clone, Debug, clap::Args)]
@@ -84,8 +84,8 @@ pub(in crate::cli) struct EvidenceArgs {
 impl EvidenceArgs {
     /// Returns the keys with which `serve` would sign this database's log.
     fn log_keys(&self, url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
-        let configured = log_keys::configured(&self.log_keys)?;
-        if configured.is_empty() { log_keys::beside(url) } else { Ok(configured) }
+        let configured = log_keys::load_configured(&self.log_keys)?;
+        if configured.is_empty() { log_keys::load_default(url) } else { Ok(configured) }
     }
 }
 
@@ -93,12 +93,12 @@ impl EvidenceArgs {
 pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     let Some(hand) = args.hand else { return Box::pin(folder::run(args)).await };
     // Open the output first, because a deck opening is recorded permanently even if the file cannot be written.
-    let output = Output::open(&args.out, PRIVATE)?;
+    let output = Output::open(&args.out, PRIVATE_MODE)?;
     let mut source = args.source.open_with(args.opening.mode_or(Mode::Read), |url| args.log_keys(url)).await?;
-    let written = write(args, hand, &mut source, output).await;
+    let written = write_evidence(args, hand, &mut source, output).await;
     source.close().await;
     match written {
-        Err(error) if ["RECORD_DAMAGED", "LOG_FORKED"].contains(&reason(&error).as_str()) => {
+        Err(error) if ["RECORD_DAMAGED", "LOG_FORKED"].contains(&error_reason(&error).as_str()) => {
             warn(&format!("there is no evidence: {}", in_words(&error)));
             Ok(FINDING)
         }
@@ -106,29 +106,34 @@ pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     }
 }
 
-async fn write(args: &EvidenceArgs, hand: Uuid, source: &mut Source, mut output: Output) -> anyhow::Result<()> {
-    let ask = pb::GetEvidenceRequest {
+async fn write_evidence(
+    args: &EvidenceArgs,
+    hand: Uuid,
+    source: &mut HandSource,
+    mut output: Output,
+) -> anyhow::Result<()> {
+    let request = pb::GetEvidenceRequest {
         hand_id: hand.to_string(),
         as_player: args.as_player.as_ref().map(ToString::to_string).unwrap_or_default(),
         open_deck: args.opening.options(source).await?,
     };
-    let answer = when_logged(args, source, &ask).await?;
+    let response = fetch_when_logged(args, source, &request).await?;
     let is_file = matches!(output, Output::File(..));
-    if is_file && !answer.confidential {
-        output = Output::open(&args.out, SHARED)?;
+    if is_file && !response.confidential {
+        output = Output::open(&args.out, DEFAULT_MODE)?;
     }
-    output.append(&answer.evidence)?;
+    output.append(&response.evidence)?;
     output.publish()?;
 
     let file = if is_file { args.out.display().to_string() } else { "FILE".to_owned() };
-    if answer.confidential {
+    if response.confidential {
         warn("the evidence contains hidden cards");
     }
-    say_how_to_check(source, &file).await;
+    print_verify_hint(source, &file).await;
     Ok(())
 }
 
-async fn say_how_to_check(source: &mut Source, arguments: &str) {
+async fn print_verify_hint(source: &mut HandSource, arguments: &str) {
     warn(&format!("check it with: razz-dealer verify {arguments} --verifier-key KEY"));
     warn("KEY is the verifier key that the house has published");
     // Ignore errors: the evidence is already written, and the keys are only a hint.
@@ -139,61 +144,61 @@ async fn say_how_to_check(source: &mut Source, arguments: &str) {
 }
 
 /// Fetches the evidence, waiting until a signed checkpoint covers the hand.
-async fn when_logged(
+async fn fetch_when_logged(
     args: &EvidenceArgs,
-    source: &mut Source,
-    ask: &pb::GetEvidenceRequest,
+    source: &mut HandSource,
+    request: &pb::GetEvidenceRequest,
 ) -> anyhow::Result<pb::GetEvidenceResponse> {
-    let is_early = |answer: &anyhow::Result<_>| is_refused(answer, "NOT_LOGGED_YET");
-    let mut answer = source.get_evidence(ask.clone()).await;
-    if is_early(&answer) {
+    let is_not_logged = |response: &anyhow::Result<_>| has_error_reason(response, "NOT_LOGGED_YET");
+    let mut response = source.get_evidence(request.clone()).await;
+    if is_not_logged(&response) {
         Box::pin(reopen_to_sign(args, source)).await.context("the hand is not in the signed log yet")?;
     }
-    if let Source::Database { direct, url, .. } = source {
+    if let HandSource::Database { direct, url, .. } = source {
         let (has_key, is_sqlite) = (direct.0.log().verifiers().count() > 0, matches!(url, DatabaseUrl::Sqlite(_)));
         let is_writer = !direct.0.store().is_shared();
         let is_alone = is_writer || matches!(url, DatabaseUrl::Sqlite(path) if !sqlite::has_writer(path));
-        if is_alone && !has_key && is_refused(&answer, "LOG_NOT_SIGNED") {
+        if is_alone && !has_key && has_error_reason(&response, "LOG_NOT_SIGNED") {
             anyhow::bail!("database {url}: its log is not signed: run `razz-dealer serve` once, which starts the log");
         }
         // Sign the log here if possible. With SQLite, only the one process that writes to the file can do so.
-        if has_key && (is_writer || !is_sqlite) && is_early(&answer) {
+        if has_key && (is_writer || !is_sqlite) && is_not_logged(&response) {
             direct.catch_up_log().await?;
-            answer = source.get_evidence(ask.clone()).await;
+            response = source.get_evidence(request.clone()).await;
         }
         // No dealer is running that could sign the log, so waiting would not help.
-        if is_alone && is_early(&answer) {
-            return answer.context("the log's signing key is missing: pass it with --tlog-key-file");
+        if is_alone && is_not_logged(&response) {
+            return response.context("the log's signing key is missing: pass it with --tlog-key-file");
         }
     }
-    for pauses in 0..MAX_PAUSES {
-        if !is_early(&answer) {
+    for retries in 0..MAX_RETRIES {
+        if !is_not_logged(&response) {
             break;
         }
-        if pauses == PAUSES_IN_SILENCE {
+        if retries == SILENT_RETRIES {
             warn("waiting for a dealer to sign the log");
         }
-        sleep(PAUSE).await;
-        answer = source.get_evidence(ask.clone()).await;
+        sleep(RETRY_DELAY).await;
+        response = source.get_evidence(request.clone()).await;
     }
-    answer
+    response
 }
 
 /// Reopens an SQLite database for writing, if this command has the log's signing key and no dealer is using the file.
-async fn reopen_to_sign(args: &EvidenceArgs, source: &mut Source) -> anyhow::Result<()> {
-    let Source::Database { direct, url: DatabaseUrl::Sqlite(path), .. } = source else { return Ok(()) };
+async fn reopen_to_sign(args: &EvidenceArgs, source: &mut HandSource) -> anyhow::Result<()> {
+    let HandSource::Database { direct, url: DatabaseUrl::Sqlite(path), .. } = source else { return Ok(()) };
     if direct.0.log().verifiers().count() == 0 || sqlite::has_writer(path) {
         return Ok(());
     }
     // Check the read-only flag explicitly, because root could write to the file regardless.
     if path.metadata()?.permissions().readonly() {
-        return Err(sqlite::read_only(path).into());
+        return Err(sqlite::read_only_error(path).into());
     }
     direct.0.store().close().await;
-    *source = args.source.open_with(Mode::WriteIfAlone, |url| args.log_keys(url)).await?;
+    *source = args.source.open_with(Mode::WriteIfUnlocked, |url| args.log_keys(url)).await?;
     Ok(())
 }
 
-fn is_refused<T>(answer: &anyhow::Result<T>, why: &str) -> bool {
-    answer.as_ref().is_err_and(|error| reason(error) == why)
+fn has_error_reason<T>(response: &anyhow::Result<T>, why: &str) -> bool {
+    response.as_ref().is_err_and(|error| error_reason(error) == why)
 }

@@ -7,13 +7,13 @@ use anyhow::{Context, ensure};
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
-use super::{PATIENCE, PAUSE, is_refused};
-use crate::cli::args::{quoted, remedy};
-use crate::cli::audit::source::{Source, reason};
+use super::{FETCH_TIMEOUT, RETRY_DELAY, has_error_reason};
+use crate::cli::args::{error_hints, shell_quote};
+use crate::cli::audit::source::{HandSource, error_reason};
 use crate::cli::audit::verify::{hand_list, named_hands};
 use crate::cli::output::{in_words, warn};
 use crate::engine::PlayerId;
-use crate::evidence::receipts::{Numbered, Receipt, Receipts};
+use crate::evidence::receipts::{Receipt, Receipts, TableHandNumber};
 use crate::ledger::{HandId, TableId};
 use crate::pb;
 
@@ -23,28 +23,28 @@ const PAGE_SIZE: i32 = 1000;
 /// The maximum number of pages to fetch, because a dishonest house could send pages forever.
 const MAX_PAGES: usize = 200;
 
-pub(super) type PlayedHand<'a> = (Numbered, HandId, &'a PlayerId);
+pub(super) type PlayedHand<'a> = (TableHandNumber, HandId, &'a PlayerId);
 
 /// Finds the hands that have no receipt, prints them, and lists them in a file in `folder`. Warns if the search is
 /// incomplete.
-pub(super) async fn find<'a>(
-    source: &mut Source,
+pub(super) async fn find_and_report<'a>(
+    source: &mut HandSource,
     receipts: &'a Receipts,
     folder: &Path,
 ) -> anyhow::Result<Vec<PlayedHand<'a>>> {
     let (mut found, mut is_complete) = (Vec::new(), true);
     for player in receipts.players() {
-        match search(source, receipts, player, &mut found).await {
+        match search_player_hands(source, receipts, player, &mut found).await {
             Ok(()) => {}
-            Err(error) if reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
+            Err(error) if error_reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
             Err(error) => {
                 is_complete = false;
-                let why = in_words(&remedy::explain(error).await);
+                let why = in_words(&error_hints::add_hint(error).await);
                 warn(&format!("warning: {player} may have more hands without a receipt: {why}"));
             }
         }
     }
-    let hands: BTreeSet<Numbered> = found.iter().map(|hand| hand.0).collect();
+    let hands: BTreeSet<TableHandNumber> = found.iter().map(|hand| hand.0).collect();
     let path = folder.join(hand_list::FILE_NAME);
     // An incomplete search must not replace the result of an earlier one.
     if is_complete || !path.exists() {
@@ -53,13 +53,13 @@ pub(super) async fn find<'a>(
     if !hands.is_empty() {
         let count = hands.len() as u64;
         say!("No receipt for {count} of your hands{}.", named_hands(hands.into_iter(), count));
-        say!("See {}. A cutting program covers one table, and only while it is connected.", quoted(&path));
+        say!("See {}. A cutting program covers one table, and only while it is connected.", shell_quote(&path));
     }
     Ok(found)
 }
 
-async fn search<'a>(
-    source: &mut Source,
+async fn search_player_hands<'a>(
+    source: &mut HandSource,
     receipts: &Receipts,
     player: &'a PlayerId,
     found: &mut Vec<PlayedHand<'a>>,
@@ -72,14 +72,14 @@ async fn search<'a>(
         all_currencies: true,
         ..Default::default()
     };
-    let mut ask = pb::ListHandsRequest { filter: Some(filter), page_size: PAGE_SIZE, page_token: String::new() };
+    let mut request = pb::ListHandsRequest { filter: Some(filter), page_size: PAGE_SIZE, page_token: String::new() };
     let mut damaged = 0;
     for _ in 0..MAX_PAGES {
-        let page = timeout(PATIENCE, fetch_page(source, &ask)).await.context("the request timed out")??;
+        let page = timeout(FETCH_TIMEOUT, fetch_page(source, &request)).await.context("the request timed out")??;
         damaged += page.damaged_hand_ids.len();
         for hand in &page.hands {
-            match identify(hand) {
-                Some((at, id)) => found.extend((!receipts.has_number(at)).then_some((at, id, player))),
+            match parse_hand_ids(hand) {
+                Some((at, id)) => found.extend((!receipts.has_hand_number(at)).then_some((at, id, player))),
                 None => damaged += 1,
             }
         }
@@ -87,22 +87,22 @@ async fn search<'a>(
             ensure!(damaged == 0, "damaged hands in the house's list: {damaged}");
             return Ok(());
         }
-        ask.page_token = page.next_page_token;
+        request.page_token = page.next_page_token;
     }
     anyhow::bail!("only the newest {MAX_PAGES} pages of up to {PAGE_SIZE} hands were searched")
 }
 
-async fn fetch_page(source: &mut Source, ask: &pb::ListHandsRequest) -> anyhow::Result<pb::ListHandsResponse> {
+async fn fetch_page(source: &mut HandSource, request: &pb::ListHandsRequest) -> anyhow::Result<pb::ListHandsResponse> {
     loop {
-        let answer = source.list_hands(ask.clone()).await;
-        if !is_refused(&answer, "RATE_LIMITED") {
-            return answer;
+        let response = source.list_hands(request.clone()).await;
+        if !has_error_reason(&response, "RATE_LIMITED") {
+            return response;
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_DELAY).await;
     }
 }
 
-fn identify(hand: &pb::HandSummary) -> Option<(Numbered, HandId)> {
+fn parse_hand_ids(hand: &pb::HandSummary) -> Option<(TableHandNumber, HandId)> {
     let id = |text: &str| Uuid::try_parse(text).ok().map(Uuid::into_bytes);
     Some(((TableId(id(&hand.table_id)?), hand.hand_number.try_into().ok()?), HandId(id(&hand.hand_id)?)))
 }

@@ -14,7 +14,7 @@ use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database::Mode;
 use crate::cli::args::{parse_currency, parse_player, parse_table};
 use crate::cli::exit::{CLEAN, UNUSABLE};
-use crate::cli::files::{PRIVATE, SHARED};
+use crate::cli::files::{DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::warn;
 use crate::client::{self, Address};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
@@ -121,9 +121,9 @@ impl ExportArgs {
         self.format == Format::Phh && self.out.is_dir()
     }
 
-    fn output(&self) -> anyhow::Result<Output> {
+    fn open_output(&self) -> anyhow::Result<Output> {
         // Make the files private if they show a player's hidden cards.
-        let mode = if self.as_player.is_some() { PRIVATE } else { SHARED };
+        let mode = if self.as_player.is_some() { PRIVATE_MODE } else { DEFAULT_MODE };
         if self.is_folder() {
             return Ok(Output::Folder { path: self.out.clone(), mode, drafts: Vec::new() });
         }
@@ -160,16 +160,19 @@ impl From<Format> for ExportFormat {
 }
 
 /// Exports the hands, and returns the exit code.
+///
+/// # Errors
+/// Fails if the database cannot be opened or read, or if a file cannot be written.
 pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
-    let Some(url) = &args.database else { return ask(&args).await };
+    let Some(url) = &args.database else { return export_from_service(&args).await };
     let url = DatabaseUrl::parse(url)?;
-    let dealer = source::dealer(&url, &args.postgres, &args.keys, Mode::Read).await?;
-    let outcome = export(&dealer, &url, &args).await;
+    let dealer = source::open_dealer(&url, &args.postgres, &args.keys, Mode::Read).await?;
+    let outcome = export_from_database(&dealer, &url, &args).await;
     dealer.store().close().await;
     outcome
 }
 
-async fn export(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow::Result<u8> {
+async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow::Result<u8> {
     let (format, viewer) =
         (ExportFormat::from(args.format), args.as_player.clone().map_or(Viewer::Public, Viewer::Player));
     let query = HandQuery {
@@ -181,17 +184,17 @@ async fn export(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow
     };
     let mut export = dealer
         .begin_export(query, viewer.clone(), HandEnd::default())
-        .with_tables(format.describes_table())
+        .with_tables(format.needs_table_details())
         .with_actors(format.has_actors());
-    let (mut output, mut counts) = (args.output()?, Counts::default());
-    output.append(&format.head(export.currencies()))?;
+    let (mut output, mut counts) = (args.open_output()?, Counts::default());
+    output.append(&format.file_header(export.currencies()))?;
     while let Some(hands) = dealer.export_batch(&mut export).await.with_context(|| format!("database {url}"))? {
         for (end, hand) in hands {
             let text = match hand {
                 Ok(hand) if matches!(output, Output::Folder { .. }) => {
                     ended_hand(hand.history, &viewer).and_then(|ended| phh::write_at_level(&ended, hand.level))
                 }
-                Ok(hand) => format.write(&viewer, export.currencies(), hand),
+                Ok(hand) => format.format_hand(&viewer, export.currencies(), hand),
                 Err(error) => {
                     warn(&format!("hand {} is left out: {error}", end.hand));
                     counts.damaged += 1;
@@ -209,16 +212,16 @@ async fn export(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow
 }
 
 /// Streams an export from the service to the output.
-async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
+async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(
         !args.is_folder(),
         "{}: exporting to a folder requires --database; expected a .phhs file",
         args.out.display()
     );
-    let (mut output, mut counts, mut is_empty) = (args.output()?, Counts::default(), true);
-    let explain = |status| client::explain_loss(status, &args.connect);
+    let (mut output, mut counts, mut is_empty) = (args.open_output()?, Counts::default(), true);
+    let explain = |status| client::explain_connection_loss(status, &args.connect);
     let mut client = args.access.connect(&args.connect).await?;
-    let mut parts = client.histories.export_hands(request(args)).await.map_err(explain)?.into_inner();
+    let mut parts = client.histories.export_hands(build_request(args)).await.map_err(explain)?.into_inner();
     let failure = loop {
         let part = match parts.message().await {
             Ok(Some(part)) => part,
@@ -246,12 +249,12 @@ async fn ask(args: &ExportArgs) -> anyhow::Result<u8> {
         warn(status.message());
     } else if is_empty {
         // An older service sends nothing if there are no hands, so write the header here.
-        output.append(&ExportFormat::from(args.format).head(&args.currencies()))?;
+        output.append(&ExportFormat::from(args.format).file_header(&args.currencies()))?;
     }
     finish(output, counts, args)
 }
 
-fn request(args: &ExportArgs) -> pb::ExportHandsRequest {
+fn build_request(args: &ExportArgs) -> pb::ExportHandsRequest {
     let text = |id: Option<&dyn ToString>| id.map(ToString::to_string).unwrap_or_default();
     let time = |at: Option<Micros>| {
         at.map(|Micros(at)| prost_types::Timestamp {

@@ -33,30 +33,30 @@ impl Options {
         let now = now_in(zone.unwrap_or(TimeZone::UTC))?;
         let resolve = |time: Option<Time>| time.map(|time| time.resolve(&now)).transpose();
         let (from, until) = match day {
-            Some(day) => Period::of_day(day, &now).map(|period| (period.from, period.until))?,
+            Some(day) => Period::day_containing(day, &now).map(|period| (period.from, period.until))?,
             None => (resolve(from).context("--from")?, resolve(until).context("--until")?),
         };
-        Ok(ExportArgs { from: from.map(micros).or(args.from), until: until.map(micros).or(args.until), ..args })
+        Ok(ExportArgs { from: from.map(to_micros).or(args.from), until: until.map(to_micros).or(args.until), ..args })
     }
 }
 
-fn micros(time: Timestamp) -> Micros {
+fn to_micros(time: Timestamp) -> Micros {
     Micros(time.as_microsecond())
 }
 
 /// Parses a time, in UTC by default. Falls back to protobuf's parser, which accepts more values, such as the year 9999.
 pub(super) fn parse_time(text: &str) -> Result<Micros, String> {
-    in_utc(text).map(|(_, time)| time).or_else(|why| {
+    parse_in_utc(text).map(|(_, time)| time).or_else(|why| {
         let time = text.parse::<prost_types::Timestamp>().ok();
         let time = time.and_then(|time| time.seconds.checked_mul(1_000_000)?.checked_add((time.nanos / 1000).into()));
         time.map(Micros).ok_or(why)
     })
 }
 
-fn in_utc(text: &str) -> Result<(Time, Micros), String> {
+fn parse_in_utc(text: &str) -> Result<(Time, Micros), String> {
     let time: Time = text.parse()?;
     let resolved = now_in(TimeZone::UTC).and_then(|now| time.resolve(&now)).map_err(|error| error.to_string())?;
-    Ok((time, micros(resolved)))
+    Ok((time, to_micros(resolved)))
 }
 
 impl Args for Options {
@@ -78,11 +78,11 @@ impl Args for Options {
 
 impl FromArgMatches for Options {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Options, clap::Error> {
-        let typed = |id| Some(in_utc(matches.get_raw(id)?.next()?.to_str()?).ok()?.0);
+        let given_time = |id| Some(parse_in_utc(matches.get_raw(id)?.next()?.to_str()?).ok()?.0);
         Ok(Options {
             args: ExportArgs::from_arg_matches(matches)?,
-            from: typed("from"),
-            until: typed("until"),
+            from: given_time("from"),
+            until: given_time("until"),
             day: matches.get_one("day").copied(),
             zone: matches.get_one("time_zone").cloned(),
         })

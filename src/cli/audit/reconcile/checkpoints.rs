@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, ensure};
 
 use crate::cli::args::VerifierKeys;
-use crate::cli::audit::checkpoint_files::{self as files, Kept};
+use crate::cli::audit::checkpoint_files::{self as files, SavedCheckpoint};
 use crate::cli::output::warn;
 use crate::evidence::{Head, Verifier};
 use crate::text::for_terminal;
@@ -17,7 +17,7 @@ const REQUEST_BYTES: usize = 60 * 1024;
 #[derive(Default)]
 pub(super) struct Checkpoints {
     /// The checkpoints with a valid signature, sorted by tree size and without duplicates.
-    pub kept: Vec<Kept>,
+    pub verified: Vec<SavedCheckpoint>,
     /// A warning for each file that was skipped.
     pub skipped: Vec<String>,
 }
@@ -31,34 +31,39 @@ impl Checkpoints {
         let keys = keys.load()?;
         ensure!(!keys.is_empty(), "--checkpoint needs --verifier-key, the public key of the log");
         let added = paths.iter().try_for_each(|path| {
-            if path.is_dir() { found.add_folder(path, &keys) } else { found.add_all(path, files::read(path), &keys) }
+            if path.is_dir() {
+                found.add_folder(path, &keys)
+            } else {
+                found.add_all(path, files::read_checkpoints(path), &keys)
+            }
         });
         for line in &found.skipped {
             warn(&format!("warning: {line}"));
         }
         added?;
-        found.kept.sort_by_key(|kept| (kept.checkpoint.head().size, kept.checkpoint.head().root.0));
-        found.kept.dedup_by_key(|kept| kept.checkpoint.head());
+        found.verified.sort_by_key(|saved| (saved.checkpoint.head().size, saved.checkpoint.head().root.0));
+        found.verified.dedup_by_key(|saved| saved.checkpoint.head());
         Ok(found)
     }
 
     fn add_folder(&mut self, folder: &Path, keys: &[Verifier]) -> anyhow::Result<()> {
-        let (before, name) = (self.kept.len(), format!("folder {}", for_terminal(&folder.to_string_lossy())));
-        for path in files::list(folder).with_context(|| name.clone())? {
-            if path.parent() == Some(folder) && files::is_named_checkpoint(&path) {
+        let (before, name) = (self.verified.len(), format!("folder {}", for_terminal(&folder.to_string_lossy())));
+        for path in files::list_files(folder).with_context(|| name.clone())? {
+            if path.parent() == Some(folder) && files::has_checkpoint_name(&path) {
                 self.add_all(&path, files::read_listed(&path), keys)?;
-            } else if files::is_of_alarm(folder, &path) {
+            } else if files::is_alarm_file(folder, &path) {
                 // Skip the notes of an alarm: the watcher rejected the dealer's note, which would confirm the rewritten
                 // log.
-                self.skipped.push(format!("{} is skipped: it belongs to a log watcher's alarm", files::about(&path)));
+                self.skipped
+                    .push(format!("{} is skipped: it belongs to a log watcher's alarm", files::describe_file(&path)));
             } else {
-                let (kept, skipped) = files::sift(&path, |checkpoint| Ok(checkpoint.verify(keys).map(drop)?));
-                self.kept.extend(kept);
+                let (saved, skipped) = files::read_valid(&path, |checkpoint| Ok(checkpoint.verify(keys).map(drop)?));
+                self.verified.extend(saved);
                 self.skipped.extend(skipped);
             }
         }
         ensure!(
-            self.kept.len() > before,
+            self.verified.len() > before,
             "{name}: expected files named *.checkpoint, as `razz-dealer tlog watch` writes them, or other files with \
              checkpoints of this key"
         );
@@ -66,42 +71,47 @@ impl Checkpoints {
     }
 
     /// Adds the checkpoints read from a file, and fails if any of them is invalid.
-    fn add_all(&mut self, path: &Path, read: Vec<anyhow::Result<Kept>>, keys: &[Verifier]) -> anyhow::Result<()> {
+    fn add_all(
+        &mut self,
+        path: &Path,
+        read: Vec<anyhow::Result<SavedCheckpoint>>,
+        keys: &[Verifier],
+    ) -> anyhow::Result<()> {
         let context = || format!("checkpoint {}", for_terminal(&path.to_string_lossy()));
-        for kept in read {
-            let kept = kept.with_context(context)?;
-            kept.checkpoint.verify(keys).with_context(context)?;
-            self.kept.push(kept);
+        for saved in read {
+            let saved = saved.with_context(context)?;
+            saved.checkpoint.verify(keys).with_context(context)?;
+            self.verified.push(saved);
         }
         Ok(())
     }
 
     pub fn heads(&self) -> Vec<Head> {
-        self.kept.iter().map(|kept| kept.checkpoint.head()).collect()
+        self.verified.iter().map(|saved| saved.checkpoint.head()).collect()
     }
 
     /// Selects as many notes as fit into a request. Checkpoints that were added to a folder by hand take priority,
     /// because a watcher's newest checkpoint vouches only for the watcher's own older ones.
-    pub fn for_request(&self) -> Vec<String> {
+    pub fn notes_for_request(&self) -> Vec<String> {
         // Allow 4 bytes for each note's protobuf tag and length.
-        let longest = self.kept.iter().map(|kept| kept.note.len() + 4).max().unwrap_or(1);
+        let longest = self.verified.iter().map(|saved| saved.note.len() + 4).max().unwrap_or(1);
         let room = REQUEST_BYTES / longest;
-        let size = |kept: &Kept| kept.checkpoint.head().size;
+        let size = |saved: &SavedCheckpoint| saved.checkpoint.head().size;
         let (mut watched, mut added) = (Vec::new(), Vec::new());
-        for of_size in self.kept.chunk_by(|one, next| size(one) == size(next)) {
+        for of_size in self.verified.chunk_by(|one, next| size(one) == size(next)) {
             match of_size {
-                [kept] if kept.path.ends_with(files::name_of(size(kept))) => watched.push(kept),
+                [saved] if saved.path.ends_with(files::file_name_for_size(size(saved))) => watched.push(saved),
                 others => added.extend(others),
             }
         }
-        let mut notes = spread(&added, room - watched.len().min(room / 2));
-        notes.extend(spread(&watched, room.saturating_sub(notes.len())));
+        let mut notes = sample_notes(&added, room - watched.len().min(room / 2));
+        notes.extend(sample_notes(&watched, room.saturating_sub(notes.len())));
         notes
     }
 }
 
 /// Selects up to `count` evenly spaced notes, starting with the note of the largest tree.
-fn spread(kept: &[&Kept], count: usize) -> Vec<String> {
-    let step = kept.len().div_ceil(count.max(1)).max(1);
-    kept.iter().rev().step_by(step).map(|kept| kept.note.clone()).collect()
+fn sample_notes(saved: &[&SavedCheckpoint], count: usize) -> Vec<String> {
+    let step = saved.len().div_ceil(count.max(1)).max(1);
+    saved.iter().rev().step_by(step).map(|saved| saved.note.clone()).collect()
 }

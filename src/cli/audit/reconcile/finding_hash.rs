@@ -12,22 +12,22 @@ use crate::replay::PlayedHand;
 use crate::store::{Store, StoreError, StoredRecord, TransferQuery, TransfersOf};
 
 /// Returns the hex hash of a finding and its currently stored records, or `None` if those records are corrupt.
-pub(super) async fn of(store: &dyn Store, finding: &pb::Finding) -> Result<Option<String>, StoreError> {
-    let mut hasher = Hasher { store, hash: Sha256::new() };
+pub(super) async fn compute(store: &dyn Store, finding: &pb::Finding) -> Result<Option<String>, StoreError> {
+    let mut hasher = FindingHasher { store, hash: Sha256::new() };
     hasher.add(&finding.text);
-    match hasher.add_place(finding).await {
+    match hasher.add_referenced_records(finding).await {
         Err(StoreError::Corrupt(_)) => Ok(None),
         added => added.map(|()| Some(hex::encode(hasher.hash.finalize()))),
     }
 }
 
-struct Hasher<'a> {
+struct FindingHasher<'a> {
     store: &'a dyn Store,
     hash: Sha256,
 }
 
-impl Hasher<'_> {
-    async fn add_place(&mut self, finding: &pb::Finding) -> Result<(), StoreError> {
+impl FindingHasher<'_> {
+    async fn add_referenced_records(&mut self, finding: &pb::Finding) -> Result<(), StoreError> {
         let before = u64::from(finding.seq.unsigned_abs()).checked_sub(1).map(Seq);
         let wallet = PlayerId::from_wallet_key(&finding.player_id).zip(Currency::new(&finding.currency));
         match (parse_table(&finding.table_id), wallet, before) {

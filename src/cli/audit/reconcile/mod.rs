@@ -2,9 +2,9 @@
 
 mod checkpoints;
 mod finding_hash;
-mod kept;
 mod outcome;
 mod progress;
+mod saved_findings;
 mod state;
 mod state_file;
 
@@ -16,13 +16,13 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, FromArgMatches};
 
 use self::checkpoints::Checkpoints;
-use self::outcome::Outcome;
-use self::progress::Meter;
-use self::state::{House, Run, State};
+use self::outcome::CheckOutcome;
+use self::progress::ProgressMeter;
+use self::state::{CompletedRun, HouseIdentity, State};
 use self::state_file::StateFile;
 use crate::audit::{self, Extent, Progress, Report, Scope};
 use crate::cli::args::access::AccessArgs;
-use crate::cli::args::{VerifierKeys, database, parse_table, sealing};
+use crate::cli::args::{VerifierKeys, database, deck_keys, parse_table};
 use crate::cli::output::{in_words, warn};
 use crate::client::{self, Address};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
@@ -87,7 +87,7 @@ service that is not set up for this check, 3 the database or the service is unav
 pub(in crate::cli) struct Options {
     // This field must come first, because parsing the other fields removes their values from `ArgMatches`.
     #[command(flatten)]
-    typed: Typed,
+    typed: ExplicitOptions,
     #[command(flatten)]
     args: ReconcileArgs,
     /// Ask the service at this address to check its database. `RAZZ_DATABASE` is then ignored.
@@ -117,11 +117,11 @@ pub(in crate::cli) struct Options {
     /// With --state, acknowledge the finding with this ID. The finding is still listed and counted, but no longer fails
     /// a run unless its record changes again. Can be repeated. Findings about the signed log, a checkpoint or the
     /// reports cannot be acknowledged.
-    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = kept::parse_id)]
+    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = saved_findings::parse_id)]
     #[arg(requires_all = ["state", "reason"], conflicts_with_all = ["connect", "table"])]
     acknowledge: Vec<String>,
     /// The reason for acknowledging the findings, which is saved in the state file.
-    #[arg(long, value_name = "TEXT", value_parser = kept::parse_reason)]
+    #[arg(long, value_name = "TEXT", value_parser = saved_findings::parse_reason)]
     #[arg(requires = "acknowledge", conflicts_with_all = ["connect", "table"])]
     reason: Option<String>,
 }
@@ -142,23 +142,23 @@ fn allow_empty_path(arg: clap::Arg) -> clap::Arg {
 /// Records which options were given on the command line, rather than in the environment or the `--config` file. It
 /// defines no options itself.
 #[derive(Clone, Copy, Debug)]
-struct Typed {
+struct ExplicitOptions {
     database: bool,
     key_file: bool,
 }
 
-impl FromArgMatches for Typed {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Typed, clap::Error> {
-        let is_typed = |option| matches.value_source(option) == Some(ValueSource::CommandLine);
-        Ok(Typed { database: is_typed("database"), key_file: is_typed("key_file") })
+impl FromArgMatches for ExplicitOptions {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<ExplicitOptions, clap::Error> {
+        let is_explicit = |option| matches.value_source(option) == Some(ValueSource::CommandLine);
+        Ok(ExplicitOptions { database: is_explicit("database"), key_file: is_explicit("key_file") })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        Typed::from_arg_matches(matches).map(|typed| *self = typed)
+        ExplicitOptions::from_arg_matches(matches).map(|typed| *self = typed)
     }
 }
 
-impl clap::Args for Typed {
+impl clap::Args for ExplicitOptions {
     fn augment_args(command: clap::Command) -> clap::Command {
         command
     }
@@ -188,32 +188,32 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
         Some(path) => {
             let (file, state) = StateFile::open(path, extent).await?;
             let (acknowledge, reason) = (options.acknowledge.clone(), options.reason.clone().unwrap_or_default());
-            Some(Saved { file, state, extent, acknowledge, reason })
+            Some(StateContext { file, state, extent, acknowledge, reason })
         }
         None => None,
     };
     // Read the checkpoints before the audit starts, so that the audited log has every leaf that they cover.
-    let outside = Checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
+    let saved_checkpoints = Checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
     match &options.connect {
-        Some(address) => ask_service(address, &options, &outside).await,
-        None => check_database(&options.args, &outside, options.deck_keys()?, saved).await,
+        Some(address) => check_via_service(address, &options, &saved_checkpoints).await,
+        None => check_database(&options.args, &saved_checkpoints, options.deck_keys()?, saved).await,
     }
 }
 
 impl Options {
     /// Whether the command line explicitly requests a check of the decks.
-    const fn insists_on_decks(&self) -> bool {
+    const fn requires_deck_check(&self) -> bool {
         self.check_decks || self.typed.key_file
     }
 
     fn deck_keys(&self) -> anyhow::Result<Option<SealingKeys>> {
         if self.check_decks {
-            let keys = sealing::available_keys(&DatabaseUrl::parse(&self.args.database)?, &self.keys)?;
+            let keys = deck_keys::available_keys(&DatabaseUrl::parse(&self.args.database)?, &self.keys)?;
             return keys.context("--check-decks needs the deck keys: add --key-file").map(Some);
         }
-        match sealing::configured_keys(&self.keys) {
+        match deck_keys::configured_keys(&self.keys) {
             // Keys in the environment are meant for `serve`, and this user may not be allowed to read them.
-            Err(error) if !self.insists_on_decks() => {
+            Err(error) if !self.requires_deck_check() => {
                 warn(&format!("the decks will not be checked: {}", in_words(&error)));
                 Ok(None)
             }
@@ -223,7 +223,7 @@ impl Options {
 }
 
 /// The open state file, its contents, and the options that apply only with `--state`.
-struct Saved {
+struct StateContext {
     file: StateFile,
     state: State,
     extent: Extent,
@@ -233,12 +233,12 @@ struct Saved {
 
 async fn check_database(
     args: &ReconcileArgs,
-    outside: &Checkpoints,
+    external: &Checkpoints,
     keys: Option<SealingKeys>,
-    saved: Option<Saved>,
+    saved: Option<StateContext>,
 ) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
-    let checkpoints = outside.heads();
+    let checkpoints = external.heads();
     let scope = Scope { only: args.table, checkpoints, keys, salt: World::system().random()?, shares_store: false };
     let store = match database::open(&url, &args.postgres, database::Mode::Read).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
@@ -249,13 +249,13 @@ async fn check_database(
         }
         opened => opened?,
     };
-    let mut outcome = Outcome::default();
-    let ended = Box::pin(check_store(&*store, &url, &scope, saved, &mut outcome)).await;
+    let mut outcome = CheckOutcome::default();
+    let result = Box::pin(check_store(&*store, &url, &scope, saved, &mut outcome)).await;
     store.close().await;
     // Print the findings so far, even if the database failed during the check.
     outcome.print_findings(args.json);
-    let has_lost_reports = ended?;
-    let code = outcome.print_summary(args, outside, scope.keys.is_some());
+    let has_lost_reports = result?;
+    let code = outcome.print_summary(args, external, scope.keys.is_some());
     anyhow::ensure!(
         !has_lost_reports || !outcome.findings.is_empty(),
         "an earlier check compared the reports, but this one could not: fix the cause given in the warning, and run \
@@ -270,25 +270,25 @@ async fn check_store(
     store: &dyn Store,
     url: &DatabaseUrl,
     scope: &Scope,
-    saved: Option<Saved>,
-    outcome: &mut Outcome,
+    saved: Option<StateContext>,
+    outcome: &mut CheckOutcome,
 ) -> anyhow::Result<bool> {
-    let (meter, database) = (Meter::new(), || format!("database {url}"));
-    let mut tell = |progress: Progress| meter.set(progress.records, progress.records_total());
+    let (meter, database) = (ProgressMeter::new(), || format!("database {url}"));
+    let mut on_progress = |progress: Progress| meter.set(progress.records, progress.records_total());
     let unfinished = |report: Report, source| audit::Unfinished { so_far: report.into(), source };
-    let Some(Saved { file, mut state, extent, acknowledge, reason }) = saved else {
-        let (report, ended) = meter.show_during(audit::check(store, scope, &mut tell)).await;
-        *outcome = Outcome::of(&report);
-        return ended.map(|_| false).map_err(|source| unfinished(report, source)).with_context(database);
+    let Some(StateContext { file, mut state, extent, acknowledge, reason }) = saved else {
+        let (report, result) = meter.show_during(audit::check(store, scope, &mut on_progress)).await;
+        *outcome = CheckOutcome::from_report(&report);
+        return result.map(|_| false).map_err(|source| unfinished(report, source)).with_context(database);
     };
     let began_at = rfc3339(Micros(World::system().now() / 1_000_000 * 1_000_000));
-    let house = House::of(store).await.with_context(database)?;
+    let house = HouseIdentity::read(store).await.with_context(database)?;
     state.check_house(&house).with_context(|| file.name.clone())?;
-    let check = audit::check_since(store, scope, &state.marks, extent, &mut tell);
-    let (report, ended) = meter.show_during(check).await;
-    *outcome = Outcome::of(&report);
-    let marks = ended.map_err(|source| unfinished(report, source)).with_context(database)?;
-    let run = Run { extent, scope, began_at, house, marks };
+    let check = audit::check_since(store, scope, &state.marks, extent, &mut on_progress);
+    let (report, result) = meter.show_during(check).await;
+    *outcome = CheckOutcome::from_report(&report);
+    let marks = result.map_err(|source| unfinished(report, source)).with_context(database)?;
+    let run = CompletedRun { extent, scope, began_at, house, marks };
     state.findings.update(&run, outcome);
     state.findings.compute_hashes(store).await.with_context(database)?;
     let accepted = state.findings.acknowledge(&acknowledge, &reason, &run);
@@ -299,40 +299,41 @@ async fn check_store(
     Ok(state.has_lost_reports(extent, outcome))
 }
 
-async fn ask_service(address: &Address, options: &Options, outside: &Checkpoints) -> anyhow::Result<u8> {
+async fn check_via_service(address: &Address, options: &Options, checkpoints: &Checkpoints) -> anyhow::Result<u8> {
     let request = pb::ReconcileRequest {
         table_id: options.args.table.map(|table| table.to_string()).unwrap_or_default(),
-        checkpoints: outside.for_request(),
+        checkpoints: checkpoints.notes_for_request(),
         check_decks: options.check_decks || !options.keys.key_file.is_empty(),
     };
     let check_decks = request.check_decks;
     let mut client = options.access.connect(address).await?;
-    let (meter, mut outcome) = (Meter::new(), Outcome::default());
-    let answers = async {
-        let mut answers = client.audits.reconcile(request).await?.into_inner();
-        while let Some(answer) = answers.message().await? {
-            meter.set(answer.records_checked.unsigned_abs(), answer.records_total.unsigned_abs());
-            outcome.findings.extend(answer.findings);
-            let totals = answer.currency_totals.into_iter();
+    let (progress_bar, mut outcome) = (ProgressMeter::new(), CheckOutcome::default());
+    let responses = async {
+        let mut responses = client.audits.reconcile(request).await?.into_inner();
+        while let Some(response) = responses.message().await? {
+            progress_bar.set(response.records_checked.unsigned_abs(), response.records_total.unsigned_abs());
+            outcome.findings.extend(response.findings);
+            let totals = response.currency_totals.into_iter();
             outcome.currencies.extend(totals.map(|sum| (sum.currency, sum.total_chips.into())));
-            if let Some(summary) = answer.summary {
-                outcome.warnings.splice(..0, answer.warnings);
-                return Ok(Some((summary, answer.records_checked.unsigned_abs())));
+            if let Some(summary) = response.summary {
+                outcome.warnings.splice(..0, response.warnings);
+                return Ok(Some((summary, response.records_checked.unsigned_abs())));
             }
-            outcome.warnings.extend(answer.warnings);
+            outcome.warnings.extend(response.warnings);
         }
         Ok(None)
     };
-    let ended = meter.show_during(answers).await.map_err(|status| client::explain_loss(status, address));
+    let result =
+        progress_bar.show_during(responses).await.map_err(|status| client::explain_connection_loss(status, address));
     outcome.print_findings(options.args.json);
-    let (summary, records) = ended?.context("the service ended the check without a summary")?;
+    let (summary, records) = result?.context("the service ended the check without a summary")?;
     let chips = summary.total_chips.into();
-    let outcome = Outcome { summary, records, chips, ..outcome };
-    let code = outcome.print_summary(&options.args, outside, check_decks);
+    let outcome = CheckOutcome { summary, records, chips, ..outcome };
+    let code = outcome.print_summary(&options.args, checkpoints, check_decks);
     // An older service ignores unknown request fields. Exit code 0 would then claim checks that were never run.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);
-    let is_ignored =
-        (compared.unwrap_or(0) == 0 && !outside.kept.is_empty()) || (compared.is_none() && options.insists_on_decks());
+    let is_ignored = (compared.unwrap_or(0) == 0 && !checkpoints.verified.is_empty())
+        || (compared.is_none() && options.requires_deck_check());
     anyhow::ensure!(
         !is_ignored || !outcome.findings.is_empty(),
         "the service at {address} is too old to check checkpoints or decks: upgrade it, or use --database"

@@ -7,16 +7,16 @@ use serde_json::json;
 
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
-use super::kept::MAX_FINDINGS;
+use super::saved_findings::MAX_FINDINGS;
 use crate::audit::{Extent, Report, SEED_DAYS};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::grpc::audit_words::{AuditInputs, checked, count, lines};
+use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_checked, pluralise};
 use crate::text::{for_json, for_terminal};
 use crate::{grpc, pb};
 
 /// The result of a check.
 #[derive(Default)]
-pub(super) struct Outcome {
+pub(super) struct CheckOutcome {
     pub findings: Vec<pb::Finding>,
     pub warnings: Vec<String>,
     pub summary: pb::ReconcileSummary,
@@ -26,7 +26,7 @@ pub(super) struct Outcome {
     /// The total chips in each currency other than the default.
     pub currencies: BTreeMap<String, i128>,
     /// The results of earlier runs. Set only with `--state`.
-    pub earlier: Option<Earlier>,
+    pub earlier: Option<EarlierRuns>,
     /// The acknowledged findings. They are not included in `findings`, and do not fail the run.
     pub acknowledged: Vec<Acknowledged>,
     /// The IDs for `--acknowledge`, keyed by the text of the finding.
@@ -41,7 +41,7 @@ pub(super) struct Acknowledged {
 }
 
 /// A summary of the earlier runs that used the same state file.
-pub(super) struct Earlier {
+pub(super) struct EarlierRuns {
     /// Whether the current run is full or incremental.
     pub extent: Extent,
     /// Whether the current run is the first.
@@ -60,32 +60,35 @@ pub(super) struct Earlier {
     pub has_dropped_findings: bool,
 }
 
-impl Earlier {
-    fn checked(&self, coverage: pb::ReconcileCoverage) -> Vec<String> {
-        let grew = format!("that the log only grew, from {} to {}", self.leaves, count(coverage.leaf_count, "leaf"));
+impl EarlierRuns {
+    fn checked_lines(&self, coverage: pb::ReconcileCoverage) -> Vec<String> {
+        let grew =
+            format!("that the log only grew, from {} to {}", self.leaves, pluralise(coverage.leaf_count, "leaf"));
         let log_hashed = coverage.log_hashed && self.extent == Extent::Full;
-        let others = checked(&pb::ReconcileCoverage { log_hashed, ..coverage });
+        let others = describe_checked(&pb::ReconcileCoverage { log_hashed, ..coverage });
         let staff = format!("{} against the state file", count_staff_records(self.staff_records));
-        [lines([(self.has_only_grown && !self.is_first, grew), (self.staff_records > 0, staff)]), others].concat()
+        [applicable_lines([(self.has_only_grown && !self.is_first, grew), (self.staff_records > 0, staff)]), others]
+            .concat()
     }
 
-    fn not_checked(&self, has_keys: bool) -> Vec<String> {
+    fn not_checked_lines(&self, has_keys: bool) -> Vec<String> {
         let counts = [(self.hands, "hand"), (self.leaves, "leaf"), (self.unopened_decks, "deck")];
-        let [hands, leaves, decks] = counts.map(|(number, name)| count(number.try_into().unwrap_or(i64::MAX), name));
-        let (is_night, at) = (self.extent == Extent::New, &self.last_full_check);
-        lines([
+        let [hands, leaves, decks] =
+            counts.map(|(number, name)| pluralise(number.try_into().unwrap_or(i64::MAX), name));
+        let (is_incremental, at) = (self.extent == Extent::New, &self.last_full_check);
+        applicable_lines([
             (self.is_first, "that the log only grew: there was no state file, so this is the first check".to_owned()),
-            (is_night, format!("{hands} and {leaves} from before, and stray rows: last full check at {at}")),
+            (is_incremental, format!("{hands} and {leaves} from before, and stray rows: last full check at {at}")),
             (
-                is_night && self.unopened_decks > 0,
+                is_incremental && self.unopened_decks > 0,
                 format!("{decks} from before, which were last checked without a key"),
             ),
-            (is_night && has_keys, format!("seeds from more than {SEED_DAYS} days before the first new hand")),
+            (is_incremental && has_keys, format!("seeds from more than {SEED_DAYS} days before the first new hand")),
             (
                 self.new_staff_records > 0,
                 format!("{} that no earlier check has seen", count_staff_records(self.new_staff_records)),
             ),
-            (is_night && self.has_dropped_findings, format!("earlier findings after the first {MAX_FINDINGS}")),
+            (is_incremental && self.has_dropped_findings, format!("earlier findings after the first {MAX_FINDINGS}")),
         ])
     }
 
@@ -103,7 +106,7 @@ impl Earlier {
 }
 
 fn count_staff_records(number: usize) -> String {
-    count(number.try_into().unwrap_or(i64::MAX), "staff record")
+    pluralise(number.try_into().unwrap_or(i64::MAX), "staff record")
 }
 
 fn finding_json(finding: &pb::Finding, ids: &BTreeMap<String, String>) -> serde_json::Value {
@@ -126,17 +129,17 @@ fn finding_json(finding: &pb::Finding, ids: &BTreeMap<String, String>) -> serde_
     object
 }
 
-impl Outcome {
-    pub fn of(report: &Report) -> Outcome {
+impl CheckOutcome {
+    pub fn from_report(report: &Report) -> CheckOutcome {
         let (findings, summary) = (grpc::audit_findings(report), grpc::audit_summary(report));
-        Outcome {
+        CheckOutcome {
             findings,
             warnings: report.warnings.clone(),
             summary,
             records: report.records.progress.records,
             chips: report.records.chips,
             currencies: report.currencies.clone(),
-            ..Outcome::default()
+            ..CheckOutcome::default()
         }
     }
 
@@ -145,12 +148,12 @@ impl Outcome {
             if as_json {
                 say!("{}", for_json(&finding_json(finding, &self.ids).to_string()));
             } else {
-                say!("{}", self.line(finding));
+                say!("{}", self.format_finding(finding));
             }
         }
     }
 
-    fn line(&self, finding: &pb::Finding) -> String {
+    fn format_finding(&self, finding: &pb::Finding) -> String {
         let id = self.ids.get(&finding.text).map(|id| format!(" [id {id}]")).unwrap_or_default();
         format!("{}{id}", for_terminal(&finding.text))
     }
@@ -161,37 +164,39 @@ impl Outcome {
         let is_one_table = args.table.is_some();
         let inputs = AuditInputs {
             is_one_table,
-            checkpoints: checkpoints.kept.len(),
+            checkpoints: checkpoints.verified.len(),
             has_keys,
             has_state: self.earlier.is_some(),
             is_command: true,
         };
-        let old = self.earlier.as_ref().map(|earlier| earlier.not_checked(has_keys)).unwrap_or_default();
+        let old = self.earlier.as_ref().map(|earlier| earlier.not_checked_lines(has_keys)).unwrap_or_default();
         let not_checked = [old, inputs.not_checked(&self.summary), checkpoints.skipped.clone()].concat();
         let coverage = self.summary.coverage.unwrap_or_default();
         if args.json {
             say!("{}", for_json(&self.summary_json(&not_checked).to_string()));
         } else {
             for Acknowledged { finding, time, reason } in &self.acknowledged {
-                say!("acknowledged: {} (at {time}: {})", self.line(finding), for_terminal(reason));
+                say!("acknowledged: {} (at {time}: {})", self.format_finding(finding), for_terminal(reason));
             }
             if !self.acknowledged.is_empty() {
                 say!("acknowledged findings: {}", self.acknowledged.len());
             }
-            for what in &self.warnings {
-                say!("warning: {}", for_terminal(what));
+            for line in &self.warnings {
+                say!("warning: {}", for_terminal(line));
             }
             if coverage.warning_count > 0 {
                 say!("warnings: {}, of which {} are listed", coverage.warning_count, self.warnings.len());
             }
-            for what in self.earlier.as_ref().map_or_else(|| checked(&coverage), |it| it.checked(coverage)) {
-                say!("checked: {what}");
+            for line in
+                self.earlier.as_ref().map_or_else(|| describe_checked(&coverage), |it| it.checked_lines(coverage))
+            {
+                say!("checked: {line}");
             }
-            for what in not_checked {
-                say!("not checked: {what}");
+            for line in not_checked {
+                say!("not checked: {line}");
             }
             if let Some(scripted @ 1..) = coverage.scripted_hand_count {
-                say!("not random: {} with a scripted deck", count(scripted, "hand"));
+                say!("not random: {} with a scripted deck", pluralise(scripted, "hand"));
             }
             for (currency, chips) in &self.currencies {
                 say!("currency {}: {chips} chips", for_terminal(currency));
@@ -199,8 +204,8 @@ impl Outcome {
             // Scripts parse the totals line, and expect it to be the last line of output.
             let records = i64::try_from(self.records).unwrap_or(i64::MAX);
             let counts = [(table_count, "table"), (hand_count, "hand"), (wallet_count, "wallet"), (records, "record")];
-            let counts = counts.map(|(number, name)| count(number, name)).join(", ");
-            say!("{counts}, {} chips: {}", self.chips, count(finding_count, "finding"));
+            let counts = counts.map(|(number, name)| pluralise(number, name)).join(", ");
+            say!("{counts}, {} chips: {}", self.chips, pluralise(finding_count, "finding"));
         }
         if self.findings.is_empty() { CLEAN } else { FINDING }
     }

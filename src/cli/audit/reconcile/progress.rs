@@ -8,16 +8,16 @@ use crate::cli::output::warn;
 
 /// The delay before the first progress line. The delay doubles after each line, so that a long run does not flood a
 /// log.
-const FIRST_PAUSE: Duration = Duration::from_secs(2);
-const LONGEST_PAUSE: Duration = Duration::from_mins(1);
+const FIRST_INTERVAL: Duration = Duration::from_secs(2);
+const MAX_INTERVAL: Duration = Duration::from_mins(1);
 
-pub(super) struct Meter(ProgressBar);
+pub(super) struct ProgressMeter(ProgressBar);
 
-impl Meter {
-    pub fn new() -> Meter {
+impl ProgressMeter {
+    pub fn new() -> ProgressMeter {
         let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
         let style = ProgressStyle::with_template("{bar:40} {pos} of about {len} records, {elapsed}");
-        Meter(bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar())))
+        ProgressMeter(bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar())))
     }
 
     pub fn set(&self, records: u64, total: u64) {
@@ -27,16 +27,16 @@ impl Meter {
 
     /// Awaits `work`, and shows its progress in the meantime.
     pub async fn show_during<T>(&self, work: impl Future<Output = T>) -> T {
-        let (mut work, mut pause) = (std::pin::pin!(work), FIRST_PAUSE);
+        let (mut work, mut interval) = (std::pin::pin!(work), FIRST_INTERVAL);
         loop {
-            match tokio::time::timeout(pause, &mut work).await {
+            match tokio::time::timeout(interval, &mut work).await {
                 Ok(done) => {
                     self.0.finish_and_clear();
                     return done;
                 }
                 Err(_) if self.0.is_hidden() => {
                     warn(&format!("checked {} of about {} records", self.0.position(), self.0.length().unwrap_or(0)));
-                    pause = LONGEST_PAUSE.min(2 * pause);
+                    interval = MAX_INTERVAL.min(2 * interval);
                 }
                 Err(_) => self.0.tick(),
             }

@@ -4,44 +4,44 @@
 use anyhow::ensure;
 use serde::{Deserialize, Serialize};
 
-use super::kept::KeptFindings;
-use super::outcome::{Earlier, Outcome};
+use super::outcome::{CheckOutcome, EarlierRuns};
+use super::saved_findings::SavedFindings;
 use crate::audit::{Extent, Marks, Scope};
 use crate::evidence::{Checkpoint, TreeHash};
 use crate::store::{Store, StoreError};
 
 #[derive(Default)]
 pub(super) struct State {
-    pub house: House,
+    pub house: HouseIdentity,
     /// When the last full check started, in RFC 3339 format. Empty if there has been none.
     pub last_full_check: String,
     /// Whether any full check has compared the reports.
     pub has_compared_reports: bool,
     pub marks: Marks,
-    pub findings: KeptFindings,
+    pub findings: SavedFindings,
 }
 
 /// Identifies the house that a state file belongs to. Either field may match, because a new key can change the log's
 /// name, and tampering can change its first leaf.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(super) struct House {
+pub(super) struct HouseIdentity {
     origin: Option<String>,
     first_leaf: Option<String>,
 }
 
 /// A completed run of `reconcile`.
-pub(super) struct Run<'a> {
+pub(super) struct CompletedRun<'a> {
     pub extent: Extent,
     pub scope: &'a Scope,
     /// When the run started, in RFC 3339 format.
     pub began_at: String,
-    pub house: House,
+    pub house: HouseIdentity,
     pub marks: Option<Marks>,
 }
 
-impl House {
-    pub async fn of(store: &dyn Store) -> Result<House, StoreError> {
-        let Some(log) = store.log() else { return Ok(House::default()) };
+impl HouseIdentity {
+    pub async fn read(store: &dyn Store) -> Result<HouseIdentity, StoreError> {
+        let Some(log) = store.log() else { return Ok(HouseIdentity::default()) };
         let note = match log.state().await {
             // Ignore the corruption here, because the audit reports it as a finding.
             Err(StoreError::Corrupt(_)) => None,
@@ -49,13 +49,13 @@ impl House {
         };
         let origin = note.and_then(|note| Some(note.parse::<Checkpoint>().ok()?.origin().to_owned()));
         let first_leaf = log.leaves(0..1).await?.first().map(|leaf| TreeHash::of_leaf(&leaf.bytes).to_string());
-        Ok(House { origin, first_leaf })
+        Ok(HouseIdentity { origin, first_leaf })
     }
 }
 
 impl State {
-    pub fn check_house(&self, found: &House) -> anyhow::Result<()> {
-        let House { origin, first_leaf } = &self.house;
+    pub fn check_house(&self, found: &HouseIdentity) -> anyhow::Result<()> {
+        let HouseIdentity { origin, first_leaf } = &self.house;
         ensure!(
             first_leaf.is_none() || *first_leaf == found.first_leaf || origin.is_some() && *origin == found.origin,
             "the file belongs to another house: its first leaf is not in this database's log. Use a separate state \
@@ -67,21 +67,21 @@ impl State {
 
     /// Whether this full check skipped the reports although an earlier check compared them. This must fail the run:
     /// with only a warning, the house could disable the comparison by revoking a grant, and the job would still pass.
-    pub fn has_lost_reports(&self, extent: Extent, outcome: &Outcome) -> bool {
-        self.has_compared_reports && extent == Extent::Full && !compares_reports(outcome)
+    pub fn has_lost_reports(&self, extent: Extent, outcome: &CheckOutcome) -> bool {
+        self.has_compared_reports && extent == Extent::Full && !were_reports_compared(outcome)
     }
 
     /// Stores the marks of `run`, and adds the results of earlier runs to `outcome`. Update `findings` before this
     /// call.
-    pub fn update(&mut self, run: Run<'_>, outcome: &mut Outcome) {
-        let repeated = self.findings.apply_to(outcome);
-        let Run { extent, began_at, house, marks, .. } = run;
-        self.has_compared_reports |= compares_reports(outcome);
+    pub fn update(&mut self, run: CompletedRun<'_>, outcome: &mut CheckOutcome) {
+        let carried_over = self.findings.apply_to(outcome);
+        let CompletedRun { extent, began_at, house, marks, .. } = run;
+        self.has_compared_reports |= were_reports_compared(outcome);
         let is_first = self.last_full_check.is_empty();
         if extent == Extent::Full {
             self.last_full_check = began_at;
         }
-        outcome.earlier = Some(Earlier {
+        outcome.earlier = Some(EarlierRuns {
             extent,
             is_first,
             has_only_grown: marks.is_some(),
@@ -93,7 +93,7 @@ impl State {
             new_staff_records: marks
                 .as_ref()
                 .map_or(0, |marks| marks.staff.len().saturating_sub(self.marks.staff.len())),
-            findings: repeated,
+            findings: carried_over,
             has_dropped_findings: self.findings.has_overflow(),
         });
         if is_first || marks.is_some() {
@@ -106,6 +106,6 @@ impl State {
     }
 }
 
-fn compares_reports(outcome: &Outcome) -> bool {
+fn were_reports_compared(outcome: &CheckOutcome) -> bool {
     outcome.summary.coverage.is_some_and(|coverage| coverage.report_leaf_count.is_some())
 }

@@ -11,10 +11,10 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use super::kept::KeptFinding;
-use super::state::{House, State};
-use crate::audit::{Extent, OLDEST_MARKS, StaffMark, TableMark, VERSION_OF_CHECKS, WalletMark};
-use crate::cli::files::{self, Draft};
+use super::saved_findings::SavedFinding;
+use super::state::{HouseIdentity, State};
+use crate::audit::{CHECKS_VERSION, Extent, MIN_CHECKS_VERSION, StaffMark, TableMark, WalletMark};
+use crate::cli::files::{self, AtomicFile};
 use crate::cli::output::warn;
 use crate::engine::PlayerId;
 use crate::evidence::{Frontier, TreeHash};
@@ -22,8 +22,8 @@ use crate::input;
 use crate::ledger::TableId;
 use crate::text::for_terminal;
 
-const MISSING: &str = "the file does not exist. If this is the first check, add --full";
-const LOCK_RETRY: Duration = Duration::from_millis(200);
+const MISSING_FILE_ERROR: &str = "the file does not exist. If this is the first check, add --full";
+const LOCK_RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// A line of the state file. Only `Table` and `Wallet` may change between versions of the checks, because `--full` must
 /// be able to read the other lines of any version.
@@ -32,14 +32,14 @@ const LOCK_RETRY: Duration = Duration::from_millis(200);
 enum Line {
     RazzAuditState {
         checks: u32,
-        house: House,
+        house: HouseIdentity,
         last_full_check: String,
         #[serde(default)]
         has_compared_reports: bool,
         leaves: u64,
         subtrees: Vec<String>,
     },
-    Finding(KeptFinding),
+    Finding(SavedFinding),
     Table(String, Box<TableMark>),
     Wallet(String, WalletMark),
     Staff(u64, Vec<StaffMark>),
@@ -67,37 +67,41 @@ impl StateFile {
                 Ok(found) => ensure!(found.is_file(), "expected a regular file"),
                 // If a lock file exists, the first check may still be running, so wait for it instead of failing.
                 Err(error) if error.kind() == ErrorKind::NotFound => {
-                    ensure!(extent == Extent::Full || path.with_added_extension("lock").exists(), MISSING);
+                    ensure!(extent == Extent::Full || path.with_added_extension("lock").exists(), MISSING_FILE_ERROR);
                 }
                 Err(error) => return Err(error.into()),
             }
-            Draft::beside(&path, files::SHARED).context("expected a path in a writable folder")?;
-            let lock = lock(&path.with_added_extension("lock"), &name).await.context("cannot acquire the lock file")?;
+            AtomicFile::create_replacement(&path, files::DEFAULT_MODE)
+                .context("expected a path in a writable folder")?;
+            let lock = acquire_lock(&path.with_added_extension("lock"), &name)
+                .await
+                .context("cannot acquire the lock file")?;
             let state = match std::fs::read(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => None,
                 bytes => Some(decode(&input::decode_text(bytes?).unwrap_or_default(), extent)?),
             };
-            ensure!(state.is_some() || extent == Extent::Full, MISSING);
+            ensure!(state.is_some() || extent == Extent::Full, MISSING_FILE_ERROR);
             anyhow::Ok((StateFile { path, name: name.clone(), _lock: lock }, state.unwrap_or_default()))
         };
         opened.await.with_context(|| name.clone())
     }
 
     pub fn save(&self, state: &State) -> anyhow::Result<()> {
-        let saved = files::replace(&self.path, encode(state)?.as_bytes()).and_then(|()| files::sync_name(&self.path));
+        let saved =
+            files::replace(&self.path, encode(state)?.as_bytes()).and_then(|()| files::sync_parent_folder(&self.path));
         saved.with_context(|| format!("{} cannot be saved", self.name))
     }
 }
 
 /// Waits for an exclusive lock on `path`. Without the lock, an incremental check that finishes after a concurrent full
 /// check would overwrite the full check's findings.
-async fn lock(path: &Path, name: &str) -> std::io::Result<File> {
+async fn acquire_lock(path: &Path, name: &str) -> std::io::Result<File> {
     let (file, mut has_warned) = (File::options().append(true).create(true).open(path)?, false);
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(file),
             Err(TryLockError::Error(error)) => return Err(error),
-            Err(TryLockError::WouldBlock) if has_warned => tokio::time::sleep(LOCK_RETRY).await,
+            Err(TryLockError::WouldBlock) if has_warned => tokio::time::sleep(LOCK_RETRY_DELAY).await,
             Err(TryLockError::WouldBlock) => {
                 warn(&format!("{name}: waiting for another check that is using the file"));
                 has_warned = true;
@@ -110,7 +114,7 @@ fn encode(
     State { house, last_full_check, has_compared_reports, marks, findings }: &State,
 ) -> serde_json::Result<String> {
     let header = Line::RazzAuditState {
-        checks: VERSION_OF_CHECKS,
+        checks: CHECKS_VERSION,
         house: house.clone(),
         last_full_check: last_full_check.clone(),
         has_compared_reports: *has_compared_reports,
@@ -144,10 +148,10 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     else {
         return Err(damaged());
     };
-    let is_current = (OLDEST_MARKS..=VERSION_OF_CHECKS).contains(&checks);
+    let is_current = (MIN_CHECKS_VERSION..=CHECKS_VERSION).contains(&checks);
     ensure!(
         is_current || extent == Extent::Full,
-        "the file was written by version {checks} of the checks, but this program has version {VERSION_OF_CHECKS}: \
+        "the file was written by version {checks} of the checks, but this program has version {CHECKS_VERSION}: \
          add --full"
     );
     let subtrees: Option<Vec<TreeHash>> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect();
@@ -156,7 +160,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     state.marks.log = Frontier::new(leaves, subtrees);
     for line in lines.map(parse) {
         match line {
-            Some(Line::Finding(kept)) => state.findings.0.push(kept),
+            Some(Line::Finding(finding)) => state.findings.0.push(finding),
             Some(Line::Staff(number, versions)) => _ = state.marks.staff.insert(number, versions),
             _ if !is_current => {}
             Some(Line::Table(id, mark)) => {

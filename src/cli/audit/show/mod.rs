@@ -6,7 +6,7 @@ use anyhow::Context;
 use uuid::Uuid;
 
 use super::opening::{OpeningArgs, open_deck};
-use super::source::{Source, SourceArgs};
+use super::source::{HandSource, SourceArgs};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database::Mode;
 use crate::cli::args::parse_player;
@@ -59,48 +59,51 @@ pub async fn run(args: &ShowArgs) -> anyhow::Result<u8> {
     let ShowArgs { connect, access, database, postgres, keys, .. } = args.clone();
     let mut source =
         SourceArgs { connect, access, database, postgres, keys }.open(args.opening.mode_or(Mode::Read)).await?;
-    let text = Box::pin(describe(args, &mut source)).await;
+    let text = Box::pin(render_requested_hand(args, &mut source)).await;
     source.close().await;
     say!("{}", text?);
     Ok(CLEAN)
 }
 
-async fn describe(args: &ShowArgs, source: &mut Source) -> anyhow::Result<String> {
+async fn render_requested_hand(args: &ShowArgs, source: &mut HandSource) -> anyhow::Result<String> {
     // Fetch the history first, because a deck opening is recorded permanently even if a later call fails.
-    let mut history = history_of(args, source).await?;
+    let mut history = fetch_history(args, source).await?;
     let settings = tournament_settings(&history, source).await.unwrap_or_default();
-    let Some(options) = args.opening.options(source).await? else { return Ok(text::of_hand(&history, &settings)) };
+    let Some(options) = args.opening.options(source).await? else { return Ok(text::render_hand(&history, &settings)) };
     let opened = open_deck(source, args.hand, options).await?;
     if history.hand.as_ref().is_none_or(|hand| hand.end_time.is_none()) {
         // The hand ended between the two calls, so fetch its complete history.
-        history = history_of(args, source).await?;
+        history = fetch_history(args, source).await?;
     }
-    Ok(text::of_opened_hand(history.events, &opened, &settings))
+    Ok(text::render_opened_hand(history.events, &opened, &settings))
 }
 
 /// Fetches the table's settings for a tournament hand. Returns `None` on error, so that the hand is still shown.
-async fn tournament_settings(history: &pb::GetHandHistoryResponse, source: &mut Source) -> Option<pb::TableSettings> {
+async fn tournament_settings(
+    history: &pb::GetHandHistoryResponse,
+    source: &mut HandSource,
+) -> Option<pb::TableSettings> {
     let table_id = history.hand.as_ref().filter(|hand| hand.tournament_level > 0)?.table_id.clone();
     match source {
-        Source::Service { client, .. } => {
+        HandSource::Service { client, .. } => {
             let request = pb::GetTableRequest { table_id, as_player: String::new() };
             client.tables.get_table(request).await.ok()?.into_inner().table?.settings
         }
-        Source::Database { direct, .. } => {
+        HandSource::Database { direct, .. } => {
             let id = TableId(Uuid::parse_str(&table_id).ok()?.into_bytes());
             Some(pb::table_settings(&direct.0.table(id, &Viewer::Public).await.ok()?.state.settings))
         }
     }
 }
 
-async fn history_of(args: &ShowArgs, source: &mut Source) -> anyhow::Result<pb::GetHandHistoryResponse> {
+async fn fetch_history(args: &ShowArgs, source: &mut HandSource) -> anyhow::Result<pb::GetHandHistoryResponse> {
     match source {
-        Source::Service { client, .. } => {
+        HandSource::Service { client, .. } => {
             let as_player = args.as_player.as_ref().map(ToString::to_string).unwrap_or_default();
-            let ask = pb::GetHandHistoryRequest { hand_id: args.hand.to_string(), as_player };
-            Ok(client.histories.get_hand_history(ask).await?.into_inner())
+            let request = pb::GetHandHistoryRequest { hand_id: args.hand.to_string(), as_player };
+            Ok(client.histories.get_hand_history(request).await?.into_inner())
         }
-        Source::Database { direct, url, .. } => {
+        HandSource::Database { direct, url, .. } => {
             let (id, context) = (HandId(args.hand.into_bytes()), format!("database {url}"));
             if let Some(player) = args.as_player.clone() {
                 return Ok(grpc::hand_history(

@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use crate::engine::Street;
-use crate::history::Named;
+use crate::history::PlayerLabel;
 use crate::lists::actors;
 use crate::pb::{self, Coded, GameEventType as Type};
-use crate::text::{columns, for_terminal, isolate, pad};
+use crate::text::{display_width, for_terminal, isolate_rtl, pad};
 
 /// The longest player ID that fits the columns. If an ID to be shown is longer, all players without a display name are
 /// labelled by seat.
-const LONGEST_ID: usize = 16;
+const MAX_ID_LEN: usize = 16;
 
 /// Renders a hand event by event, tracking the players' stacks and cards and the pot.
-struct Table<'a> {
+struct HandRenderer<'a> {
     hand: &'a pb::Hand,
     names: BTreeMap<i32, String>,
     width: usize,
@@ -29,12 +29,12 @@ struct Table<'a> {
 }
 
 /// Renders the whole hand, without a trailing newline.
-pub(super) fn of_hand(history: &pb::GetHandHistoryResponse, settings: &pb::TableSettings) -> String {
-    write(&history.hand.clone().unwrap_or_default(), &history.events, None, settings)
+pub(super) fn render_hand(history: &pb::GetHandHistoryResponse, settings: &pb::TableSettings) -> String {
+    render(&history.hand.clone().unwrap_or_default(), &history.events, None, settings)
 }
 
 /// Renders a hand whose deck was opened: all cards are visible, and are listed again at the end.
-pub(super) fn of_opened_hand(
+pub(super) fn render_opened_hand(
     mut events: Vec<pb::GameEvent>,
     opened: &pb::OpenDeckResponse,
     settings: &pb::TableSettings,
@@ -47,42 +47,42 @@ pub(super) fn of_opened_hand(
             shown.clone_from(card);
         }
     }
-    write(&hand, &events, Some(opened), settings)
+    render(&hand, &events, Some(opened), settings)
 }
 
 /// Formats a player's cards in three groups: the first two down cards, the up cards, and the last down card.
-fn in_groups(cards: &[String]) -> String {
+fn format_card_groups(cards: &[String]) -> String {
     let (down, rest) = cards.split_at(cards.len().min(2));
     let (up, last) = rest.split_at(rest.len().min(4));
     [down, up, last].map(|group| group.join(" ")).join("  ").trim_end().to_owned()
 }
 
 /// Returns the label of each seat's player for the lines of play. The header shows the full IDs.
-fn names(hand: &pb::Hand) -> BTreeMap<i32, String> {
-    let players = hand.players.iter().map(Named::from);
-    let is_short = players.clone().all(|player| player.name().is_some() || player.id.len() <= LONGEST_ID);
+fn player_labels(hand: &pb::Hand) -> BTreeMap<i32, String> {
+    let players = hand.players.iter().map(PlayerLabel::from);
+    let is_short = players.clone().all(|player| player.name().is_some() || player.id.len() <= MAX_ID_LEN);
     let name = |player: &pb::HandPlayer| {
-        let named = Named::from(player);
+        let named = PlayerLabel::from(player);
         match named.name() {
             None if is_short => player.player_id.clone(),
             None => format!("Seat {}", player.seat),
             // Add the ID if the name is ambiguous or could be mistaken for a seat label.
             Some(name) if name.starts_with("Seat") || named.label(players.clone()) != name => named.isolated_with_id(),
-            Some(name) => isolate(name).into_owned(),
+            Some(name) => isolate_rtl(name).into_owned(),
         }
     };
     hand.players.iter().map(|player| (player.seat, name(player))).collect()
 }
 
-fn write(
+fn render(
     hand: &pb::Hand,
     events: &[pb::GameEvent],
     opened: Option<&pb::OpenDeckResponse>,
     settings: &pb::TableSettings,
 ) -> String {
-    let names = names(hand);
-    let mut table = Table {
-        width: names.values().map(|name| columns(name)).max().unwrap_or_default(),
+    let names = player_labels(hand);
+    let mut renderer = HandRenderer {
+        width: names.values().map(|name| display_width(name)).max().unwrap_or_default(),
         names,
         stacks: hand.players.iter().map(|player| (player.seat, player.starting_stack)).collect(),
         cards: BTreeMap::new(),
@@ -93,69 +93,71 @@ fn write(
         text: String::new(),
         hand,
     };
-    table.head(settings);
+    renderer.write_header(settings);
     let mut events = events.iter().peekable();
     while let Some(event) = events.next() {
-        table.tell(event);
+        renderer.write_event(event);
         // Show the boards once all cards of the street have been dealt.
         let deals = |event: &pb::GameEvent| event.r#type() == Type::CardsDealt;
         if deals(event) && !events.peek().is_some_and(|next| deals(next)) {
-            table.boards();
+            renderer.write_boards();
         }
     }
-    table.result();
+    renderer.write_result();
     if let Some(opened) = opened {
         if hand.has_cards() {
-            table.all_cards();
+            renderer.write_all_cards();
         }
-        table.deck(opened);
+        renderer.write_deck(opened);
     }
-    table.text.trim_end().to_owned()
+    renderer.text.trim_end().to_owned()
 }
 
-impl Table<'_> {
-    fn line(&mut self, line: &str) {
+impl HandRenderer<'_> {
+    fn write_line(&mut self, line: &str) {
         self.text.push_str(for_terminal(line).trim_end());
         self.text.push('\n');
     }
 
     /// Writes a blank line, unless the text already ends with one.
-    fn gap(&mut self) {
+    fn write_blank_line(&mut self) {
         if !self.text.ends_with("\n\n") {
             self.text.push('\n');
         }
     }
 
-    fn head(&mut self, settings: &pb::TableSettings) {
+    fn write_header(&mut self, settings: &pb::TableSettings) {
         let hand = self.hand;
         let stakes = hand.stakes.unwrap_or_default();
         let (small, big) = (stakes.small_bet, stakes.small_bet * 2);
-        self.line(&format!("Hand {} of table {}", hand.hand_number, hand.table_id));
+        self.write_line(&format!("Hand {} of table {}", hand.hand_number, hand.table_id));
         let began = hand.start_time.map(|time| time.to_string()).unwrap_or_default();
         let ante = stakes.ante.unwrap_or_default();
-        self.line(&format!("Razz {small}/{big}, ante {ante}, bring-in {}. {began}", stakes.bring_in));
+        self.write_line(&format!("Razz {small}/{big}, ante {ante}, bring-in {}. {began}", stakes.bring_in));
         match (hand.currency.as_str(), hand.tournament_level) {
             ("", _) => {}
-            (currency, 0) => self.line(&format!("Currency: {currency}")),
-            (currency, _) => self.line(&format!("Currency: {currency}. Tournament {}", hand.level_in_words(settings))),
+            (currency, 0) => self.write_line(&format!("Currency: {currency}")),
+            (currency, _) => {
+                self.write_line(&format!("Currency: {currency}. Tournament {}", hand.describe_level(settings)));
+            }
         }
-        self.gap();
+        self.write_blank_line();
         for player in &hand.players {
-            let name = Named::from(player).isolated_with_id();
-            self.line(&format!("  Seat {}: {name} with {}", player.seat, player.starting_stack));
+            let name = PlayerLabel::from(player).isolated_with_id();
+            self.write_line(&format!("  Seat {}: {name} with {}", player.seat, player.starting_stack));
         }
-        self.gap();
+        self.write_blank_line();
     }
 
-    fn tell(&mut self, event: &pb::GameEvent) {
+    fn write_event(&mut self, event: &pb::GameEvent) {
         match event.r#type() {
             // Without an actor, this event adds nothing to the header.
             Type::HandStarted if event.actor.is_none() => return,
             Type::StreetDealt => {
                 let words = Street::of_code(event.street).map(Street::words).unwrap_or_default();
                 let line = format!("{} (pot {})", words.to_uppercase(), self.pot);
-                self.gap();
-                return self.line(&line);
+                self.write_blank_line();
+                return self.write_line(&line);
             }
             Type::CardsDealt if event.seat == 0 => {
                 self.common = event.cards.concat();
@@ -176,12 +178,12 @@ impl Table<'_> {
         }
         let name = self.names.get(&event.seat);
         let text = match (event.text.strip_prefix(&format!("Seat {}", event.seat)), name) {
-            (Some(deed), Some(name)) => format!("{name}{deed}"),
+            (Some(action), Some(name)) => format!("{name}{action}"),
             _ => event.text.clone(),
         };
         let after = event.time.map_or(0, |time| time.seconds - self.began);
-        let by = actors::of_event(event).map(|actors| format!("  [by {actors}]")).unwrap_or_default();
-        self.line(&format!("  {:>3}:{:02}  {text}{by}", after / 60, after % 60));
+        let by = actors::describe_event_actors(event).map(|actors| format!("  [by {actors}]")).unwrap_or_default();
+        self.write_line(&format!("  {:>3}:{:02}  {text}{by}", after / 60, after % 60));
     }
 
     fn padded_name(&self, seat: i32) -> String {
@@ -194,63 +196,63 @@ impl Table<'_> {
     }
 
     /// Writes the cards and remaining stack of each player who has not folded.
-    fn boards(&mut self) {
+    fn write_boards(&mut self) {
         for player in &self.hand.players {
             let seat = player.seat;
             let Some(cards) = self.cards.get(&seat).filter(|_| !self.folded.contains(&seat)) else { continue };
-            let cards = in_groups(cards);
+            let cards = format_card_groups(cards);
             let stack = self.stacks.get(&seat).copied().unwrap_or_default();
             let behind = if stack == 0 { "all-in".to_owned() } else { format!("{stack} behind") };
-            self.line(&format!("  {}  {cards:<23} {behind}", self.padded_name(seat)));
+            self.write_line(&format!("  {}  {cards:<23} {behind}", self.padded_name(seat)));
         }
         if !self.common.is_empty() {
             let common = format!("  The common card is everybody's seventh card: {}", self.common);
-            self.line(&common);
+            self.write_line(&common);
         }
-        self.gap();
+        self.write_blank_line();
     }
 
     /// Writes the cards of all players, including those who folded.
-    fn all_cards(&mut self) {
-        self.gap();
-        self.line("ALL CARDS");
-        let name = |player: &pb::HandPlayer| Named::from(player).isolated_with_id();
-        let width = self.hand.players.iter().map(|player| columns(&name(player))).max().unwrap_or_default();
+    fn write_all_cards(&mut self) {
+        self.write_blank_line();
+        self.write_line("ALL CARDS");
+        let name = |player: &pb::HandPlayer| PlayerLabel::from(player).isolated_with_id();
+        let width = self.hand.players.iter().map(|player| display_width(&name(player))).max().unwrap_or_default();
         for player in &self.hand.players {
             let (seat, name) = (player.seat, pad(&name(player), width));
-            let cards = self.cards.get(&seat).map(|cards| in_groups(cards)).unwrap_or_default();
+            let cards = self.cards.get(&seat).map(|cards| format_card_groups(cards)).unwrap_or_default();
             let folded = if self.folded.contains(&seat) { "folded" } else { "" };
-            self.line(&format!("  Seat {seat}: {name}  {cards:<23} {folded}"));
+            self.write_line(&format!("  Seat {seat}: {name}  {cards:<23} {folded}"));
         }
         if !self.common.is_empty() {
-            self.line(&format!("  Common card: {}", self.common));
+            self.write_line(&format!("  Common card: {}", self.common));
         }
     }
 
     /// Writes the whole deck. If the deck was cut, also writes the position from which each card was dealt.
-    fn deck(&mut self, opened: &pb::OpenDeckResponse) {
-        self.gap();
+    fn write_deck(&mut self, opened: &pb::OpenDeckResponse) {
+        self.write_blank_line();
         let Some(dealt) = opened.cut_positions() else {
-            self.line("THE DECK, FROM THE TOP");
+            self.write_line("THE DECK, FROM THE TOP");
             for row in opened.deck.chunks(13) {
-                self.line(&format!("  {}", row.join(" ")));
+                self.write_line(&format!("  {}", row.join(" ")));
             }
             return;
         };
         let placed = |(position, card): (i32, &String)| format!("{position:>2}={card}");
-        self.line("THE POSITIONS THAT THE CUT GAVE");
+        self.write_line("THE POSITIONS THAT THE CUT GAVE");
         for (player, positions) in dealt {
             let cards: Vec<String> = positions.into_iter().zip(&player.cards).map(placed).collect();
-            self.line(&format!("  Seat {}: {}", player.seat, in_groups(&cards)));
+            self.write_line(&format!("  Seat {}: {}", player.seat, format_card_groups(&cards)));
         }
-        self.gap();
-        self.line("THE DECK, BY POSITION");
+        self.write_blank_line();
+        self.write_line("THE DECK, BY POSITION");
         for row in (0..).zip(&opened.deck).map(placed).collect::<Vec<_>>().chunks(13) {
-            self.line(&format!("  {}", row.join(" ")));
+            self.write_line(&format!("  {}", row.join(" ")));
         }
     }
 
-    fn result(&mut self) {
+    fn write_result(&mut self) {
         let hand = self.hand;
         let end = match hand.status() {
             pb::HandStatus::Settled => "RESULT",
@@ -258,18 +260,19 @@ impl Table<'_> {
             pb::HandStatus::PlayedOut => "RESULT (not settled yet)",
             pb::HandStatus::Playing | pb::HandStatus::Unspecified => "STILL IN PROGRESS",
         };
-        self.gap();
-        self.line(end);
+        self.write_blank_line();
+        self.write_line(end);
         if let Some(turn) = &hand.turn {
             let player = hand.players.iter().find(|player| player.seat == turn.seat);
-            let name = player.map_or_else(|| turn.player_id.clone(), |player| Named::from(player).isolated_with_id());
-            self.line(&format!("  It is {name}'s turn."));
+            let name =
+                player.map_or_else(|| turn.player_id.clone(), |player| PlayerLabel::from(player).isolated_with_id());
+            self.write_line(&format!("  It is {name}'s turn."));
         }
         for player in hand.players.iter().filter(|player| hand.awaits_cut_of(player.seat)) {
-            self.line(&format!("  It waits for {}'s cut.", Named::from(player).isolated_with_id()));
+            self.write_line(&format!("  It waits for {}'s cut.", PlayerLabel::from(player).isolated_with_id()));
         }
         if hand.status() == pb::HandStatus::Voided && !hand.has_cards() {
-            self.line("  It was waiting for the players' cuts, so no card was dealt.");
+            self.write_line("  It was waiting for the players' cuts, so no card was dealt.");
         }
         if !matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::PlayedOut) {
             return;
@@ -281,10 +284,10 @@ impl Table<'_> {
             if !player.best_hand.is_empty() {
                 let _ = write!(line, "  {}", player.best_hand);
             }
-            self.line(&line);
+            self.write_line(&line);
         }
         if hand.rake > 0 {
-            self.line(&format!("  The house took a rake of {} from the pot of {}.", hand.rake, hand.total_pot));
+            self.write_line(&format!("  The house took a rake of {} from the pot of {}.", hand.rake, hand.total_pot));
         }
     }
 }

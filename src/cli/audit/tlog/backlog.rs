@@ -8,87 +8,87 @@ use std::time::SystemTime;
 
 use anyhow::ensure;
 
-use super::folder::Folder;
-use crate::cli::audit::checkpoint_files::{self, Kept};
+use super::folder::WatcherFolder;
+use crate::cli::audit::checkpoint_files::{self, SavedCheckpoint};
 use crate::cli::output::warn;
 use crate::evidence::{Checkpoint, Verifier};
 
 /// After this many comparisons, the results are saved in the folder for the next start, because each one costs a call.
-const WORTH_A_LIST: usize = 10;
+const CACHE_THRESHOLD: usize = 10;
 
 /// A file's length and modification time, used to detect changes.
-type Stamp = Option<(u64, SystemTime)>;
+type FileStamp = Option<(u64, SystemTime)>;
 
 #[derive(Default)]
 pub(super) struct Backlog {
     /// The files seen so far, so that a file is read, and reported if skipped, only when it changes.
-    seen: HashMap<PathBuf, Stamp>,
+    seen: HashMap<PathBuf, FileStamp>,
     /// The checkpoints that still have to be compared, largest first.
-    waiting: Vec<Kept>,
+    waiting: Vec<SavedCheckpoint>,
     /// The trees found so far. Once `waiting` is empty, the newest checkpoint is known to extend all of them.
     compared: BTreeSet<String>,
-    unlisted: usize,
+    uncached: usize,
 }
 
 impl Backlog {
     /// Marks a file that the watcher has just written as seen.
-    pub fn add_own(&mut self, path: &Path) {
-        self.seen.insert(path.to_owned(), stamp(path));
+    pub fn mark_seen(&mut self, path: &Path) {
+        self.seen.insert(path.to_owned(), file_stamp(path));
     }
 
     /// Reads the new and changed files, and warns about those that contain no valid checkpoint of this log.
-    pub fn scan(&mut self, folder: &Folder, origin: &str, keys: &[Verifier]) -> anyhow::Result<()> {
+    pub fn scan(&mut self, folder: &WatcherFolder, origin: &str, keys: &[Verifier]) -> anyhow::Result<()> {
         let check = |checkpoint: &Checkpoint| {
             ensure!(checkpoint.origin() == origin, "it belongs to the log {}, not to {origin}", checkpoint.origin());
             Ok(checkpoint.verify(keys).map(drop)?)
         };
         let (before, mut found) = (std::mem::take(&mut self.seen), Vec::new());
         for path in folder.files()? {
-            let stamp = stamp(&path);
+            let stamp = file_stamp(&path);
             if before.get(&path) != Some(&stamp) {
-                let (kept, skipped) = checkpoint_files::sift(&path, check);
-                found.extend(kept);
+                let (saved, skipped) = checkpoint_files::read_valid(&path, check);
+                found.extend(saved);
                 if let Some(line) = skipped {
                     warn(&format!("warning: {line}"));
                 }
             }
             self.seen.insert(path, stamp);
         }
-        found.retain(|kept| self.compared.insert(tree_of(kept)));
+        found.retain(|saved| self.compared.insert(tree_key(saved)));
         if !found.is_empty() {
             // The cached trees share one history. Still compare the largest, because the cache may be another
             // watcher's.
-            let list = folder.compared();
-            let (listed, others): (Vec<_>, _) = found.into_iter().partition(|kept| list.contains(&tree_of(kept)));
-            self.unlisted += others.len();
+            let list = folder.compared_trees();
+            let (listed, others): (Vec<_>, _) = found.into_iter().partition(|saved| list.contains(&tree_key(saved)));
+            self.uncached += others.len();
             self.waiting.extend(others);
-            self.waiting.extend(listed.into_iter().max_by_key(|kept| kept.checkpoint.head().size));
-            self.waiting.sort_by_key(|kept| Reverse(kept.checkpoint.head().size));
+            self.waiting.extend(listed.into_iter().max_by_key(|saved| saved.checkpoint.head().size));
+            self.waiting.sort_by_key(|saved| Reverse(saved.checkpoint.head().size));
         }
         Ok(())
     }
 
     /// Returns the next checkpoint to compare.
-    pub fn first(&self) -> Option<&Kept> {
+    pub fn first(&self) -> Option<&SavedCheckpoint> {
         self.waiting.last()
     }
 
     /// Records that the newest checkpoint extends [`Backlog::first`].
-    pub fn confirm_first(&mut self, folder: &Folder) -> anyhow::Result<()> {
+    pub fn confirm_first(&mut self, folder: &WatcherFolder) -> anyhow::Result<()> {
         self.waiting.pop();
-        if self.waiting.is_empty() && self.unlisted >= WORTH_A_LIST {
-            self.unlisted = 0;
-            folder.set_compared(&self.compared)?;
+        if self.waiting.is_empty() && self.uncached >= CACHE_THRESHOLD {
+            self.uncached = 0;
+            folder.set_compared_trees(&self.compared)?;
         }
         Ok(())
     }
 }
 
-fn tree_of(kept: &Kept) -> String {
-    format!("{}:{}", kept.checkpoint.head().size, kept.checkpoint.head().root)
+fn tree_key(saved: &SavedCheckpoint) -> String {
+    format!("{}:{}", saved.checkpoint.head().size, saved.checkpoint.head().root)
 }
 
-fn stamp(path: &Path) -> Stamp {
+fn file_stamp(path: &Path) -> FileStamp {
     let metadata = path.metadata().ok().filter(std::fs::Metadata::is_file)?;
     Some((metadata.len(), metadata.modified().ok()?))
 }

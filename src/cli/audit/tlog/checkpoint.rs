@@ -1,12 +1,12 @@
 //! `razz-dealer tlog checkpoint`: prints the latest checkpoint of a service.
 
-use super::service::{Service, ServiceArgs};
+use super::service::{CheckpointClient, ServiceArgs};
 use crate::cli::args::VerifierKeys;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::warn;
 use crate::evidence::{Checkpoint, Verifier};
 use crate::tlog::LogError;
-use crate::tlog::watcher::{Alarm, Answer};
+use crate::tlog::watcher::{Alarm, CheckpointResponse};
 
 /// Options of `tlog checkpoint`.
 #[derive(Clone, Debug, clap::Args)]
@@ -21,8 +21,8 @@ pub(in crate::cli) struct CheckpointArgs {
 
 pub(super) async fn run(args: &CheckpointArgs) -> anyhow::Result<u8> {
     let keys = args.keys.load()?;
-    let problem = match Service::new(&args.service)?.ask(0).await?.answer {
-        Answer::Signed { note, .. } => match check(&note, &keys) {
+    let problem = match CheckpointClient::new(&args.service)?.fetch_checkpoint(0).await?.answer {
+        CheckpointResponse::Signed { note, .. } => match verify_note(&note, &keys) {
             Ok(()) => {
                 // `say!` adds a newline, and a note must end with exactly one.
                 say!("{}", note.trim_end_matches('\n'));
@@ -30,15 +30,15 @@ pub(super) async fn run(args: &CheckpointArgs) -> anyhow::Result<u8> {
             }
             Err(alarm) => alarm.to_string(),
         },
-        Answer::Unsigned => return Err(LogError::NotSigned.into()),
-        Answer::Forked(why) => why,
+        CheckpointResponse::Unsigned => return Err(LogError::NotSigned.into()),
+        CheckpointResponse::Forked(why) => why,
     };
     warn(&problem);
     Ok(FINDING)
 }
 
 /// Parses the note, and verifies its signature if any keys are given.
-fn check(note: &str, keys: &[Verifier]) -> Result<(), Alarm> {
+fn verify_note(note: &str, keys: &[Verifier]) -> Result<(), Alarm> {
     let checkpoint: Checkpoint = note.parse()?;
     if !keys.is_empty() {
         checkpoint.verify(keys)?;

@@ -9,7 +9,9 @@ use std::time::Duration;
 use anyhow::Context;
 
 use crate::cli::args::verifier_keys;
-use crate::cli::audit::checkpoint_files::{self, ALARMS, COMPARED, EXTENSION, KEYS, Kept, about};
+use crate::cli::audit::checkpoint_files::{
+    self, ALARMS_FOLDER, COMPARED_FILE, EXTENSION, KEYS_FILE, SavedCheckpoint, describe_file,
+};
 use crate::cli::files;
 use crate::evidence::{Checkpoint, Verifier, saved};
 use crate::input;
@@ -17,19 +19,19 @@ use crate::text::for_message;
 use crate::tlog::watcher::Alarm;
 
 /// The number of recent checkpoints that are always kept. A checkpoint vouches for all earlier ones, so older
-/// checkpoints are pruned to one per [`SPACING`]. These remain to show when an entry was first signed.
-const RECENT: usize = 100;
-const SPACING: Duration = Duration::from_hours(1);
+/// checkpoints are pruned to one per [`PRUNED_SPACING`]. These remain to show when an entry was first signed.
+const RECENT_CHECKPOINTS: usize = 100;
+const PRUNED_SPACING: Duration = Duration::from_hours(1);
 
 /// A watcher's folder, locked against other watchers.
-pub(super) struct Folder {
+pub(super) struct WatcherFolder {
     path: PathBuf,
     _lock: File,
 }
 
-impl Folder {
+impl WatcherFolder {
     /// Opens and locks the folder, creating it if necessary. Returns `None` if another watcher is using it.
-    pub fn open(path: &Path) -> anyhow::Result<Option<Folder>> {
+    pub fn open(path: &Path) -> anyhow::Result<Option<WatcherFolder>> {
         let context = || format!("folder {}", path.display());
         create_folder(path).with_context(context)?;
         let lock = File::open(path).with_context(context)?;
@@ -38,72 +40,76 @@ impl Folder {
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             return Ok(None);
         }
-        let folder = Folder { path: path.to_owned(), _lock: lock };
+        let folder = WatcherFolder { path: path.to_owned(), _lock: lock };
         files::check_writable(&folder.checkpoint_path(u64::MAX)).with_context(context)?;
         Ok(Some(folder))
     }
 
     pub fn keys_path(&self) -> PathBuf {
-        self.path.join(KEYS)
+        self.path.join(KEYS_FILE)
     }
 
     /// Returns the path of the alarms folder, which is created at the first alarm.
     pub fn alarms_path(&self) -> PathBuf {
-        self.path.join(ALARMS)
+        self.path.join(ALARMS_FOLDER)
     }
 
     fn checkpoint_path(&self, size: u64) -> PathBuf {
-        self.path.join(checkpoint_files::name_of(size))
+        self.path.join(checkpoint_files::file_name_for_size(size))
     }
 
     /// Reads the keys that have signed accepted checkpoints.
     pub fn keys(&self) -> anyhow::Result<Vec<Verifier>> {
         let path = self.keys_path();
-        let text = verifier_keys::text_if_any(&path).with_context(|| about(&path))?;
-        if text.trim().is_empty() { Ok(Vec::new()) } else { saved::verifier_keys(&text).with_context(|| about(&path)) }
+        let text = verifier_keys::read_text_or_empty(&path).with_context(|| describe_file(&path))?;
+        if text.trim().is_empty() {
+            Ok(Vec::new())
+        } else {
+            saved::find_verifier_keys(&text).with_context(|| describe_file(&path))
+        }
     }
 
     pub fn set_keys(&self, keys: &[Verifier]) -> anyhow::Result<()> {
-        write(&self.keys_path(), &verifier_keys::lines(keys))
+        write_durably(&self.keys_path(), &verifier_keys::format_lines(keys))
     }
 
     /// Reads the cache of trees that an earlier run found to share one history. If the cache is missing, the trees are
     /// compared again.
-    pub fn compared(&self) -> BTreeSet<String> {
-        input::read_text(self.path.join(COMPARED)).unwrap_or_default().lines().map(str::to_owned).collect()
+    pub fn compared_trees(&self) -> BTreeSet<String> {
+        input::read_text(self.path.join(COMPARED_FILE)).unwrap_or_default().lines().map(str::to_owned).collect()
     }
 
-    pub fn set_compared(&self, trees: &BTreeSet<String>) -> anyhow::Result<()> {
-        write(&self.path.join(COMPARED), &trees.iter().flat_map(|tree| [tree, "\n"]).collect::<String>())
+    pub fn set_compared_trees(&self, trees: &BTreeSet<String>) -> anyhow::Result<()> {
+        write_durably(&self.path.join(COMPARED_FILE), &trees.iter().flat_map(|tree| [tree, "\n"]).collect::<String>())
     }
 
     /// Lists all files that may contain checkpoints, except the files of alarms.
     pub fn files(&self) -> anyhow::Result<Vec<PathBuf>> {
         let mut paths =
-            checkpoint_files::list(&self.path).with_context(|| format!("folder {}", self.path.display()))?;
-        paths.retain(|path| !checkpoint_files::is_of_alarm(&self.path, path));
+            checkpoint_files::list_files(&self.path).with_context(|| format!("folder {}", self.path.display()))?;
+        paths.retain(|path| !checkpoint_files::is_alarm_file(&self.path, path));
         Ok(paths)
     }
 
     /// Returns the checkpoint to resume from, which is in the file with the largest number. Its signature is not
     /// verified. If no file is numbered, returns the largest checkpoint outside subfolders that is signed by one of
     /// `keys`.
-    pub fn newest(&self, keys: &[Verifier]) -> anyhow::Result<Option<Kept>> {
-        let found: Vec<Kept> = if let Some((_, path)) = self.numbered()?.pop() {
+    pub fn newest(&self, keys: &[Verifier]) -> anyhow::Result<Option<SavedCheckpoint>> {
+        let found: Vec<SavedCheckpoint> = if let Some((_, path)) = self.numbered_files()?.pop() {
             let read: anyhow::Result<_> = checkpoint_files::read_listed(&path).into_iter().collect();
-            read.with_context(|| format!("{} is damaged: restore it, or move it away", about(&path)))?
+            read.with_context(|| format!("{} is damaged: restore it, or move it away", describe_file(&path)))?
         } else {
             let paths = self.files()?.into_iter().filter(|path| path.parent() == Some(&self.path));
             let read = paths.flat_map(|path| checkpoint_files::read_listed(&path)).flatten();
-            read.filter(|kept| kept.checkpoint.verify(keys).is_ok()).collect()
+            read.filter(|candidate| candidate.checkpoint.verify(keys).is_ok()).collect()
         };
-        Ok(found.into_iter().max_by_key(|kept| kept.checkpoint.head().size))
+        Ok(found.into_iter().max_by_key(|candidate| candidate.checkpoint.head().size))
     }
 
     /// Lists the files named `NUMBER.checkpoint` with their numbers, in ascending order.
-    fn numbered(&self) -> anyhow::Result<Vec<(u64, PathBuf)>> {
+    fn numbered_files(&self) -> anyhow::Result<Vec<(u64, PathBuf)>> {
         let mut paths = self.files()?;
-        paths.retain(|path| path.parent() == Some(&self.path) && checkpoint_files::is_named_checkpoint(path));
+        paths.retain(|path| path.parent() == Some(&self.path) && checkpoint_files::has_checkpoint_name(path));
         let with_number = |path: PathBuf| Some((path.file_stem()?.to_str()?.parse().ok()?, path));
         let mut found: Vec<_> = paths.into_iter().filter_map(with_number).collect();
         found.sort();
@@ -111,25 +117,25 @@ impl Folder {
     }
 
     /// Saves a checkpoint. Never overwrites a different file of the same name, because that file may prove a fork.
-    pub fn keep(&self, checkpoint: Checkpoint, note: &str) -> anyhow::Result<Kept> {
+    pub fn save_checkpoint(&self, checkpoint: Checkpoint, note: &str) -> anyhow::Result<SavedCheckpoint> {
         let mut path = self.checkpoint_path(checkpoint.head().size);
-        if path.exists() && !input::read_raw(&path).is_ok_and(|there| there == note.as_bytes()) {
+        if path.exists() && !input::read_raw(&path).is_ok_and(|existing| existing == note.as_bytes()) {
             path.set_extension(format!("{}.{EXTENSION}", hex::encode(&checkpoint.head().root.0[..8])));
         }
-        write(&path, note)?;
-        Ok(Kept { checkpoint, note: note.to_owned(), path })
+        write_durably(&path, note)?;
+        Ok(SavedCheckpoint { checkpoint, note: note.to_owned(), path })
     }
 
     /// Prunes old checkpoints after `added` new ones were saved. The newest checkpoint must extend all others.
-    pub fn thin_out(&self, added: usize) -> anyhow::Result<()> {
+    pub fn prune(&self, added: usize) -> anyhow::Result<()> {
         // Consider only checkpoints that have just left the recent set, so that wrong file times cannot prune older
         // history.
-        for newer in (RECENT..RECENT + added).rev() {
-            let all = self.numbered()?;
+        for newer in (RECENT_CHECKPOINTS..RECENT_CHECKPOINTS + added).rev() {
+            let all = self.numbered_files()?;
             if let [.., (_, before), (_, candidate)] = &all[..all.len().saturating_sub(newer)]
-                && time_between(before, candidate).is_some_and(|time| time < SPACING)
+                && time_between(before, candidate).is_some_and(|time| time < PRUNED_SPACING)
             {
-                fs::remove_file(candidate).with_context(|| about(candidate))?;
+                fs::remove_file(candidate).with_context(|| describe_file(candidate))?;
             }
         }
         Ok(())
@@ -137,32 +143,41 @@ impl Folder {
 
     /// Saves both notes of an alarm, and returns their folder. A repeated alarm only replaces its latest note, so that
     /// a watcher in a restart loop does not fill the disk.
-    pub fn keep_alarm(&self, alarm: &Alarm, kept: Option<&Kept>, offered: Option<&str>) -> anyhow::Result<PathBuf> {
-        let size = kept.map_or(0, |kept| kept.checkpoint.head().size);
+    pub fn save_alarm(
+        &self,
+        alarm: &Alarm,
+        previous: Option<&SavedCheckpoint>,
+        offered: Option<&str>,
+    ) -> anyhow::Result<PathBuf> {
+        let size = previous.map_or(0, |previous| previous.checkpoint.head().size);
         let folder = self.alarms_path().join(format!("{size:020}-{}", alarm.name()));
         let finding = folder.join("finding.txt");
         if finding.exists() {
-            offered.map(|note| write(&folder.join("latest.note"), note)).transpose()?;
+            offered.map(|note| write_durably(&folder.join("latest.note"), note)).transpose()?;
             return Ok(folder);
         }
-        create_folder(&self.alarms_path()).and_then(|()| create_folder(&folder)).with_context(|| about(&finding))?;
-        if let Some(kept) = kept {
-            write(&folder.join("kept.note"), &kept.note)?;
+        create_folder(&self.alarms_path())
+            .and_then(|()| create_folder(&folder))
+            .with_context(|| describe_file(&finding))?;
+        if let Some(previous) = previous {
+            write_durably(&folder.join("kept.note"), &previous.note)?;
         }
         if let Some(note) = offered {
-            write(&folder.join("offered.note"), note)?;
+            write_durably(&folder.join("offered.note"), note)?;
         }
-        write(&finding, &format!("{}\n", for_message(&alarm.to_string())))?;
+        write_durably(&finding, &format!("{}\n", for_message(&alarm.to_string())))?;
         Ok(folder)
     }
 }
 
 fn create_folder(path: &Path) -> io::Result<()> {
-    if path.is_dir() { Ok(()) } else { fs::create_dir_all(path).and_then(|()| files::sync_name(path)) }
+    if path.is_dir() { Ok(()) } else { fs::create_dir_all(path).and_then(|()| files::sync_parent_folder(path)) }
 }
 
-fn write(path: &Path, text: &str) -> anyhow::Result<()> {
-    files::replace(path, text.as_bytes()).and_then(|()| files::sync_name(path)).with_context(|| about(path))
+fn write_durably(path: &Path, text: &str) -> anyhow::Result<()> {
+    files::replace(path, text.as_bytes())
+        .and_then(|()| files::sync_parent_folder(path))
+        .with_context(|| describe_file(path))
 }
 
 /// Returns how long after `first` the file `second` was modified, or `None` if it is older or a time is unavailable.

@@ -14,7 +14,7 @@ use clap::builder::{PathBufValueParser, TypedValueParser};
 
 use crate::cli::args::log_keys;
 use crate::cli::exit::CLEAN;
-use crate::config::key_path;
+use crate::config::parse_key_path;
 use crate::keyfile;
 use crate::world::World;
 
@@ -25,7 +25,7 @@ pub(in crate::cli) enum Tlog {
     /// file is never overwritten.
     NewKey {
         /// The key file to create. The owner of the database must not have access to it.
-        #[arg(value_name = "FILE", value_parser = PathBufValueParser::new().try_map(key_path))]
+        #[arg(value_name = "FILE", value_parser = PathBufValueParser::new().try_map(parse_key_path))]
         file: PathBuf,
         /// The name of the log, such as `poker.example/razz/1`. It must be unique to this log. To rotate a log's key,
         /// use the log's current name.
@@ -35,7 +35,7 @@ pub(in crate::cli) enum Tlog {
     /// Print the verifier key of a key file. The verifier key is public, and players and auditors need it.
     VerifierKey {
         /// The key file.
-        #[arg(value_name = "FILE", value_parser = PathBufValueParser::new().try_map(key_path))]
+        #[arg(value_name = "FILE", value_parser = PathBufValueParser::new().try_map(parse_key_path))]
         file: PathBuf,
     },
     /// Sign the first checkpoint of a log. Dealers with the key then sign all later ones.

@@ -9,12 +9,12 @@ use crate::cli::args::access::AccessArgs;
 use crate::client::{Address, Client, Failed};
 use crate::evidence::Verifier;
 use crate::pb;
-use crate::tlog::watcher::Answer;
+use crate::tlog::watcher::CheckpointResponse;
 
 /// How long to wait for a response from the service.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a response, because the service is untrusted and its response may be written to disk.
-const MAX_ANSWER_BYTES: usize = 256 * 1024;
+const MAX_RESPONSE_BYTES: usize = 256 * 1024;
 
 /// Options for connecting to the service.
 #[derive(Clone, Debug, clap::Args)]
@@ -28,46 +28,46 @@ pub(super) struct ServiceArgs {
 }
 
 /// A client of the service. It connects on the first call, and reconnects if the connection is lost.
-pub(super) struct Service {
+pub(super) struct CheckpointClient {
     address: Address,
     client: Client,
 }
 
 /// The service's response to a checkpoint request.
-pub(super) struct Reply {
-    pub answer: Answer,
+pub(super) struct CheckpointReply {
+    pub answer: CheckpointResponse,
     /// The verifier keys that the dealer claims to have.
-    pub named_keys: Vec<Verifier>,
+    pub reported_keys: Vec<Verifier>,
 }
 
-impl Service {
-    pub fn new(args: &ServiceArgs) -> anyhow::Result<Service> {
-        Ok(Service { address: args.connect.clone(), client: Client::lazy(args.access.to(&args.connect)?) })
+impl CheckpointClient {
+    pub fn new(args: &ServiceArgs) -> anyhow::Result<CheckpointClient> {
+        Ok(CheckpointClient { address: args.connect.clone(), client: Client::lazy(args.access.to(&args.connect)?) })
     }
 
     /// Fetches the latest checkpoint, with a proof that it extends the tree of `old_size` leaves.
-    pub async fn ask(&self, old_size: u64) -> anyhow::Result<Reply> {
-        let (answer, named_keys) = match self.call(old_size).await {
+    pub async fn fetch_checkpoint(&self, old_size: u64) -> anyhow::Result<CheckpointReply> {
+        let (answer, reported_keys) = match self.call_with_timeout(old_size).await {
             Ok(response) => (
-                Answer::Signed { note: response.checkpoint, proof: response.consistency_proof },
+                CheckpointResponse::Signed { note: response.checkpoint, proof: response.consistency_proof },
                 response.verifier_keys.iter().filter_map(|key| key.parse().ok()).collect(),
             ),
-            Err(failed) if failed.reason == "LOG_NOT_SIGNED" => (Answer::Unsigned, Vec::new()),
-            Err(failed) if failed.reason == "LOG_FORKED" => (Answer::Forked(failed.message), Vec::new()),
+            Err(failed) if failed.reason == "LOG_NOT_SIGNED" => (CheckpointResponse::Unsigned, Vec::new()),
+            Err(failed) if failed.reason == "LOG_FORKED" => (CheckpointResponse::Forked(failed.message), Vec::new()),
             Err(failed) => return Err(failed).with_context(|| format!("address {}", self.address)),
         };
-        Ok(Reply { answer, named_keys })
+        Ok(CheckpointReply { answer, reported_keys })
     }
 
-    async fn call(&self, old_size: u64) -> Result<pb::GetCheckpointResponse, Failed> {
-        let mut log = self.client.log.clone().max_decoding_message_size(MAX_ANSWER_BYTES);
+    async fn call_with_timeout(&self, old_size: u64) -> Result<pb::GetCheckpointResponse, Failed> {
+        let mut log = self.client.log.clone().max_decoding_message_size(MAX_RESPONSE_BYTES);
         let request = pb::GetCheckpointRequest { old_size: i64::try_from(old_size).unwrap_or(i64::MAX) };
-        let answered = tokio::time::timeout(TIMEOUT, log.get_checkpoint(request)).await.map_err(|_| Failed {
+        let result = tokio::time::timeout(TIMEOUT, log.get_checkpoint(request)).await.map_err(|_| Failed {
             reason: "DEADLINE_EXCEEDED".to_owned(),
             again: true,
             message: format!("no response within {} seconds", TIMEOUT.as_secs()),
             facts: BTreeMap::new(),
         })?;
-        Ok(answered?.into_inner())
+        Ok(result?.into_inner())
     }
 }

@@ -2,8 +2,8 @@
 
 use anyhow::Context;
 
-use crate::cli::args::house;
-use crate::cli::args::log_keys::{self, DefaultKey};
+use crate::cli::args::database_guard;
+use crate::cli::args::log_keys::{self, DefaultKeyFiles};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{in_words, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig, PostgresConfig};
@@ -31,15 +31,15 @@ pub(in crate::cli) struct StartArgs {
 
 pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
-    let mut keys = log_keys::configured(&args.keys)?;
+    let mut keys = log_keys::load_configured(&args.keys)?;
     if keys.is_empty() {
-        keys = log_keys::beside(&url)?;
+        keys = log_keys::load_default(&url)?;
     }
     let no_key = "there is no key to sign with: create one with `razz-dealer tlog new-key`, and add --tlog-key-file";
     let origin = keys.first().context(no_key)?.verifier().name().to_owned();
     let is_new = matches!(&url, DatabaseUrl::Sqlite(path) if !path.exists());
-    house::check_not_lost(&url, true)?;
-    let (store, _) = house::open(&url, &args.postgres).await?;
+    database_guard::check_not_lost(&url, true)?;
+    let (store, _) = database_guard::open(&url, &args.postgres).await?;
     if is_new {
         warn(&format!("warning: {url} did not exist, so an empty database was created"));
     }
@@ -73,8 +73,8 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         Err(LogError::Store(error)) => return Err(error).context(format!("database {url}")),
         Err(error) => return Err(error).context(format!("database {url}")),
     }
-    if let Some(default) = DefaultKey::of(&url) {
-        default.set_started()?;
+    if let Some(default) = DefaultKeyFiles::for_database(&url) {
+        default.mark_started()?;
         match default.publish(&keys) {
             // Only warn if the key was given with `--tlog-key-file`, because that option also supports read-only
             // folders.

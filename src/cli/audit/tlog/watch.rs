@@ -1,5 +1,5 @@
-//! `razz-dealer tlog watch`: the external log watcher. [`judge`] evaluates each response, and this module does the
-//! polling and the file I/O.
+//! `razz-dealer tlog watch`: the external log watcher. [`check_response`] evaluates each response, and this module does
+//! the polling and the file I/O.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -8,22 +8,22 @@ use anyhow::{Context, ensure};
 use tokio::time::sleep;
 
 use super::backlog::Backlog;
-use super::folder::Folder;
-use super::service::{Reply, Service, ServiceArgs};
-use crate::cli::args::{VerifierKeys, remedy};
-use crate::cli::audit::checkpoint_files::{Kept, about};
+use super::folder::WatcherFolder;
+use super::service::{CheckpointClient, CheckpointReply, ServiceArgs};
+use crate::cli::args::{VerifierKeys, error_hints};
+use crate::cli::audit::checkpoint_files::{SavedCheckpoint, describe_file};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
 use crate::cli::output::{in_words, warn};
 use crate::cli::signals::{run_until_signal, stop_signal};
 use crate::client::is_unavailable;
 use crate::evidence::{Checkpoint, Verifier};
 use crate::tlog::LogError;
-use crate::tlog::watcher::{Alarm, Answer, Verdict, judge};
+use crate::tlog::watcher::{Alarm, CheckpointResponse, Verdict, check_response};
 
 /// The delay between requests while the log appears to be behind, or after a failed comparison request.
-const RETRY: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// The maximum number of attempts to compare a file with the log during one poll.
-const ATTEMPTS: usize = 10;
+const MAX_COMPARE_ATTEMPTS: usize = 10;
 
 /// Options of `tlog watch`.
 #[derive(Clone, Debug, clap::Args)]
@@ -50,8 +50,8 @@ pub(in crate::cli) struct WatchArgs {
 }
 
 pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
-    let (keys, service) = (args.keys.load()?, Service::new(&args.service)?);
-    let Some(folder) = Folder::open(&args.out)? else {
+    let (keys, service) = (args.keys.load()?, CheckpointClient::new(&args.service)?);
+    let Some(folder) = WatcherFolder::open(&args.out)? else {
         warn(&format!("another watcher is using folder {}: stop it, or use a different folder", args.out.display()));
         return Ok(UNAVAILABLE);
     };
@@ -69,40 +69,45 @@ pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
 }
 
 /// The result of one poll.
-enum Polled {
-    InOrder,
+enum PollResult {
+    Consistent,
     /// A file could not be compared with the log. Contains the reason.
     Unfinished(String),
     /// The dealer's response is inconsistent with the saved checkpoint.
-    Alarm(Alarm, Answer, Option<Box<Kept>>),
+    Alarm(Alarm, CheckpointResponse, Option<Box<SavedCheckpoint>>),
 }
 
 struct Watcher<'a> {
     args: &'a WatchArgs,
-    service: Service,
-    folder: Folder,
+    service: CheckpointClient,
+    folder: WatcherFolder,
     /// The keys that may sign a new checkpoint. If neither the options nor the folder provide any, this is empty until
     /// the dealer's keys are trusted on first use.
     trusted: Vec<Verifier>,
     /// The keys that are saved in the folder.
-    remembered: Vec<Verifier>,
+    saved_keys: Vec<Verifier>,
     /// An unknown key that also signed the last response.
     unknown_signer: Option<Verifier>,
-    kept: Option<Kept>,
+    newest: Option<SavedCheckpoint>,
     backlog: Backlog,
     /// The number of checkpoints saved since the last successful poll.
     added: usize,
     /// Whether the last poll was successful. If so, nothing is printed for an unchanged log.
-    is_in_order: bool,
+    was_consistent: bool,
     /// The last warning, which is not repeated while its cause persists.
-    warned: Option<String>,
+    last_warning: Option<String>,
 }
 
 impl<'a> Watcher<'a> {
-    fn new(args: &'a WatchArgs, given: Vec<Verifier>, service: Service, folder: Folder) -> anyhow::Result<Self> {
-        let remembered = folder.keys()?;
-        let trusted = if given.is_empty() { remembered.clone() } else { given };
-        let kept = folder.newest(&trusted)?;
+    fn new(
+        args: &'a WatchArgs,
+        given: Vec<Verifier>,
+        service: CheckpointClient,
+        folder: WatcherFolder,
+    ) -> anyhow::Result<Self> {
+        let saved_keys = folder.keys()?;
+        let trusted = if given.is_empty() { saved_keys.clone() } else { given };
+        let saved = folder.newest(&trusted)?;
         if folder.alarms_path().exists() {
             warn(&format!("warning: {} contains alarms from earlier runs", folder.alarms_path().display()));
         }
@@ -111,145 +116,152 @@ impl<'a> Watcher<'a> {
             service,
             folder,
             trusted,
-            remembered,
+            saved_keys,
             unknown_signer: None,
-            kept,
+            newest: saved,
             backlog: Backlog::default(),
             added: 0,
-            is_in_order: false,
-            warned: None,
+            was_consistent: false,
+            last_warning: None,
         };
         if !watcher.trusted.is_empty() {
-            watcher.check_kept(&watcher.trusted)?;
+            watcher.verify_newest(&watcher.trusted)?;
         }
         Ok(watcher)
     }
 
     /// Verifies the signature of the saved checkpoint, so that a damaged file is not mistaken for a fork of the log.
-    fn check_kept(&self, keys: &[Verifier]) -> anyhow::Result<()> {
-        let Some(Kept { checkpoint, path, .. }) = &self.kept else { return Ok(()) };
+    fn verify_newest(&self, keys: &[Verifier]) -> anyhow::Result<()> {
+        let Some(SavedCheckpoint { checkpoint, path, .. }) = &self.newest else { return Ok(()) };
         let advice = "pass its key with --verifier-key, or use a separate folder for each log";
-        let context = || format!("{} cannot be verified ({advice})", about(path));
-        checkpoint.verify(keys.iter().chain(&self.remembered)).map(drop).with_context(context)
+        let context = || format!("{} cannot be verified ({advice})", describe_file(path));
+        checkpoint.verify(keys.iter().chain(&self.saved_keys)).map(drop).with_context(context)
     }
 
     async fn run(&mut self) -> anyhow::Result<u8> {
-        let (mut has_answered, mut waited_seconds) = (false, 0);
+        let (mut has_responded, mut waited_seconds) = (false, 0);
         loop {
-            let mut pause = Duration::from_secs(self.args.interval.into());
-            match self.service.ask(self.kept_size()).await {
+            let mut delay = Duration::from_secs(self.args.interval.into());
+            match self.service.fetch_checkpoint(self.newest_size()).await {
                 // A rejected first call means that the options are wrong. Retry later rejections: a token may have
                 // expired.
-                Err(error) if self.args.once || !(has_answered || error.chain().any(is_unavailable)) => {
+                Err(error) if self.args.once || !(has_responded || error.chain().any(is_unavailable)) => {
                     return Err(error);
                 }
-                Err(error) => self.report_trouble(&in_words(&remedy::explain(error).await)),
+                Err(error) => self.report_trouble(&in_words(&error_hints::add_hint(error).await)),
                 Ok(reply) => {
-                    has_answered = true;
+                    has_responded = true;
                     match self.poll(reply).await? {
-                        Polled::InOrder if self.args.once => return Ok(CLEAN),
-                        Polled::InOrder => waited_seconds = 0,
-                        Polled::Unfinished(why) if self.args.once => {
+                        PollResult::Consistent if self.args.once => return Ok(CLEAN),
+                        PollResult::Consistent => waited_seconds = 0,
+                        PollResult::Unfinished(why) if self.args.once => {
                             warn(&why);
                             return Ok(UNAVAILABLE);
                         }
-                        Polled::Unfinished(why) => self.report_trouble(&why),
+                        PollResult::Unfinished(why) => self.report_trouble(&why),
                         // Only responses count against the grace period, so the outage during a failover does not use
                         // it up.
-                        Polled::Alarm(alarm, ..) if alarm.may_be_transient() && waited_seconds < self.args.grace => {
+                        PollResult::Alarm(alarm, ..)
+                            if alarm.may_be_transient() && waited_seconds < self.args.grace =>
+                        {
                             self.report_trouble(&format!("{alarm}. A failover can cause this temporarily"));
-                            (pause, waited_seconds) = (RETRY, waited_seconds + 1);
+                            (delay, waited_seconds) = (RETRY_DELAY, waited_seconds + 1);
                         }
-                        Polled::Alarm(alarm, answer, kept) => {
-                            return Ok(self.raise(&alarm, answer, kept.as_deref()).await);
+                        PollResult::Alarm(alarm, answer, saved) => {
+                            return Ok(self.raise_alarm(&alarm, answer, saved.as_deref()).await);
                         }
                     }
                 }
             }
-            sleep(pause).await;
+            sleep(delay).await;
         }
     }
 
-    fn kept_size(&self) -> u64 {
-        self.kept.as_ref().map_or(0, |kept| kept.checkpoint.head().size)
+    fn newest_size(&self) -> u64 {
+        self.newest.as_ref().map_or(0, |saved| saved.checkpoint.head().size)
     }
 
     fn is_newest(&self, checkpoint: &Checkpoint) -> bool {
-        self.kept.as_ref().is_some_and(|kept| kept.checkpoint.head() == checkpoint.head())
+        self.newest.as_ref().is_some_and(|saved| saved.checkpoint.head() == checkpoint.head())
     }
 
     /// Processes a reply, and then compares the folder's other checkpoints with the log. The poll succeeds only if both
     /// are consistent.
-    async fn poll(&mut self, reply: Reply) -> anyhow::Result<Polled> {
-        let is_first = self.kept.is_none();
-        if let Some(alarm) = self.take(&reply)? {
-            return Ok(Polled::Alarm(alarm, reply.answer, self.kept.clone().map(Box::new)));
+    async fn poll(&mut self, reply: CheckpointReply) -> anyhow::Result<PollResult> {
+        let is_first = self.newest.is_none();
+        if let Some(alarm) = self.process_reply(&reply)? {
+            return Ok(PollResult::Alarm(alarm, reply.answer, self.newest.clone().map(Box::new)));
         }
-        let Some(kept) = &self.kept else { return Ok(Polled::InOrder) };
-        self.backlog.scan(&self.folder, kept.checkpoint.origin(), &[&self.trusted[..], &self.remembered].concat())?;
+        let Some(saved) = &self.newest else { return Ok(PollResult::Consistent) };
+        self.backlog.scan(&self.folder, saved.checkpoint.origin(), &[&self.trusted[..], &self.saved_keys].concat())?;
         while let Some(other) = self.backlog.first().cloned() {
             match self.compare(other).await? {
-                Polled::InOrder => self.backlog.confirm_first(&self.folder)?,
+                PollResult::Consistent => self.backlog.confirm_first(&self.folder)?,
                 trouble => return Ok(trouble),
             }
         }
-        self.folder.thin_out(self.added)?;
-        self.report_order(is_first);
-        Ok(Polled::InOrder)
+        self.folder.prune(self.added)?;
+        self.report_success(is_first);
+        Ok(PollResult::Consistent)
     }
 
     /// Asks the dealer to prove that the newest checkpoint extends `other`. A proof that leads to any other checkpoint
     /// is not enough, because a dealer with two histories could answer each request from whichever one fits.
-    async fn compare(&mut self, other: Kept) -> anyhow::Result<Polled> {
+    async fn compare(&mut self, other: SavedCheckpoint) -> anyhow::Result<PollResult> {
         if self.is_newest(&other.checkpoint) {
-            return Ok(Polled::InOrder);
+            return Ok(PollResult::Consistent);
         }
         let mut why = String::new();
-        for attempt in 0..ATTEMPTS {
+        for attempt in 0..MAX_COMPARE_ATTEMPTS {
             // If the log is growing, send both requests concurrently, so that they get the same checkpoint.
-            let newest = async { if attempt == 0 { None } else { self.service.ask(self.kept_size()).await.ok() } };
-            let (reply, newest) = tokio::join!(self.service.ask(other.checkpoint.head().size), newest);
+            let newest = async {
+                if attempt == 0 { None } else { self.service.fetch_checkpoint(self.newest_size()).await.ok() }
+            };
+            let (reply, newest) = tokio::join!(self.service.fetch_checkpoint(other.checkpoint.head().size), newest);
             if let Some(newest) = newest
-                && let Some(alarm) = self.take(&newest)?
+                && let Some(alarm) = self.process_reply(&newest)?
             {
-                return Ok(Polled::Alarm(alarm, newest.answer, self.kept.clone().map(Box::new)));
+                return Ok(PollResult::Alarm(alarm, newest.answer, self.newest.clone().map(Box::new)));
             }
-            why = match reply.map(|reply| (judge(Some(&other.checkpoint), &self.trusted, &reply.answer), reply)) {
-                Ok((Err(alarm), reply)) => return Ok(Polled::Alarm(alarm, reply.answer, Some(Box::new(other)))),
+            why = match reply
+                .map(|reply| (check_response(Some(&other.checkpoint), &self.trusted, &reply.answer), reply))
+            {
+                Ok((Err(alarm), reply)) => return Ok(PollResult::Alarm(alarm, reply.answer, Some(Box::new(other)))),
                 Ok((Ok(Verdict::Grown(offered) | Verdict::Unchanged(offered)), _)) if self.is_newest(&offered) => {
-                    return Ok(Polled::InOrder);
+                    return Ok(PollResult::Consistent);
                 }
                 Ok(_) => "the dealer returns different checkpoints for concurrent requests".to_owned(),
                 // Wait before retrying, because the dealer may be rate-limiting calls.
                 Err(error) => {
-                    sleep(RETRY).await;
+                    sleep(RETRY_DELAY).await;
                     in_words(&error)
                 }
             };
         }
-        Ok(Polled::Unfinished(format!("{} cannot be compared with the log: {why}", about(&other.path))))
+        Ok(PollResult::Unfinished(format!("{} cannot be compared with the log: {why}", describe_file(&other.path))))
     }
 
     /// Verifies a reply, and saves its checkpoint if it is new. Returns an alarm if the reply fails verification.
-    fn take(&mut self, reply: &Reply) -> anyhow::Result<Option<Alarm>> {
-        let keys = if self.trusted.is_empty() { &reply.named_keys } else { &self.trusted };
-        if self.trusted.is_empty() && matches!(reply.answer, Answer::Signed { .. }) {
+    fn process_reply(&mut self, reply: &CheckpointReply) -> anyhow::Result<Option<Alarm>> {
+        let keys = if self.trusted.is_empty() { &reply.reported_keys } else { &self.trusted };
+        if self.trusted.is_empty() && matches!(reply.answer, CheckpointResponse::Signed { .. }) {
             ensure!(
                 !keys.is_empty(),
                 "this dealer has no signing key, so it reports no verifier key: add --verifier-key"
             );
-            self.check_kept(keys)?;
+            self.verify_newest(keys)?;
         }
-        match (judge(self.kept.as_ref().map(|kept| &kept.checkpoint), keys, &reply.answer), &reply.answer) {
+        match (check_response(self.newest.as_ref().map(|saved| &saved.checkpoint), keys, &reply.answer), &reply.answer)
+        {
             (Err(alarm), _) => return Ok(Some(alarm)),
-            (Ok(Verdict::Grown(checkpoint)), Answer::Signed { note, .. }) => {
-                self.remember_signers(&checkpoint, &reply.named_keys)?;
-                let kept = self.folder.keep(checkpoint, note)?;
-                self.backlog.add_own(&kept.path);
-                self.kept = Some(kept);
+            (Ok(Verdict::Grown(checkpoint)), CheckpointResponse::Signed { note, .. }) => {
+                self.save_signers(&checkpoint, &reply.reported_keys)?;
+                let saved = self.folder.save_checkpoint(checkpoint, note)?;
+                self.backlog.mark_seen(&saved.path);
+                self.newest = Some(saved);
                 self.added += 1;
             }
-            (Ok(Verdict::Unchanged(checkpoint)), _) => self.remember_signers(&checkpoint, &reply.named_keys)?,
+            (Ok(Verdict::Unchanged(checkpoint)), _) => self.save_signers(&checkpoint, &reply.reported_keys)?,
             (Ok(_), _) if self.args.once => return Err(LogError::NotSigned.into()),
             (Ok(_), _) => self.report_trouble(&LogError::NotSigned.to_string()),
         }
@@ -258,10 +270,10 @@ impl<'a> Watcher<'a> {
 
     /// Saves the trusted keys that signed an accepted checkpoint to the folder. Keys that the dealer reports are
     /// trusted only on first use.
-    fn remember_signers(&mut self, checkpoint: &Checkpoint, named: &[Verifier]) -> anyhow::Result<()> {
+    fn save_signers(&mut self, checkpoint: &Checkpoint, reported: &[Verifier]) -> anyhow::Result<()> {
         let has_signed = |key: &&Verifier| checkpoint.verify([*key]).is_ok();
         if self.trusted.is_empty() {
-            self.trusted = named.iter().filter(has_signed).cloned().collect();
+            self.trusted = reported.iter().filter(has_signed).cloned().collect();
             for key in &self.trusted {
                 warn(&format!(
                     "WARNING: there is no --verifier-key, so this watcher trusts the key that the dealer reports: \
@@ -270,61 +282,61 @@ impl<'a> Watcher<'a> {
                 ));
             }
         }
-        let is_new = |key: &&Verifier| !self.remembered.contains(key);
+        let is_new = |key: &&Verifier| !self.saved_keys.contains(key);
         let new: Vec<_> = self.trusted.iter().filter(has_signed).filter(is_new).cloned().collect();
         if !new.is_empty() {
-            self.remembered.extend(new);
-            self.folder.set_keys(&self.remembered)?;
+            self.saved_keys.extend(new);
+            self.folder.set_keys(&self.saved_keys)?;
         }
-        self.unknown_signer = named.iter().filter(has_signed).find(|key| !self.remembered.contains(key)).cloned();
+        self.unknown_signer = reported.iter().filter(has_signed).find(|key| !self.saved_keys.contains(key)).cloned();
         Ok(())
     }
 
-    fn report_order(&mut self, is_first: bool) {
-        let Some(kept) = &self.kept else { return };
-        let (origin, size) = (kept.checkpoint.origin(), kept.checkpoint.head().size);
+    fn report_success(&mut self, is_first: bool) {
+        let Some(saved) = &self.newest else { return };
+        let (origin, size) = (saved.checkpoint.origin(), saved.checkpoint.head().size);
         if self.added > 0 {
             let how = if is_first { "has" } else { "has only grown, to" };
-            say!("The log {origin} {how} {size} entries: {}", kept.path.display());
-        } else if !self.is_in_order {
+            say!("The log {origin} {how} {size} entries: {}", saved.path.display());
+        } else if !self.was_consistent {
             say!("The log {origin} is unchanged, with {size} entries.");
         }
-        (self.added, self.is_in_order) = (0, true);
+        (self.added, self.was_consistent) = (0, true);
         match &self.unknown_signer {
             Some(key) => self.warn_once(format!(
                 "the log is also signed with {key}. If the house is rotating its key to this one, add it with \
                  --verifier-key before the old one stops signing"
             )),
-            None => self.warned = None,
+            None => self.last_warning = None,
         }
     }
 
     fn report_trouble(&mut self, trouble: &str) {
-        self.is_in_order = false;
+        self.was_consistent = false;
         self.warn_once(format!("{trouble}. Trying again"));
     }
 
     fn warn_once(&mut self, warning: String) {
-        if self.warned.as_ref() != Some(&warning) {
+        if self.last_warning.as_ref() != Some(&warning) {
             warn(&format!("warning: {warning}"));
-            self.warned = Some(warning);
+            self.last_warning = Some(warning);
         }
     }
 
     /// Reports an alarm and saves its notes. Returns the exit code for a finding, even if the notes cannot be saved.
-    async fn raise(&self, alarm: &Alarm, mut answer: Answer, kept: Option<&Kept>) -> u8 {
+    async fn raise_alarm(&self, alarm: &Alarm, mut answer: CheckpointResponse, saved: Option<&SavedCheckpoint>) -> u8 {
         warn(&format!("ALARM: {alarm}"));
-        if let Some(kept) = kept {
-            warn(&format!("the saved checkpoint is in {}", about(&kept.path)));
+        if let Some(saved) = saved {
+            warn(&format!("the saved checkpoint is in {}", describe_file(&saved.path)));
         }
         // A dealer that cannot produce the consistency proof may still return its checkpoint.
-        if let Answer::Forked(_) = answer
-            && let Ok(reply) = self.service.ask(0).await
+        if let CheckpointResponse::Forked(_) = answer
+            && let Ok(reply) = self.service.fetch_checkpoint(0).await
         {
             answer = reply.answer;
         }
-        let offered = if let Answer::Signed { note, .. } = &answer { Some(note.as_str()) } else { None };
-        match self.folder.keep_alarm(alarm, kept, offered) {
+        let offered = if let CheckpointResponse::Signed { note, .. } = &answer { Some(note.as_str()) } else { None };
+        match self.folder.save_alarm(alarm, saved, offered) {
             Ok(folder) => warn(&format!("the proof is in {}. Keep it, and ask the house to explain", folder.display())),
             Err(error) => warn(&format!("the proof cannot be saved: {}", in_words(&error))),
         }

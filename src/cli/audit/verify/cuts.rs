@@ -5,16 +5,16 @@ use std::path::PathBuf;
 
 use anyhow::anyhow;
 
-use super::shorten;
+use super::truncate_error;
 use crate::cli::output::warn;
-use crate::evidence::receipts::{Cause, Grade, MAX_KIB, Numbered, Receipts, Uncut};
+use crate::evidence::receipts::{Cause, Grade, MAX_KIB, Receipts, TableHandNumber, UncutReason};
 use crate::evidence::{CheckedHand, decode_text};
 use crate::input;
 use crate::ledger::TableId;
 use crate::text::for_terminal;
 
 /// The maximum number of hands that the summary lists for each cause.
-const MAX_NAMED: usize = 20;
+const MAX_LISTED_HANDS: usize = 20;
 
 /// Reads and merges receipt files.
 pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipts> {
@@ -23,17 +23,19 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
         let not_text = "expected text in UTF-8, or in UTF-16 with a byte order mark";
         let bytes = input::read_up_to(path, MAX_KIB).map_err(|error| error.to_string());
         let added = bytes.and_then(|bytes| receipts.add_file(&decode_text(bytes).ok_or(not_text)?));
-        added.map_err(|why| anyhow!("{}", for_terminal(&format!("receipts {}: {}", path.display(), shorten(&why)))))?;
+        added.map_err(|why| {
+            anyhow!("{}", for_terminal(&format!("receipts {}: {}", path.display(), truncate_error(&why))))
+        })?;
     }
-    if receipts.torn() > 0 {
-        warn(&format!("torn lines in the receipts: {}. Each counts as a hand without evidence", receipts.torn()));
+    if receipts.torn_lines() > 0 {
+        warn(&format!("torn lines in the receipts: {}. Each counts as a hand without evidence", receipts.torn_lines()));
     }
     Ok(receipts)
 }
 
 /// Returns the line that explains whether a hand's cut is full, partial or none.
-pub(super) fn line(checked: &CheckedHand, receipts: &Receipts) -> String {
-    let own = receipts.seats(checked).in_words().unwrap_or_default();
+pub(super) fn describe_grade(checked: &CheckedHand, receipts: &Receipts) -> String {
+    let own = receipts.own_seats(checked).describe().unwrap_or_default();
     match receipts.grade(checked) {
         Grade::Full => {
             let limit = " But the house can spoil deals that it dislikes, so judge all your hands.";
@@ -47,33 +49,33 @@ pub(super) fn line(checked: &CheckedHand, receipts: &Receipts) -> String {
         Grade::Partial { deals } => format!(
             "Cut: partial. Your cut is there, but a pledged one is missing: {}. The house had up to {deals} \
              deals to pick from.",
-            checked.hand.missing_cuts().in_words().unwrap_or_default()
+            checked.hand.missing_cuts().describe().unwrap_or_default()
         ),
-        Grade::None(why) => format!("Cut: none. {}", uncut(why)),
+        Grade::None(why) => format!("Cut: none. {}", describe_uncut(why)),
     }
 }
 
-const fn uncut(why: Uncut) -> &'static str {
+const fn describe_uncut(why: UncutReason) -> &'static str {
     match why {
-        Uncut::NoReceipt => {
+        UncutReason::NoReceipt => {
             "You gave no receipt for this hand, and the house can make up the cuts of others. If you cut, give the \
              file that has it with --receipts."
         }
-        Uncut::NotSent => "Your program did not cut in this hand, so the house could pick the deal.",
-        Uncut::UsedTwice => "Your program used this cut for another opening too, so the house may have known it.",
-        Uncut::Voided => "The hand was voided before the deck was cut.",
-        Uncut::NotRecorded => "Your cut is not in the records, so the house could pick the deal.",
+        UncutReason::NotSent => "Your program did not cut in this hand, so the house could pick the deal.",
+        UncutReason::UsedTwice => "Your program used this cut for another opening too, so the house may have known it.",
+        UncutReason::Voided => "The hand was voided before the deck was cut.",
+        UncutReason::NotRecorded => "Your cut is not in the records, so the house could pick the deal.",
     }
 }
 
 /// Summarises the cuts of all hands, with a bound on how far the house could have shifted the results. `listed`
 /// contains the hands from the `hands-without-receipts.txt` files.
 pub(super) fn summary(
-    hands: &[(Option<Cause>, Option<Numbered>)],
+    hands: &[(Option<Cause>, Option<TableHandNumber>)],
     receipts: &Receipts,
-    listed: &BTreeSet<Numbered>,
+    listed: &BTreeSet<TableHandNumber>,
 ) -> String {
-    let mut causes: BTreeMap<Cause, Vec<Option<Numbered>>> = BTreeMap::new();
+    let mut causes: BTreeMap<Cause, Vec<Option<TableHandNumber>>> = BTreeMap::new();
     for (cause, at) in hands.iter().filter_map(|(cause, at)| Some(((*cause)?, *at))) {
         causes.entry(cause).or_default().push(at);
     }
@@ -82,9 +84,9 @@ pub(super) fn summary(
     for (cause, mut hands) in causes {
         hands.sort_unstable();
         let count = hands.len() as u64;
-        lines.push(format!("  {count} {}{}", cause.name(), named(hands.into_iter().flatten(), count)));
+        lines.push(format!("  {count} {}{}", cause.name(), format_hand_list(hands.into_iter().flatten(), count)));
     }
-    lines.extend(not_counted(&hands.iter().filter_map(|(_, at)| *at).collect(), receipts, listed));
+    lines.extend(describe_uncounted(&hands.iter().filter_map(|(_, at)| *at).collect(), receipts, listed));
     lines.push(if others == all {
         "No hand counts as full, so nothing limits how far the house can have moved your results.".to_owned()
     } else {
@@ -103,18 +105,22 @@ pub(super) fn summary(
 
 /// Describes the hands that the summary does not count. The house could have hidden them from the cutting program, and
 /// only the player knows whether they took part.
-fn not_counted(counted: &BTreeSet<Numbered>, receipts: &Receipts, listed: &BTreeSet<Numbered>) -> Vec<String> {
+fn describe_uncounted(
+    counted: &BTreeSet<TableHandNumber>,
+    receipts: &Receipts,
+    listed: &BTreeSet<TableHandNumber>,
+) -> Vec<String> {
     let (mut lines, known) = (Vec::new(), counted | listed);
     let count = listed.difference(counted).count() as u64;
     if count > 0 {
         lines.push(format!(
             "Not counted: {count} of your hands without a receipt{}. Nothing shows that you cut them.",
-            named(listed.difference(counted).copied(), count)
+            format_hand_list(listed.difference(counted).copied(), count)
         ));
     }
-    let inner = spans(counted.iter().copied());
+    let inner = ranges_by_table(counted.iter().copied());
     let (mut between, mut outside) = (Vec::new(), Vec::new());
-    for (table, (start, end)) in spans(counted.iter().copied().chain(receipts.range_ends())) {
+    for (table, (start, end)) in ranges_by_table(counted.iter().copied().chain(receipts.uncounted_range_ends())) {
         let (low, high) = inner.get(&table).copied().unwrap_or((end, end));
         between.push((table, low, high));
         outside.extend([(table, start, low), (table, high, end)]);
@@ -129,7 +135,7 @@ fn not_counted(counted: &BTreeSet<Numbered>, receipts: &Receipts, listed: &BTree
         let count = sizes.fold(0, u64::saturating_add);
         let hands = ranges.iter().flat_map(|&(table, start, end)| (start..end).map(move |number| (table, number)));
         if count > 0 {
-            let hands = named(hands.filter(|at| !known.contains(at)), count);
+            let hands = format_hand_list(hands.filter(|at| !known.contains(at)), count);
             lines.push(format!("Not counted: {count} {place}{hands}. Did you play them?"));
         }
     }
@@ -137,7 +143,7 @@ fn not_counted(counted: &BTreeSet<Numbered>, receipts: &Receipts, listed: &BTree
 }
 
 /// Returns the half-open range of hand numbers for each table.
-fn spans(hands: impl Iterator<Item = Numbered>) -> BTreeMap<TableId, (u64, u64)> {
+fn ranges_by_table(hands: impl Iterator<Item = TableHandNumber>) -> BTreeMap<TableId, (u64, u64)> {
     let mut spans = BTreeMap::new();
     for (table, number) in hands {
         let (start, end) = spans.entry(table).or_insert((number, number));
@@ -147,10 +153,10 @@ fn spans(hands: impl Iterator<Item = Numbered>) -> BTreeMap<TableId, (u64, u64)>
 }
 
 /// Formats hands as `: hands 7, 8 of table ID; and 1 more`. Returns an empty string if `sorted` is empty.
-pub(in crate::cli) fn named(sorted: impl Iterator<Item = Numbered>, count: u64) -> String {
-    let known: Vec<Numbered> = sorted.take(MAX_NAMED).collect();
+pub(in crate::cli) fn format_hand_list(sorted: impl Iterator<Item = TableHandNumber>, count: u64) -> String {
+    let known: Vec<TableHandNumber> = sorted.take(MAX_LISTED_HANDS).collect();
     let more = count - known.len() as u64;
-    let of_table = |hands: &[Numbered]| {
+    let of_table = |hands: &[TableHandNumber]| {
         let numbers: Vec<String> = hands.iter().map(|(_, number)| number.to_string()).collect();
         format!("hand{} {} of table {}", if hands.len() > 1 { "s" } else { "" }, numbers.join(", "), hands[0].0)
     };

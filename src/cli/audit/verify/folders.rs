@@ -8,7 +8,7 @@ use super::hand_list;
 
 /// The files found under the given paths, grouped by kind.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct InputFiles {
     pub(super) files: Vec<PathBuf>,
     /// The folders that cannot be listed, or that contain nothing to check.
     pub(super) errors: Vec<(PathBuf, io::Error)>,
@@ -19,14 +19,14 @@ pub(super) struct Found {
     receipts: Vec<PathBuf>,
 }
 
-impl Found {
+impl InputFiles {
     /// Collects the files in `paths`. A path that is not a folder is used as given, since it may be a pipe. The user's
     /// `receipts` files are ignored if they are inside a folder.
-    pub(super) fn of(paths: &[PathBuf], receipts: &[PathBuf]) -> Found {
+    pub(super) fn collect(paths: &[PathBuf], receipts: &[PathBuf]) -> InputFiles {
         let receipts = receipts.iter().filter_map(|path| path.canonicalize().ok()).collect();
-        let mut found = Found { receipts, ..Found::default() };
+        let mut found = InputFiles { receipts, ..InputFiles::default() };
         for path in paths {
-            if is_list(path) && paths.len() > 1 {
+            if is_hand_list(path) && paths.len() > 1 {
                 found.lists.push(path.clone());
                 continue;
             }
@@ -56,8 +56,9 @@ impl Found {
             match fs::metadata(&path) {
                 // Do not follow symlinks to folders, which could form a cycle.
                 Ok(found) if found.is_dir() && !path.is_symlink() => self.add_folder(&path),
-                _ if !self.receipts.is_empty() && path.canonicalize().is_ok_and(|it| self.receipts.contains(&it)) => {}
-                _ if is_list(&path) => self.lists.push(path),
+                _ if !self.receipts.is_empty()
+                    && path.canonicalize().is_ok_and(|real| self.receipts.contains(&real)) => {}
+                _ if is_hand_list(&path) => self.lists.push(path),
                 // Skip pipes and devices too, because reading them could block forever.
                 Ok(found) if !found.is_file() || !may_be_json(&path) => self.skipped.push(path),
                 _ => self.files.push(path),
@@ -66,7 +67,7 @@ impl Found {
     }
 }
 
-fn is_list(path: &Path) -> bool {
+fn is_hand_list(path: &Path) -> bool {
     path.ends_with(hand_list::FILE_NAME) && path.is_file() && !may_be_json(path)
 }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::Context;
 use uuid::Uuid;
 
-use crate::evidence::receipts::Numbered;
+use crate::evidence::receipts::TableHandNumber;
 use crate::evidence::{MAX_FILE_KIB, decode_text};
 use crate::input;
 use crate::ledger::TableId;
@@ -14,7 +14,7 @@ use crate::ledger::TableId;
 pub(in crate::cli) const FILE_NAME: &str = "hands-without-receipts.txt";
 
 /// Replaces the list in `folder`, or removes the file if `hands` is empty.
-pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<Numbered>) -> anyhow::Result<()> {
+pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<TableHandNumber>) -> anyhow::Result<()> {
     let path = folder.join(FILE_NAME);
     let lines: Vec<String> = hands.iter().map(|(table, number)| format!("hand {number} of table {table}\n")).collect();
     let written = match (hands.is_empty(), path.exists()) {
@@ -25,15 +25,18 @@ pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<Numbered>) -> anyhow
     written.with_context(|| path.display().to_string())
 }
 
-pub(super) fn read(path: &Path) -> anyhow::Result<Vec<Numbered>> {
+pub(super) fn read(path: &Path) -> anyhow::Result<Vec<TableHandNumber>> {
     let text = decode_text(input::read_up_to(path, MAX_FILE_KIB)?);
     let text = text.context("expected text in UTF-8, or in UTF-16 with a byte order mark")?;
     let lines = (1_u64..).zip(text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}'])));
     let wrong = |index| format!("line {index}: expected \"hand NUMBER of table TABLE_ID\"");
-    lines.filter(|(_, line)| !line.is_empty()).map(|(index, line)| parse(line).with_context(|| wrong(index))).collect()
+    lines
+        .filter(|(_, line)| !line.is_empty())
+        .map(|(index, line)| parse_line(line).with_context(|| wrong(index)))
+        .collect()
 }
 
-fn parse(line: &str) -> Option<Numbered> {
+fn parse_line(line: &str) -> Option<TableHandNumber> {
     let (number, table) = line.strip_prefix("hand ")?.split_once(" of table ")?;
     let id = Uuid::try_parse(table).ok().filter(|id| id.to_string() == table)?;
     let is_number = number.len() <= 10 && number.bytes().all(|byte| byte.is_ascii_digit());

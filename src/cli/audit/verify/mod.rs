@@ -3,24 +3,24 @@
 mod batch;
 mod counts;
 mod cuts;
+mod explanation;
 mod folders;
 pub(in crate::cli) mod hand_list;
 mod proofs;
-mod story;
 
 use std::fmt::Display;
 use std::path::PathBuf;
 
 use anyhow::anyhow;
 
-pub(in crate::cli) use self::cuts::{named as named_hands, read_receipts};
+pub(in crate::cli) use self::cuts::{format_hand_list as named_hands, read_receipts};
 use super::cards::read_secret;
 use crate::cli::args::VerifierKeys;
-use crate::cli::bytes::read_bytes;
+use crate::cli::bytes::decode_hex_or_base64;
 use crate::cli::exit::{CLEAN, FINDING};
 pub(in crate::cli) use crate::evidence::PROOF_FORMAT as FORMAT;
 pub use crate::evidence::Unreadable;
-use crate::evidence::{EVIDENCE_FORMAT, MAX_PROOF_KIB, ProofFile, Trusted, decode_text};
+use crate::evidence::{EVIDENCE_FORMAT, MAX_PROOF_KIB, ProofFile, TrustedInputs, decode_text};
 use crate::fairness::{ProofError, Root};
 use crate::input;
 use crate::text;
@@ -60,7 +60,7 @@ pub(in crate::cli) struct Options {
     #[command(flatten)]
     keys: VerifierKeys,
     /// The hand's `deck_root` as the service showed it, in hexadecimal or base64. It applies to all files.
-    #[arg(long, value_name = "ROOT", value_parser = root)]
+    #[arg(long, value_name = "ROOT", value_parser = parse_root)]
     root: Option<Root>,
     /// The file with your secret key, from `cards new-key`. It is used to decrypt sealed cards in evidence files.
     #[arg(long, value_name = "FILE", conflicts_with = "proof")]
@@ -80,12 +80,12 @@ pub struct VerifyArgs {
     #[arg(long, value_name = "FILE")]
     pub proof: PathBuf,
     /// The hand's `deck_root` as the service showed it, in hexadecimal or base64.
-    #[arg(long, value_name = "ROOT", value_parser = root)]
+    #[arg(long, value_name = "ROOT", value_parser = parse_root)]
     pub root: Option<Root>,
 }
 
-fn root(text: &str) -> Result<Root, String> {
-    let bytes = read_bytes(text).and_then(|bytes| bytes.try_into().ok());
+fn parse_root(text: &str) -> Result<Root, String> {
+    let bytes = decode_hex_or_base64(text).and_then(|bytes| bytes.try_into().ok());
     bytes.map(Root).ok_or_else(|| "expected the deck_root: 64 hexadecimal digits, or 32 bytes in base64".to_owned())
 }
 
@@ -93,7 +93,7 @@ fn root(text: &str) -> Result<Root, String> {
 const MAX_CAUSE_CHARS: usize = 300;
 
 /// Truncates an error message, which may quote any amount of a file.
-fn shorten(cause: &dyn Display) -> String {
+fn truncate_error(cause: &dyn Display) -> String {
     cause.to_string().chars().take(MAX_CAUSE_CHARS).collect()
 }
 
@@ -111,11 +111,11 @@ pub enum Verdict {
 /// # Errors
 /// If the text is not a proof file.
 pub fn judge(text: &str, root: Option<Root>) -> Result<Verdict, Unreadable> {
-    let file = read(text, root)?;
-    Ok(file.verify().map_or_else(Verdict::Refused, |()| Verdict::Proved(proofs::shown(&file))))
+    let file = parse_proof_file(text, root)?;
+    Ok(file.verify().map_or_else(Verdict::Refused, |()| Verdict::Proved(proofs::describe_proof(&file))))
 }
 
-fn read(text: &str, root: Option<Root>) -> Result<ProofFile, Unreadable> {
+fn parse_proof_file(text: &str, root: Option<Root>) -> Result<ProofFile, Unreadable> {
     ProofFile::read(text).map(|file| ProofFile { root: root.unwrap_or(file.root), ..file })
 }
 
@@ -126,12 +126,12 @@ fn read(text: &str, root: Option<Root>) -> Result<ProofFile, Unreadable> {
 pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
     // Print the cause, but do not keep it in the error chain: a missing file is not an outage.
     let unusable = |cause: &dyn Display| {
-        anyhow!("{}", text::for_terminal(&format!("proof {}: {}", args.proof.display(), shorten(cause))))
+        anyhow!("{}", text::for_terminal(&format!("proof {}: {}", args.proof.display(), truncate_error(cause))))
     };
     let bytes = input::read_up_to(&args.proof, MAX_PROOF_KIB).map_err(|error| unusable(&error))?;
     let not_text = "not a valid proof file: expected text in UTF-8, or in UTF-16 with a byte order mark";
     let content = decode_text(bytes).ok_or_else(|| unusable(&not_text))?;
-    let file = read(&content, args.root).map_err(|error| {
+    let file = parse_proof_file(&content, args.root).map_err(|error| {
         let hint = "\nFor evidence, leave out --proof: razz-dealer verify FILE --verifier-key KEY";
         anyhow!("{}{}", unusable(&error), if content.contains(EVIDENCE_FORMAT) { hint } else { "" })
     })?;
@@ -142,9 +142,9 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
     if args.root.is_some() {
         say!("PROVED");
     } else {
-        say!("PROVED: {}", proofs::ONLY_ITSELF);
+        say!("PROVED: {}", proofs::NO_ROOT_CAVEAT);
     }
-    for line in proofs::shown(&file).into_iter().chain(proofs::seats_not_checked(&file)) {
+    for line in proofs::describe_proof(&file).into_iter().chain(proofs::seat_caveat(&file)) {
         say!("{line}");
     }
     Ok(CLEAN)
@@ -158,7 +158,11 @@ pub(in crate::cli) fn run_with(options: Options) -> anyhow::Result<u8> {
     let keys = options.keys.load()?;
     let card_secret = options.card_key.as_deref().map(read_secret).transpose()?;
     let receipts = (!options.receipts.is_empty()).then(|| read_receipts(&options.receipts)).transpose()?;
-    let trusted =
-        Trusted { keys: &keys, root: options.root, card_secret: card_secret.as_ref(), receipts: receipts.as_ref() };
+    let trusted = TrustedInputs {
+        keys: &keys,
+        root: options.root,
+        card_secret: card_secret.as_ref(),
+        receipts: receipts.as_ref(),
+    };
     Ok(batch::run(&options.files, &options.receipts, trusted))
 }

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
 
-use self::report::{Outcome, Report};
+use self::report::{HandOutcome, Report};
 use crate::engine::Preset;
-use crate::history::phh::play::Fallback;
-use crate::history::phh::{Found, Hands, Problem};
+use crate::history::phh::play::FallbackRules;
+use crate::history::phh::{HandReader, ParsedEntry, Problem};
 use crate::lab::playback::{ReplayError, Service, play_parsed};
 
 /// Options of `replay`.
@@ -127,7 +127,8 @@ pub async fn run(args: ReplayArgs) -> anyhow::Result<u8> {
 /// Like [`run`], but with all command-line options. Returns an error if the service fails to start or fails later.
 pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     let ReplayArgs { files, rules, json } = options.args;
-    let fallback = if options.rules_source.is_default { Fallback::Guessed(rules) } else { Fallback::Named(rules) };
+    let fallback =
+        if options.rules_source.is_default { FallbackRules::Guessed(rules) } else { FallbackRules::Chosen(rules) };
     let mut service = if options.service { Some(Service::start(rules).await?) } else { None };
     let mut report = Report::new(json);
     for path in &files {
@@ -144,28 +145,28 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
 async fn play_file(
     path: &Path,
     mut service: Option<&mut Service>,
-    fallback: Fallback,
+    fallback: FallbackRules,
     report: &mut Report,
 ) -> anyhow::Result<()> {
     let file = path.display().to_string();
     let input = match File::open(path) {
         Ok(input) => input,
         Err(error) => {
-            report.add(&file, None, &Outcome::Error(1, Problem::NotReadable(error.to_string())));
+            report.add(&file, None, &HandOutcome::Error(1, Problem::NotReadable(error.to_string())));
             return Ok(());
         }
     };
     // Flush after each hand if the service is used or the input is a pipe, because the next hand may take a while.
     let is_slow = service.is_some() || !input.metadata().is_ok_and(|metadata| metadata.is_file());
-    for (name, found) in Hands::new(&file, input) {
+    for (name, found) in HandReader::new(&file, input) {
         let outcome = match found {
-            Found::Razz(parsed) => match play_parsed(service.as_deref_mut(), &parsed, fallback).await {
-                Ok(replayed) => Outcome::Played(parsed, Box::new(replayed)),
-                Err(ReplayError::File(line, problem)) => Outcome::Error(line, problem),
+            ParsedEntry::Razz(parsed) => match play_parsed(service.as_deref_mut(), &parsed, fallback).await {
+                Ok(replayed) => HandOutcome::Played(parsed, Box::new(replayed)),
+                Err(ReplayError::File(line, problem)) => HandOutcome::Error(line, problem),
                 Err(ReplayError::Service(error)) => return Err(error),
             },
-            Found::OtherGame(_, variant) => Outcome::Skipped(variant),
-            Found::Error(line, problem) => Outcome::Error(line, problem),
+            ParsedEntry::OtherGame(_, variant) => HandOutcome::Skipped(variant),
+            ParsedEntry::Error(line, problem) => HandOutcome::Error(line, problem),
         };
         report.add(&file, name.as_deref(), &outcome);
         if is_slow {

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use serde_json::{Number, Value, json};
 
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
-use crate::history::phh::play::{Compared, Replayed};
+use crate::history::phh::play::{ComparedStacks, Replayed};
 use crate::history::phh::{ParsedHand, Problem, Unit};
 use crate::text;
 
@@ -15,7 +15,7 @@ const BUFFER_BYTES: usize = 16 * 1024;
 const MAX_QUOTE_BYTES: usize = 600;
 
 /// The result of a hand, or of a file that cannot be read.
-pub enum Outcome {
+pub enum HandOutcome {
     Played(Box<ParsedHand>, Box<Replayed>),
     /// The hand is not Razz. Contains the name of its variant.
     Skipped(&'static str),
@@ -23,13 +23,13 @@ pub enum Outcome {
     Error(usize, Problem),
 }
 
-impl Outcome {
+impl HandOutcome {
     fn text(&self) -> String {
         match self {
-            Outcome::Error(line, problem) => format!("line {line}: {problem}"),
-            Outcome::Skipped(variant) => format!("skipped (the variant {variant} is not Razz)"),
-            Outcome::Played(parsed, replayed) => {
-                replayed.difference.clone().unwrap_or_else(|| agreement(parsed.unit, replayed))
+            HandOutcome::Error(line, problem) => format!("line {line}: {problem}"),
+            HandOutcome::Skipped(variant) => format!("skipped (the variant {variant} is not Razz)"),
+            HandOutcome::Played(parsed, replayed) => {
+                replayed.difference.clone().unwrap_or_else(|| describe_agreement(parsed.unit, replayed))
             }
         }
     }
@@ -39,18 +39,18 @@ impl Outcome {
         let mut object =
             json!({ "file": file, "hand": hand, "ok": false, "difference": null, "error": null, "seats": [] });
         match self {
-            Outcome::Error(..) => object["error"] = json!(format!("{file}: {}", shortened(&self.text()))),
-            Outcome::Skipped(variant) => (object["ok"], object["skipped"]) = (Value::Null, json!(variant)),
-            Outcome::Played(parsed, replayed) => {
+            HandOutcome::Error(..) => object["error"] = json!(format!("{file}: {}", elide_middle(&self.text()))),
+            HandOutcome::Skipped(variant) => (object["ok"], object["skipped"]) = (Value::Null, json!(variant)),
+            HandOutcome::Played(parsed, replayed) => {
                 // An amount has at most 15 digits, so it is printed exactly.
-                let amount = |chips| parsed.unit.write(chips).parse::<Number>().ok();
+                let amount = |chips| parsed.unit.format(chips).parse::<Number>().ok();
                 let seats = replayed.stacks.iter().map(|&(seat, stack)| {
                     let stack = amount(stack).filter(|_| !parsed.unknown_stacks.contains(seat));
                     json!({ "seat": seat.number(), "stack": stack })
                 });
                 object["seats"] = seats.collect();
                 object["ok"] = json!(replayed.difference.is_none());
-                object["difference"] = json!(replayed.difference.as_deref().map(shortened));
+                object["difference"] = json!(replayed.difference.as_deref().map(elide_middle));
                 if replayed.unfinished.is_some() {
                     object["unfinished"] = json!(true);
                 }
@@ -64,13 +64,13 @@ impl Outcome {
 }
 
 /// Describes a hand whose replay agrees with the file.
-fn agreement(unit: Unit, replayed: &Replayed) -> String {
+fn describe_agreement(unit: Unit, replayed: &Replayed) -> String {
     let end = replayed.unfinished.map(|street| format!("the actions end on {}", street.words()));
-    let rake = replayed.implied_rake.map(|rake| format!("the results show a rake of {}", unit.write(rake)));
+    let rake = replayed.implied_rake.map(|rake| format!("the results show a rake of {}", unit.format(rake)));
     let stacks = match replayed.compared {
-        Compared::All => None,
-        Compared::Known => Some("unknown stacks were not compared"),
-        Compared::Nothing => Some("the stacks were not compared: there are no finishing_stacks"),
+        ComparedStacks::All => None,
+        ComparedStacks::Known => Some("unknown stacks were not compared"),
+        ComparedStacks::Nothing => Some("the stacks were not compared: there are no finishing_stacks"),
     };
     let word = if end.is_some() { "unfinished" } else { "ok" };
     let remarks: Vec<&str> = [end.as_deref(), rake.as_deref(), stacks].into_iter().flatten().collect();
@@ -78,7 +78,7 @@ fn agreement(unit: Unit, replayed: &Replayed) -> String {
 }
 
 /// Shortens a long text by removing its middle, because the end of a message says what was expected.
-fn shortened(text: &str) -> Cow<'_, str> {
+fn elide_middle(text: &str) -> Cow<'_, str> {
     if text.len() <= MAX_QUOTE_BYTES {
         return Cow::Borrowed(text);
     }
@@ -107,20 +107,20 @@ impl Report {
         report
     }
 
-    pub fn add(&mut self, file: &str, hand: Option<&str>, outcome: &Outcome) {
+    pub fn add(&mut self, file: &str, hand: Option<&str>, outcome: &HandOutcome) {
         *match outcome {
-            Outcome::Error(..) => &mut self.unreadable,
-            Outcome::Skipped(_) => &mut self.skipped,
-            Outcome::Played(_, replayed) if replayed.difference.is_some() => &mut self.different,
-            Outcome::Played(_, replayed) if replayed.unfinished.is_some() => &mut self.unfinished,
-            Outcome::Played(..) => &mut self.ok,
+            HandOutcome::Error(..) => &mut self.unreadable,
+            HandOutcome::Skipped(_) => &mut self.skipped,
+            HandOutcome::Played(_, replayed) if replayed.difference.is_some() => &mut self.different,
+            HandOutcome::Played(_, replayed) if replayed.unfinished.is_some() => &mut self.unfinished,
+            HandOutcome::Played(..) => &mut self.ok,
         } += 1;
-        let hand = hand.map(shortened);
+        let hand = hand.map(elide_middle);
         if self.is_json {
             self.buffer += &text::for_json(&outcome.json(file, hand.as_deref()).to_string());
         } else {
             let hand = hand.map(|hand| format!("hand {hand}: ")).unwrap_or_default();
-            self.buffer += &text::for_terminal(&format!("{file}: {hand}{}", shortened(&outcome.text())));
+            self.buffer += &text::for_terminal(&format!("{file}: {hand}{}", elide_middle(&outcome.text())));
         }
         self.buffer.push('\n');
         if self.buffer.len() >= BUFFER_BYTES {

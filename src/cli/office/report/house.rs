@@ -3,7 +3,7 @@
 use super::scope::ScopeArgs;
 use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::office::columns::grouped;
+use crate::cli::office::columns::format_thousands;
 use crate::cli::office::names::TableNames;
 use crate::cli::office::options::{CurrencyArgs, FormatArgs};
 use crate::cli::office::printer::Frame;
@@ -29,7 +29,7 @@ enum Grouping {
     Player,
 }
 
-pub(super) async fn rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Result<u8> {
+pub(super) async fn report_rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Result<u8> {
     let (subject, grouping, columns) = match by {
         Grouping::Day => ("Rake by day", pb::RakeGrouping::Day, reports::RAKE_BY_DAY),
         Grouping::Table => ("Rake by table", pb::RakeGrouping::Table, reports::RAKE_BY_TABLE),
@@ -52,7 +52,7 @@ pub(super) async fn rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Result<u8
         .total("total_rake", "Rake in the period", report.total_rake)
         .total("uncollected_rake", "Uncollected rake now", report.uncollected_rake);
     if *by == Grouping::Table {
-        frame = frame.names(TableNames::newest(&service, Some(scope.currency.name())).await?);
+        frame = frame.names(TableNames::read_newest(&service, Some(scope.currency.name())).await?);
     }
     frame.print(scope.list.format(), columns, pages, Ok).await
 }
@@ -68,7 +68,7 @@ pub(in crate::cli) struct BooksArgs {
     service: ServiceArgs,
 }
 
-pub(super) async fn books(args: &BooksArgs) -> anyhow::Result<u8> {
+pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
     let currency = args.currency.name();
     let books = args.service.connect().await?.call(pb::GetBooksRequest { currency: currency.to_owned() }).await?;
     let subject = match (books.difference, books.deposits) {
@@ -91,6 +91,9 @@ pub(super) async fn books(args: &BooksArgs) -> anyhow::Result<u8> {
     if books.difference == 0 {
         return Ok(CLEAN);
     }
-    warn(&format!("the books differ by {}: run `razz-dealer reconcile` to find the cause", grouped(books.difference)));
+    warn(&format!(
+        "the books differ by {}: run `razz-dealer reconcile` to find the cause",
+        format_thousands(books.difference)
+    ));
     Ok(FINDING)
 }

@@ -84,13 +84,13 @@ existing reports are kept and the exit code is 1.")]
 /// Runs the selected report and returns the exit code.
 pub(in crate::cli) async fn run(report: &Report) -> anyhow::Result<u8> {
     match report {
-        Report::Rake(args) => house::rake(args).await,
-        Report::Results(args) => results::run(args).await,
-        Report::Sessions(args) => players::sessions(args).await,
-        Report::Pair(args) => players::pair(args).await,
+        Report::Rake(args) => house::report_rake(args).await,
+        Report::Results(args) => results::report_results(args).await,
+        Report::Sessions(args) => players::report_sessions(args).await,
+        Report::Pair(args) => players::report_pair(args).await,
         Report::Suspicious(args) => suspicious::run(args).await,
         Report::QuickLosses(args) => quick_losses::run(args).await,
-        Report::Books(args) => house::books(args).await,
+        Report::Books(args) => house::report_books(args).await,
         Report::Rebuild(service) => rebuild(service).await,
     }
 }

@@ -17,14 +17,15 @@ pub(in crate::cli) struct SessionsArgs {
     scope: ScopeArgs,
 }
 
-pub(super) async fn sessions(SessionsArgs { player, scope }: &SessionsArgs) -> anyhow::Result<u8> {
+pub(super) async fn report_sessions(SessionsArgs { player, scope }: &SessionsArgs) -> anyhow::Result<u8> {
     let (period, service) = (scope.period()?, scope.service.connect().await?);
     let [start_time, end_time] = period.bounds();
     let (player_id, currency) = (player.to_string(), scope.currency.name().to_owned());
     let request = pb::ListSessionsRequest { player_id, start_time, end_time, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
-    let names = TableNames::newest(&service, Some(scope.currency.name())).await?;
-    let frame = scope.frame(&format!("Sessions of {player}"), &period, report.coverage).of_players().names(names);
+    let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
+    let frame =
+        scope.frame(&format!("Sessions of {player}"), &period, report.coverage).with_player_hints().names(names);
     frame.print(scope.list.format(), reports::SESSIONS, pages, Ok).await
 }
 
@@ -42,7 +43,7 @@ pub(in crate::cli) struct PairArgs {
     scope: ScopeArgs,
 }
 
-pub(super) async fn pair(PairArgs { player, other, scope }: &PairArgs) -> anyhow::Result<u8> {
+pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(player != other, "expected two different players, but both are {player}");
     let (period, service) = (scope.period()?, scope.service.connect().await?);
     let [start_time, end_time] = period.bounds();
@@ -55,11 +56,11 @@ pub(super) async fn pair(PairArgs { player, other, scope }: &PairArgs) -> anyhow
         ..Default::default()
     };
     let (report, pages) = service.list(request, scope.list.hand_limit()).await?;
-    let names = TableNames::newest(&service, Some(scope.currency.name())).await?;
+    let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
     let pair = report.pair.unwrap_or_default();
     let frame = scope
         .frame(&format!("Hands of {player} and {other}"), &period, report.coverage)
-        .of_players()
+        .with_player_hints()
         .names(names)
         .field("player_id", pair.player_id)
         .field("other_player_id", pair.other_player_id)

@@ -2,9 +2,9 @@
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::exit::CLEAN;
-use crate::cli::office::columns::grouped;
+use crate::cli::office::columns::format_thousands;
 use crate::cli::office::options::Format;
-use crate::cli::office::printer::warn_if_cut;
+use crate::cli::office::printer::warn_if_truncated;
 use crate::cli::output::warn;
 use crate::lists::reports;
 use crate::pb;
@@ -27,7 +27,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     }
     let mut lines = Vec::new();
     while let Some(losses) = pages.next().await? {
-        lines.extend(losses.iter().flat_map(paragraph));
+        lines.extend(losses.iter().flat_map(describe_loss));
     }
     let conclusion = match (lines.is_empty(), report.hand_count) {
         (true, 0) => "No quick loss was found. There were no hands: check the period and the currency.",
@@ -36,13 +36,13 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     };
     lines.extend([conclusion, CAUTION].map(str::to_owned));
     frame.print_text(lines);
-    warn_if_cut(&pages);
+    warn_if_truncated(&pages);
     Ok(CLEAN)
 }
 
-fn paragraph(loss: &pb::QuickLoss) -> Vec<String> {
+fn describe_loss(loss: &pb::QuickLoss) -> Vec<String> {
     let pb::QuickLoss { player_id, hand_count, small_bets_lost: bets, steadiness, .. } = loss;
-    let (chips, bought) = (grouped(loss.chips_lost), grouped(loss.bought_in));
+    let (chips, bought) = (format_thousands(loss.chips_lost), format_thousands(loss.bought_in));
     let (receivers, percent) = (loss.receiver_ids.join(" and "), 100.0 * loss.receiver_share);
     let mut lines = vec![
         format!("{player_id} bought in for {bought}, and lost {chips} ({bets:.0} small bets) in {hand_count} hands"),

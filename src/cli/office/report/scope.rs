@@ -34,11 +34,11 @@ impl ScopeArgs {
     /// Builds the frame for a report, and warns if the report is incomplete. The title is marked too, because a saved
     /// report does not include the warning.
     pub(super) fn frame(&self, subject: &str, period: &Period, coverage: Option<pb::ReportCoverage>) -> Frame {
-        ScopeArgs::frame_in(self.currency.name(), subject, period, coverage)
+        ScopeArgs::frame_for_currency(self.currency.name(), subject, period, coverage)
     }
 
     /// Like `frame`, but with the currency that the service returned.
-    pub(super) fn frame_in(
+    pub(super) fn frame_for_currency(
         currency: &str,
         subject: &str,
         period: &Period,

@@ -2,9 +2,9 @@
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::exit::CLEAN;
-use crate::cli::office::columns::grouped;
+use crate::cli::office::columns::format_thousands;
 use crate::cli::office::options::Format;
-use crate::cli::office::printer::warn_if_cut;
+use crate::cli::office::printer::warn_if_truncated;
 use crate::cli::output::warn;
 use crate::lists::reports;
 use crate::pb;
@@ -28,13 +28,13 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     if format != Format::Text {
         return frame
             .print(format, reports::SUSPICIONS, pages, |pairs| {
-                Ok(pairs.into_iter().flat_map(reports::suspicions).collect())
+                Ok(pairs.into_iter().flat_map(reports::suspicion_rows).collect())
             })
             .await;
     }
     let mut lines = Vec::new();
     while let Some(pairs) = pages.next().await? {
-        lines.extend(pairs.iter().flat_map(paragraph));
+        lines.extend(pairs.iter().flat_map(describe_pair));
     }
     let conclusion = match (lines.is_empty(), report.tested_pair_count) {
         (true, 0) => "No pair has shared enough hands to be tested.",
@@ -43,17 +43,17 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     };
     lines.extend([conclusion, CAUTION].map(str::to_owned));
     frame.print_text(lines);
-    warn_if_cut(&pages);
+    warn_if_truncated(&pages);
     Ok(CLEAN)
 }
 
-fn paragraph(pair: &pb::PlayerPair) -> Vec<String> {
+fn describe_pair(pair: &pb::PlayerPair) -> Vec<String> {
     let (one, other) = (&pair.player_id, &pair.other_player_id);
     let (loser, winner) = if pair.net_flow < 0 { (other, one) } else { (one, other) };
-    let (hands, chips) = (grouped(pair.hand_count), grouped(pair.net_flow.saturating_abs()));
+    let (hands, chips) = (format_thousands(pair.hand_count), format_thousands(pair.net_flow.saturating_abs()));
     let mut lines = vec![format!("{one} and {other}: {hands} shared hands, net flow {chips} from {loser} to {winner}")];
     for suspicion in &pair.suspicions {
-        lines.push(format!("  {}: {}", reports::key_and_label(suspicion).1, suspicion.text));
+        lines.push(format!("  {}: {}", reports::suspicion_key_and_label(suspicion).1, suspicion.text));
         lines.extend(suspicion.hand_ids.iter().map(|id| format!("    look at {id}")));
     }
     lines.push(String::new());

@@ -1,18 +1,18 @@
 //! `razz-dealer cut`: cuts the deck of each hand for one player, and saves the receipts.
 
-mod file;
 mod printer;
+mod receipts_file;
 
 use std::path::PathBuf;
 
 use anyhow::Context;
 
 use crate::cli::args::access::AccessArgs;
-use crate::cli::args::{parse_player, parse_table, quoted};
+use crate::cli::args::{parse_player, parse_table, shell_quote};
 use crate::cli::exit::CLEAN;
 use crate::cli::signals::stop_signal;
 use crate::client::{Address, Client};
-use crate::cutter::{Cutter, drive};
+use crate::cutter::{Cutter, run_cutter};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::pb;
@@ -51,36 +51,36 @@ pub(in crate::cli) struct CutArgs {
 pub(in crate::cli) async fn run(args: &CutArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(args.receipts.as_os_str() != "-", "--receipts must be a file, because each line is synced to disk");
     let (stop, printer) = (stop_signal()?, Printer::start());
-    let ended = tokio::select! {
-        ended = Box::pin(cut(args, &printer)) => ended.map(|()| "The table is closed."),
+    let result = tokio::select! {
+        result = Box::pin(cut_decks(args, &printer)) => result.map(|()| "The table is closed."),
         () = stop => Ok("Stopped."),
     };
-    if let Ok(why) = &ended {
-        let (file, options) = (quoted(&args.receipts), args.access.command_line(&args.connect));
-        printer.say(format!("{why} Check your hands with the verifier key that the house has published:"));
-        printer.say(format!("  razz-dealer evidence --receipts {file} --out hands {options}"));
-        printer.say(format!("  razz-dealer verify hands --verifier-key KEY --receipts {file}"));
+    if let Ok(why) = &result {
+        let (file, options) = (shell_quote(&args.receipts), args.access.command_line(&args.connect));
+        printer.print(format!("{why} Check your hands with the verifier key that the house has published:"));
+        printer.print(format!("  razz-dealer evidence --receipts {file} --out hands {options}"));
+        printer.print(format!("  razz-dealer verify hands --verifier-key KEY --receipts {file}"));
     }
     printer.finish();
-    ended.map(|_| CLEAN)
+    result.map(|_| CLEAN)
 }
 
-async fn cut(args: &CutArgs, printer: &Printer) -> anyhow::Result<()> {
+async fn cut_decks(args: &CutArgs, printer: &Printer) -> anyhow::Result<()> {
     let mut client = args.access.connect_checked(&args.connect).await?;
     let player = match &args.player {
         Some(player) => player.clone(),
-        None => caller(&mut client).await?,
+        None => fetch_caller_id(&mut client).await?,
     };
     let name = || format!("receipts {}", args.receipts.display());
     let mut cutter = Cutter::new(args.table, player.clone());
-    file::prepare(&args.receipts, &mut cutter).with_context(name)?;
-    printer.say(format!("Cutting for {player} at table {}. Press Ctrl-C to stop.", args.table));
-    let save = |lines: &str| file::append(&args.receipts, lines).with_context(name);
-    drive(client, cutter, save, |notice| printer.tell(&notice)).await
+    receipts_file::load_or_create(&args.receipts, &mut cutter).with_context(name)?;
+    printer.print(format!("Cutting for {player} at table {}. Press Ctrl-C to stop.", args.table));
+    let save = |lines: &str| receipts_file::append(&args.receipts, lines).with_context(name);
+    run_cutter(client, cutter, save, |notice| printer.print_notice(&notice)).await
 }
 
 /// Returns the ID of the player that the token or client certificate identifies.
-async fn caller(client: &mut Client) -> anyhow::Result<PlayerId> {
+async fn fetch_caller_id(client: &mut Client) -> anyhow::Result<PlayerId> {
     let info = client.server.get_server_info(pb::GetServerInfoRequest {}).await?.into_inner();
     PlayerId::new(&info.player_id).context("no player was specified: use --player, or a player's token in --token-file")
 }

@@ -9,7 +9,7 @@ use crate::cutter::Notice;
 use crate::text::for_message;
 
 /// How long to wait for blocked output before the command exits.
-const FLUSH: Duration = Duration::from_secs(3);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
 
 enum Line {
     Plain(String),
@@ -36,19 +36,19 @@ impl Printer {
         Printer { lines, printed }
     }
 
-    pub fn say(&self, text: String) {
+    pub fn print(&self, text: String) {
         // Sending cannot fail, because the thread runs until the sender is dropped.
         let _ = self.lines.send(Line::Plain(text));
     }
 
-    pub fn tell(&self, notice: &Notice) {
+    pub fn print_notice(&self, notice: &Notice) {
         let line = if notice.is_warning() { Line::Warning } else { Line::Plain };
-        let _ = self.lines.send(line(notice.in_words()));
+        let _ = self.lines.send(line(notice.describe()));
     }
 
     pub fn finish(self) {
         drop(self.lines);
         // Output that misses the timeout can be dropped, because everything important is in the receipts.
-        let _ = self.printed.recv_timeout(FLUSH);
+        let _ = self.printed.recv_timeout(FLUSH_TIMEOUT);
     }
 }

@@ -1,6 +1,6 @@
 //! `razz-dealer demo`: plays one hand through the real service over a socket, and prints it street by street.
 
-mod story;
+mod commentary;
 mod web;
 
 use std::net::SocketAddr;
@@ -30,7 +30,7 @@ pub struct DemoArgs {
     #[arg(long)]
     web: bool,
     /// The loopback address to serve the console on. The default is a free port on 127.0.0.1.
-    #[arg(long, value_name = "ADDR", requires = "web", value_parser = web::loopback)]
+    #[arg(long, value_name = "ADDR", requires = "web", value_parser = web::parse_loopback_address)]
     listen: Option<SocketAddr>,
 }
 
@@ -40,7 +40,7 @@ const PLAYERS: [(&str, i64); 6] =
 /// The amount deposited into each player's wallet.
 const DEPOSIT: i64 = 1000;
 const SMALL_BET: i64 = 20;
-const TABLE: &str = "0198c0de-0000-7000-8000-000000000001";
+const TABLE_ID: &str = "0198c0de-0000-7000-8000-000000000001";
 /// The clock's start time in microseconds when `--seed` is given. Each reading advances the clock by a millisecond.
 const SEEDED_START: i64 = 1_750_000_000_000_000;
 
@@ -65,10 +65,10 @@ pub async fn run(args: DemoArgs) -> anyhow::Result<u8> {
     demo.seat_players().await?;
     demo.play().await?;
     let balanced = demo.print_balances().await?;
-    let table = TableId(uuid::Uuid::try_parse(TABLE)?.into_bytes());
+    let table = TableId(uuid::Uuid::try_parse(TABLE_ID)?.into_bytes());
     let record = audit::verify_table(service.store(), table).await;
     service.shut_down().await?;
-    Ok(story::record(&record, balanced))
+    Ok(commentary::print_verification(&record, balanced))
 }
 
 struct Demo {
@@ -79,7 +79,7 @@ struct Demo {
 }
 
 impl Demo {
-    fn request_id(&mut self) -> String {
+    fn next_request_id(&mut self) -> String {
         self.requests += 1;
         format!("demo-{}", self.requests)
     }
@@ -91,17 +91,17 @@ impl Demo {
             rake: Some(pb::Rake { amount: 1, step: 20, none_on_third_street: true, ..pb::Rake::default() }),
             ..pb::TableSettings::default()
         };
-        let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
+        let (table_id, request_id) = (TABLE_ID.to_owned(), self.next_request_id());
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         let table =
             self.client.tables.create_table(create).await?.into_inner().table.context("the response has no table")?;
-        story::table(&table);
+        commentary::print_stakes(&table);
         for (seat, (name, chips)) in (1..).zip(PLAYERS) {
-            let (player_id, request_id) = (name.to_lowercase(), self.request_id());
+            let (player_id, request_id) = (name.to_lowercase(), self.next_request_id());
             let deposit =
                 pb::DepositRequest { player_id: player_id.clone(), amount: DEPOSIT, request_id, ..Default::default() };
             self.client.wallets.deposit(deposit).await?;
-            let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
+            let (table_id, request_id) = (TABLE_ID.to_owned(), self.next_request_id());
             let sit = pb::TakeSeatRequest {
                 table_id,
                 player_id,
@@ -117,43 +117,43 @@ impl Demo {
     }
 
     async fn play(&mut self) -> anyhow::Result<()> {
-        let (table_id, request_id) = (TABLE.to_owned(), self.request_id());
+        let (table_id, request_id) = (TABLE_ID.to_owned(), self.next_request_id());
         let deal = pb::DealRequest { table_id, hand_number: 1, request_id, during_pause: false };
         let mut hand = self.client.dealer.deal(deal).await?.into_inner().hand.context("the response has no hand")?;
-        let mut view = read(&hand)?;
-        story::dealt(&view);
+        let mut view = decode_hand(&hand)?;
+        commentary::print_deal(&view);
         while let Some(turn) = hand.turn.take() {
-            let own = self.hand_of(&hand.hand_id, &turn.player_id).await?;
-            let (seat, action) = self.bots.choose(&own).context("the player has no legal action")?;
+            let player_view = self.fetch_player_view(&hand.hand_id, &turn.player_id).await?;
+            let (seat, action) = self.bots.choose(&player_view).context("the player has no legal action")?;
             let offer = view.legal.offer(action).context("the player chose an action that is not legal")?;
             let act = pb::ActRequest {
                 hand_id: hand.hand_id,
                 player_id: turn.player_id,
                 action: action.code(),
                 expected_seq: hand.seq,
-                request_id: self.request_id(),
+                request_id: self.next_request_id(),
                 as_player: String::new(),
             };
             hand = self.client.dealer.act(act).await?.into_inner().hand.context("the response has no hand")?;
-            let next = read(&hand)?;
-            story::action(&view, seat, offer, &next);
+            let next = decode_hand(&hand)?;
+            commentary::print_action(&view, seat, offer, &next);
             view = next;
         }
-        story::settled(&view, &hand.result);
+        commentary::print_settlement(&view, &hand.result);
         Ok(())
     }
 
     /// Loads the hand as one of its players sees it.
-    async fn hand_of(&mut self, hand: &str, player: &str) -> anyhow::Result<View> {
+    async fn fetch_player_view(&mut self, hand: &str, player: &str) -> anyhow::Result<View> {
         let get = pb::GetHandRequest { hand_id: hand.to_owned(), as_player: player.to_owned() };
-        read(&self.client.dealer.get_hand(get).await?.into_inner().hand.context("the response has no hand")?)
+        decode_hand(&self.client.dealer.get_hand(get).await?.into_inner().hand.context("the response has no hand")?)
     }
 
     /// Collects the rake and prints all balances. Returns whether they add up to the total deposited.
     async fn print_balances(&mut self) -> anyhow::Result<bool> {
-        let collect = pb::CollectRakeRequest { table_id: TABLE.to_owned(), request_id: self.request_id() };
+        let collect = pb::CollectRakeRequest { table_id: TABLE_ID.to_owned(), request_id: self.next_request_id() };
         let house = self.client.wallets.collect_rake(collect).await?.into_inner().wallet.unwrap_or_default().balance;
-        let get = pb::GetTableRequest { table_id: TABLE.to_owned(), as_player: String::new() };
+        let get = pb::GetTableRequest { table_id: TABLE_ID.to_owned(), as_player: String::new() };
         let table = self.client.tables.get_table(get).await?.into_inner().table.unwrap_or_default();
         say!("\nWhere the chips are");
         let mut sum = house;
@@ -171,11 +171,11 @@ impl Demo {
     }
 }
 
-fn read(hand: &pb::Hand) -> anyhow::Result<View> {
+fn decode_hand(hand: &pb::Hand) -> anyhow::Result<View> {
     view_of(hand).ok_or_else(|| anyhow!("the service sent a hand that cannot be read"))
 }
 
 /// Returns the demo's exit code, given whether its checks passed.
-const fn exit_code(is_right: bool) -> u8 {
-    if is_right { CLEAN } else { FINDING }
+const fn exit_code(passed: bool) -> u8 {
+    if passed { CLEAN } else { FINDING }
 }

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use super::level;
-use super::seats::{button_names, label, name_width, seats};
+use super::seats::{button_label, draw_seats, name_width, player_label};
 use super::text::{Line, Style, wrap};
 use crate::engine::Street;
-use crate::history::Named;
+use crate::history::PlayerLabel;
 use crate::pb::{self, Coded};
-use crate::text::{columns, cut, isolate};
+use crate::text::{display_width, isolate_rtl, truncate};
 
 /// Everything needed to draw the screen once.
 pub struct Scene<'a> {
@@ -24,15 +24,15 @@ pub struct Scene<'a> {
 
 /// Draws the table for a terminal of the given size.
 pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
-    let mut lines = vec![title(scene.table)];
-    lines.extend(level::in_words(scene.table).map(|words| Line::new(Style::Plain, &words)));
+    let mut lines = vec![draw_title(scene.table)];
+    lines.extend(level::describe(scene.table).map(|words| Line::new(Style::Plain, &words)));
     let hand = scene.table.hand.as_ref();
-    lines.extend(hand.map(pots));
+    lines.extend(hand.map(draw_pots));
     lines.push(Line::default());
-    lines.extend(seats(scene.table, width));
+    lines.extend(draw_seats(scene.table, width));
     lines.push(Line::default());
     match hand {
-        Some(hand) => lines.extend(outcome(scene.table, hand, scene.age, width)),
+        Some(hand) => lines.extend(draw_hand_status(scene.table, hand, scene.age, width)),
         None => lines.push(Line::new(Style::Faint, "No hand has been dealt yet.")),
     }
     if !scene.trouble.is_empty() {
@@ -52,7 +52,7 @@ pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
     lines
 }
 
-fn title(table: &pb::Table) -> Line {
+fn draw_title(table: &pb::Table) -> Line {
     let settings = table.settings.clone().unwrap_or_default();
     // There are no stakes in a break, or before a tournament starts.
     let stakes = table.level.as_ref().map_or(Some(settings.stakes.unwrap_or_default()), |level| level.stakes);
@@ -74,7 +74,7 @@ fn title(table: &pb::Table) -> Line {
     Line::new(Style::Bold, name).add(Style::Plain, &facts)
 }
 
-fn pots(hand: &pb::Hand) -> Line {
+fn draw_pots(hand: &pb::Hand) -> Line {
     let street = Street::of_code(hand.street).map(|street| format!(", {}", street.words())).unwrap_or_default();
     let line = Line::new(Style::Plain, &format!("Hand {}{street}, pot ", hand.hand_number));
     let line = line.add(Style::Bold, &hand.total_pot.to_string());
@@ -88,18 +88,18 @@ fn pots(hand: &pb::Hand) -> Line {
     };
     match hand.common_card.as_str() {
         "" => line,
-        card => line.add(Style::Plain, ", common card ").join(super::seats::card(card)),
+        card => line.add(Style::Plain, ", common card ").join(super::seats::draw_card(card)),
     }
 }
 
 /// Renders the hand's status: the player to act, the players who have yet to cut, or the result.
-fn outcome(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> Vec<Line> {
+fn draw_hand_status(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> Vec<Line> {
     if let Some(turn) = &hand.turn {
-        let player = hand.players.iter().map(Named::from).find(|player| player.id == turn.player_id);
-        let name = player.map_or_else(|| turn.player_id.clone(), |player| label(table, player));
-        let name = isolate(cut(&name, name_width(width), columns));
-        let button = |legal| (" ", Line::new(Style::Bold, &format!("[{}]", button_names(legal))));
-        let clock = clock(turn, age).map(|clock| ("  ", clock));
+        let player = hand.players.iter().map(PlayerLabel::from).find(|player| player.id == turn.player_id);
+        let name = player.map_or_else(|| turn.player_id.clone(), |player| player_label(table, player));
+        let name = isolate_rtl(truncate(&name, name_width(width), display_width));
+        let button = |legal| (" ", Line::new(Style::Bold, &format!("[{}]", button_label(legal))));
+        let clock = draw_clock(turn, age).map(|clock| ("  ", clock));
         let mut lines = vec![Line::new(Style::Bold, &name).add(Style::Plain, ":")];
         for (gap, piece) in turn.legal_actions.iter().map(button).chain(clock) {
             // Start a new line if this button or the clock does not fit on the current one.
@@ -113,31 +113,34 @@ fn outcome(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> V
     let (style, text) = match hand.status() {
         pb::HandStatus::Voided => (Style::Warning, format!("The hand was voided: {}", hand.void_reason)),
         pb::HandStatus::PlayedOut => (Style::Good, format!("{} It is not settled yet.", hand.result)),
-        _ if hand.cut.is_some() => (Style::Plain, awaited(table, hand)),
+        _ if hand.cut.is_some() => (Style::Plain, describe_pending_cuts(table, hand)),
         _ => (Style::Good, hand.result.clone()),
     };
     wrap(&text, width).iter().map(|line| Line::new(style, line)).collect()
 }
 
-fn awaited(table: &pb::Table, hand: &pb::Hand) -> String {
+fn describe_pending_cuts(table: &pb::Table, hand: &pb::Hand) -> String {
     let players = hand.players.iter().filter(|player| hand.awaits_cut_of(player.seat));
-    let names: Vec<String> = players.map(|player| isolate(&label(table, player.into())).into_owned()).collect();
+    let names: Vec<String> =
+        players.map(|player| isolate_rtl(&player_label(table, player.into())).into_owned()).collect();
     format!("Waiting for {} to cut the deck.", names.join(", "))
 }
 
 /// Renders the player's remaining time. Returns `None` if the turn has no time limit.
-fn clock(turn: &pb::Turn, age: Duration) -> Option<Line> {
+fn draw_clock(turn: &pb::Turn, age: Duration) -> Option<Line> {
     // Treat a negative duration as zero.
     let time = |given: prost_types::Duration| Duration::try_from(given).unwrap_or_default();
     let left = time(turn.time_left?).saturating_sub(age);
     let bank = turn.time_bank.map(time).unwrap_or_default();
     // Round up, so that the last fraction of a second shows as 1, not 0.
     let seconds = |time: Duration| time.as_millis().div_ceil(1000);
-    let before = left.saturating_sub(bank);
+    let before_bank = left.saturating_sub(bank);
     let style = if seconds(left) <= 5 { Style::Warning } else { Style::Plain };
-    Some(match (before.is_zero(), bank.is_zero()) {
+    Some(match (before_bank.is_zero(), bank.is_zero()) {
         (_, true) => Line::new(style, &format!("{} s", seconds(left))),
         (true, false) => Line::new(style, &format!("{} s of time bank", seconds(left))),
-        (false, false) => Line::new(style, &format!("{} s, then {} s of time bank", seconds(before), seconds(bank))),
+        (false, false) => {
+            Line::new(style, &format!("{} s, then {} s of time bank", seconds(before_bank), seconds(bank)))
+        }
     })
 }

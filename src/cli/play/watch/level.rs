@@ -9,16 +9,16 @@ use crate::record::Micros;
 
 /// Describes the current level, as in `Level 3. A break begins at 2027-01-31 20:15:00 UTC.` Returns `None` for a cash
 /// table.
-pub(super) fn in_words(table: &pb::Table) -> Option<String> {
+pub(super) fn describe(table: &pb::Table) -> Option<String> {
     let level = table.level.as_ref()?;
-    let number = table.settings.as_ref().map_or(level.number, |settings| settings.level_of_play(level.number));
+    let number = table.settings.as_ref().map_or(level.number, |settings| settings.display_level(level.number));
     if level.paused {
-        return Some(in_pause(level, number));
+        return Some(describe_pause(level, number));
     }
     let next_time = level.next_level_time.and_then(|time| Timestamp::from_second(time.seconds).ok());
     let Some(next_time) = next_time else { return Some(format!("Level {number}, the last one.")) };
     let at = next_time.strftime("%Y-%m-%d %H:%M:%S UTC");
-    let next = match after(table, level) {
+    let next = match next_schedule_entry(table, level) {
         Some(next) if next.stakes.is_none() => "A break".to_owned(),
         _ => format!("Level {}", number.saturating_add(1)),
     };
@@ -29,7 +29,7 @@ pub(super) fn in_words(table: &pb::Table) -> Option<String> {
     })
 }
 
-fn in_pause(level: &pb::CurrentLevel, number: i32) -> String {
+fn describe_pause(level: &pb::CurrentLevel, number: i32) -> String {
     let left = level.time_left.map(|left| format!("{}:{:02}", left.seconds / 60, left.seconds % 60));
     match (level.number, left) {
         (0, _) => "Paused before the start.".to_owned(),
@@ -41,17 +41,17 @@ fn in_pause(level: &pb::CurrentLevel, number: i32) -> String {
 
 /// Advances the table to the level in force at `now`, because the service sends no update when a level begins.
 pub(super) fn advance(table: &mut pb::Table, now: Micros) {
-    while let Some(next) = successor(table, now) {
+    while let Some(next) = next_started_level(table, now) {
         table.level = Some(next);
     }
 }
 
 /// Returns the next level if it has begun by `now`.
-fn successor(table: &pb::Table, now: Micros) -> Option<pb::CurrentLevel> {
+fn next_started_level(table: &pb::Table, now: Micros) -> Option<pb::CurrentLevel> {
     let level = table.level.as_ref()?;
     let start = level.next_level_time?;
     let start = Timestamp::new(start.seconds, start.nanos).ok().filter(|start| start.as_microsecond() <= now.0)?;
-    let next = after(table, level)?;
+    let next = next_schedule_entry(table, level)?;
     let mut begun = pb::CurrentLevel {
         number: level.number + 1,
         stakes: next.stakes,
@@ -59,7 +59,7 @@ fn successor(table: &pb::Table, now: Micros) -> Option<pb::CurrentLevel> {
         ..pb::CurrentLevel::default()
     };
     // The last level never ends, whatever its duration.
-    if after(table, &begun).is_some() {
+    if next_schedule_entry(table, &begun).is_some() {
         let end = start.checked_add(Duration::try_from(next.duration?).ok()?).ok()?;
         begun.next_level_time =
             Some(prost_types::Timestamp { seconds: end.as_second(), nanos: end.subsec_nanosecond() });
@@ -68,7 +68,7 @@ fn successor(table: &pb::Table, now: Micros) -> Option<pb::CurrentLevel> {
 }
 
 /// Returns the schedule entry that follows `level`.
-fn after<'a>(table: &'a pb::Table, level: &pb::CurrentLevel) -> Option<&'a pb::Level> {
+fn next_schedule_entry<'a>(table: &'a pb::Table, level: &pb::CurrentLevel) -> Option<&'a pb::Level> {
     table.settings.as_ref()?.tournament.as_ref()?.levels.get(usize::try_from(level.number).ok()?)
 }
 
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_level_follows_the_time() {
+    fn tournament_level_advances_with_the_clock() {
         let duration = Some(prost_types::Duration { seconds: 60, nanos: 0 });
         let levels = [true, false, true].map(|plays| pb::Level { stakes: plays.then(pb::Stakes::default), duration });
         let start_time = Some(prost_types::Timestamp { seconds: 600, nanos: 0 });
@@ -96,7 +96,7 @@ mod tests {
         for (second, expected) in cases {
             let mut table = before.clone();
             advance(&mut table, Micros(second * 1_000_000));
-            assert_eq!(in_words(&table).as_deref(), Some(expected));
+            assert_eq!(describe(&table).as_deref(), Some(expected));
         }
     }
 }

@@ -1,11 +1,11 @@
 //! `razz-dealer watch`: shows a live view of a table on a running service.
 
+mod descriptions;
 pub mod draw;
 mod level;
 mod screen;
 mod seats;
 pub mod text;
-mod words;
 
 use std::io::{ErrorKind, Write};
 use std::time::Duration;
@@ -28,9 +28,9 @@ use screen::Screen;
 use text::{Line, Style};
 
 /// How often the screen is redrawn between updates, to keep the clock ticking.
-const FRAME: Duration = Duration::from_millis(200);
+const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
 /// The number of recent events to keep for display.
-const EVENTS: usize = 200;
+const MAX_EVENTS: usize = 200;
 
 /// Options of `watch`.
 #[derive(Clone, Debug, clap::Args)]
@@ -59,17 +59,17 @@ pub(in crate::cli) async fn run(args: WatchArgs) -> anyhow::Result<u8> {
     let mut client = args.access.connect_checked(&args.connect).await?;
     let table = match args.table {
         Some(table) => table,
-        None => newest_table(&mut client, &args.as_player).await?,
+        None => find_newest_table(&mut client, &args.as_player).await?,
     };
     let updates = follow(&client, &table, &args.as_player);
     match Screen::open()? {
-        Some(screen) => show(updates, screen).await,
-        None => print(updates).await,
+        Some(screen) => draw_updates(updates, screen).await,
+        None => print_updates(updates).await,
     }
 }
 
 /// Returns the ID of the newest open table in the default currency, or in any currency if there is no such table.
-async fn newest_table(client: &mut Client, as_player: &str) -> anyhow::Result<String> {
+async fn find_newest_table(client: &mut Client, as_player: &str) -> anyhow::Result<String> {
     for all_currencies in [false, true] {
         let as_player = as_player.to_owned();
         let newest =
@@ -82,19 +82,19 @@ async fn newest_table(client: &mut Client, as_player: &str) -> anyhow::Result<St
 }
 
 /// Draws the table on the screen, and redraws it after each change.
-async fn show(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
+async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
     let mut resized = signal(SignalKind::window_change())?;
     let mut suspended = signal(SignalKind::from_raw(SIGTSTP))?;
     let world = World::system();
-    let mut frames = tokio::time::interval(FRAME);
+    let mut frames = tokio::time::interval(REDRAW_INTERVAL);
     let (mut latest, mut events, mut trouble) = (None, Vec::new(), String::new());
     loop {
         tokio::select! {
-            news = updates.recv() => match news {
+            received_update = updates.recv() => match received_update {
                 Some(Ok(update)) => {
                     trouble.clear();
-                    events.extend(update.events.iter().map(words::event));
-                    events.drain(..events.len().saturating_sub(EVENTS));
+                    events.extend(update.events.iter().map(descriptions::describe_event));
+                    events.drain(..events.len().saturating_sub(MAX_EVENTS));
                     latest = update.table.map(|table| (table, Stopwatch::start()));
                 }
                 Some(Err(lost)) if lost.again => trouble = format!("No connection, trying again: {}", lost.message),
@@ -120,16 +120,19 @@ async fn show(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
 
 /// Prints one line per event, and prints the currency, level and seats whenever they change. Returns when the reader
 /// closes the pipe, as with `| head`.
-async fn print(mut updates: Updates) -> anyhow::Result<u8> {
+async fn print_updates(mut updates: Updates) -> anyhow::Result<u8> {
     let (mut before, mut output) = (Vec::new(), std::io::stdout());
     while let Some(news) = updates.recv().await {
         match news {
             Ok(update) => {
-                let facts = update.table.as_ref().map(words::facts).unwrap_or_default();
+                let facts = update.table.as_ref().map(descriptions::describe_table).unwrap_or_default();
                 let news = facts.iter().filter(|fact| !before.contains(*fact));
                 let news: Vec<String> = news.map(|fact| format!("{}\n", for_terminal(fact))).collect();
                 before = facts;
-                let events = update.events.iter().map(|event| (event.time.unwrap_or_default(), words::event(event)));
+                let events = update
+                    .events
+                    .iter()
+                    .map(|event| (event.time.unwrap_or_default(), descriptions::describe_event(event)));
                 let lines = events.map(|(time, text)| format!("{time} {}\n", for_terminal(&text)));
                 match output.write_all(news.into_iter().chain(lines).collect::<String>().as_bytes()) {
                     Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(CLEAN),

@@ -10,10 +10,10 @@ use super::text::Line;
 
 /// Switches to the alternate screen, which preserves the normal screen's text. Also hides the cursor and disables line
 /// wrapping.
-const ENTER: &str = "\x1b[?1049h\x1b[?25l\x1b[?7l";
-const LEAVE: &str = "\x1b[?7h\x1b[?25h\x1b[?1049l";
+const ENTER_FULL_SCREEN: &str = "\x1b[?1049h\x1b[?25l\x1b[?7l";
+const LEAVE_FULL_SCREEN: &str = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 /// The size to assume if the terminal does not report its own.
-const USUAL_SIZE: (usize, usize) = (80, 24);
+const DEFAULT_SIZE: (usize, usize) = (80, 24);
 
 /// A terminal in full-screen mode. Dropping this value restores the terminal.
 pub(super) struct Screen {
@@ -21,7 +21,7 @@ pub(super) struct Screen {
     /// The text currently on the screen.
     shown: String,
     /// The original terminal settings, or `None` if standard input is not a terminal.
-    before: Option<Termios>,
+    original_settings: Option<Termios>,
 }
 
 impl Screen {
@@ -35,7 +35,7 @@ impl Screen {
         }
         // See no-color.org for the `NO_COLOR` convention.
         let colours = std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
-        let mut screen = Screen { colours, shown: String::new(), before: tcgetattr(io::stdin()).ok() };
+        let mut screen = Screen { colours, shown: String::new(), original_settings: tcgetattr(io::stdin()).ok() };
         screen.enter()?;
         Ok(Some(screen))
     }
@@ -43,7 +43,7 @@ impl Screen {
     /// Returns the terminal's size in columns and rows.
     pub fn size() -> (usize, usize) {
         let size = tcgetwinsize(io::stdout()).map(|size| (size.ws_col.into(), size.ws_row.into()));
-        size.ok().filter(|&(columns, rows)| columns > 0 && rows > 0).unwrap_or(USUAL_SIZE)
+        size.ok().filter(|&(columns, rows)| columns > 0 && rows > 0).unwrap_or(DEFAULT_SIZE)
     }
 
     /// Replaces the contents of the screen with `lines`.
@@ -56,7 +56,7 @@ impl Screen {
         let lines: Vec<String> = lines.iter().map(|line| line.render(width, self.colours) + "\x1b[K").collect();
         let text = format!("\x1b[H{}\x1b[J", lines.join("\r\n"));
         if text != self.shown {
-            write(&text)?;
+            write_and_flush(&text)?;
             self.shown = text;
         }
         Ok(())
@@ -73,20 +73,20 @@ impl Screen {
     }
 
     fn enter(&mut self) -> io::Result<()> {
-        if let Some(mut quiet) = self.before.clone() {
+        if let Some(mut quiet) = self.original_settings.clone() {
             // Disable echo, or typed characters would appear in the middle of the table.
             quiet.local_modes.remove(LocalModes::ECHO);
             tcsetattr(io::stdin(), OptionalActions::Now, &quiet)?;
         }
         self.shown.clear();
-        write(ENTER)
+        write_and_flush(ENTER_FULL_SCREEN)
     }
 
     fn leave(&self) -> io::Result<()> {
-        if let Some(before) = &self.before {
+        if let Some(before) = &self.original_settings {
             tcsetattr(io::stdin(), OptionalActions::Now, before)?;
         }
-        write(LEAVE)
+        write_and_flush(LEAVE_FULL_SCREEN)
     }
 }
 
@@ -97,7 +97,7 @@ impl Drop for Screen {
     }
 }
 
-fn write(text: &str) -> io::Result<()> {
+fn write_and_flush(text: &str) -> io::Result<()> {
     let mut out = io::stdout().lock();
     out.write_all(text.as_bytes())?;
     out.flush()

@@ -2,19 +2,19 @@
 
 use super::text::{Line, Style};
 use crate::engine::Action;
-use crate::history::Named;
+use crate::history::PlayerLabel;
 use crate::pb::{self, Coded};
-use crate::text::cell;
+use crate::text::fit_to_column;
 
 /// The width of a row without the name: seat, chips, bet, cards and a short note.
-const OTHER_COLUMNS: usize = 68;
+const WIDTH_WITHOUT_NAME: usize = 68;
 
 /// Below this width, the cards are shown before the chips, because the end of a line may be truncated.
-const NARROW: usize = 55;
+const NARROW_WIDTH: usize = 55;
 
 /// Returns the width of the name column in a terminal of the given width.
 pub(super) fn name_width(width: usize) -> usize {
-    width.saturating_sub(OTHER_COLUMNS).clamp(8, 20)
+    width.saturating_sub(WIDTH_WITHOUT_NAME).clamp(8, 20)
 }
 
 /// A player who is seated at the table, dealt into the hand, or both.
@@ -29,33 +29,33 @@ struct Row<'a> {
 }
 
 /// Renders a header line followed by one line per player.
-pub(super) fn seats(table: &pb::Table, width: usize) -> Vec<Line> {
+pub(super) fn draw_seats(table: &pb::Table, width: usize) -> Vec<Line> {
     let name_width = name_width(width);
-    let heading = if width < NARROW {
+    let heading = if width < NARROW_WIDTH {
         format!("   {:<name_width$} {:<CARDS_WIDTH$}{:>6} {:>5}", "Player", "Cards", "Chips", "Bet")
     } else {
         format!("  Seat {:<name_width$} {:>7} {:>5}  Cards", "Player", "Chips", "Bet")
     };
     let heading = Line::new(Style::Faint, &heading);
     let turn = table.hand.as_ref().and_then(|hand| hand.turn.as_ref()).map_or(0, |turn| turn.seat);
-    let rows = rows(table);
-    let lines = rows.iter().map(|row| line(row, row.number == turn, width, table.hand.as_ref()));
+    let rows = collect_rows(table);
+    let lines = rows.iter().map(|row| draw_row(row, row.number == turn, width, table.hand.as_ref()));
     std::iter::once(heading).chain(lines).collect()
 }
 
 /// Returns the name to display for a player at this table.
-pub(super) fn label(table: &pb::Table, player: Named<'_>) -> String {
-    let dealt_in = table.hand.iter().flat_map(|hand| &hand.players).map(Named::from);
-    player.label(table.players.iter().map(Named::from).chain(dealt_in))
+pub(super) fn player_label(table: &pb::Table, player: PlayerLabel<'_>) -> String {
+    let dealt_in = table.hand.iter().flat_map(|hand| &hand.players).map(PlayerLabel::from);
+    player.label(table.players.iter().map(PlayerLabel::from).chain(dealt_in))
 }
 
 /// Returns a row for each seated player, and for each player who left during the hand and whose seat is still empty.
-fn rows(table: &pb::Table) -> Vec<Row<'_>> {
+fn collect_rows(table: &pb::Table) -> Vec<Row<'_>> {
     let dealt_in = table.hand.iter().flat_map(|hand| &hand.players);
     let in_hand = |seat: i32, id: &str| dealt_in.clone().find(|player| player.seat == seat && player.player_id == id);
     let seated = table.players.iter().map(|seat| Row {
         number: seat.seat,
-        name: label(table, seat.into()),
+        name: player_label(table, seat.into()),
         seat: Some(seat),
         player: in_hand(seat.seat, &seat.player_id),
     });
@@ -63,7 +63,7 @@ fn rows(table: &pb::Table) -> Vec<Row<'_>> {
     let gone = dealt_in.clone().filter(|player| !is_taken(player.seat));
     let gone = gone.map(|player| Row {
         number: player.seat,
-        name: label(table, player.into()),
+        name: player_label(table, player.into()),
         seat: None,
         player: Some(player),
     });
@@ -72,22 +72,22 @@ fn rows(table: &pb::Table) -> Vec<Row<'_>> {
     rows
 }
 
-fn line(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>) -> Line {
+fn draw_row(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>) -> Line {
     let folded = row.player.is_some_and(|player| player.status() == pb::HandPlayerStatus::Folded);
     let style = match (is_turn, folded || row.player.is_none()) {
         (true, _) => Style::Bold,
         (_, true) => Style::Faint,
         _ => Style::Plain,
     };
-    let name = cell(&row.name, name_width(width));
+    let name = fit_to_column(&row.name, name_width(width));
     let chips = row.seat.map(|seat| seat.chips.to_string()).unwrap_or_default();
     let bet = row.player.filter(|player| player.bet > 0).map(|player| player.bet.to_string()).unwrap_or_default();
     let mark = if is_turn { '>' } else { ' ' };
-    let cards = row.player.map(|player| cards(&player.cards, folded));
-    let line = if width < NARROW {
+    let cards = row.player.map(|player| draw_cards(&player.cards, folded));
+    let line = if width < NARROW_WIDTH {
         let line = Line::new(style, &format!("{mark}{} {name} ", row.number));
         let cards = cards.unwrap_or_default().pad(CARDS_WIDTH);
-        let chips = row.seat.map(|seat| short(seat.chips)).unwrap_or_default();
+        let chips = row.seat.map(|seat| abbreviate_chips(seat.chips)).unwrap_or_default();
         line.join(cards).add(style, &format!("{chips:>6} {bet:>5}  "))
     } else {
         let line = Line::new(style, &format!("{mark} {:<4} {name} {chips:>7} {bet:>5}  ", row.number));
@@ -95,11 +95,11 @@ fn line(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>) -> 
     };
     let won = row.player.map_or(0, |player| player.won);
     let line = if won > 0 { line.add(Style::Good, &format!("won {won}  ")) } else { line };
-    line.add(Style::Faint, &notes(row, hand).join(", "))
+    line.add(Style::Faint, &status_notes(row, hand).join(", "))
 }
 
 /// Abbreviates a chip count, as in `1234k` for `1234567`. Counts below 100 million fit in six characters.
-fn short(chips: i64) -> String {
+fn abbreviate_chips(chips: i64) -> String {
     if chips < 1_000_000 { chips.to_string() } else { format!("{}k", chips / 1000) }
 }
 
@@ -107,7 +107,7 @@ fn short(chips: i64) -> String {
 const CARDS_WIDTH: usize = 22;
 
 /// Renders a player's seven card positions: two down cards, four up cards and the last down card.
-fn cards(cards: &[String], folded: bool) -> Line {
+fn draw_cards(cards: &[String], folded: bool) -> Line {
     const PLACES: usize = 7;
     (0..PLACES).fold(Line::default(), |line, place| {
         let gap = match place {
@@ -118,20 +118,20 @@ fn cards(cards: &[String], folded: bool) -> Line {
         let line = line.add(Style::Plain, gap);
         match cards.get(place).map(String::as_str) {
             None => line.add(Style::Plain, "  "),
-            Some(known) if folded => line.add(Style::Faint, &symbols(known).0),
-            Some(known) => line.join(card(known)),
+            Some(known) if folded => line.add(Style::Faint, &card_text_and_style(known).0),
+            Some(known) => line.join(draw_card(known)),
         }
     })
 }
 
 /// Renders a card with its suit's symbol and colour.
-pub(super) fn card(card: &str) -> Line {
-    let (text, style) = symbols(card);
+pub(super) fn draw_card(card: &str) -> Line {
+    let (text, style) = card_text_and_style(card);
     Line::new(style, &text)
 }
 
 /// Returns a card's text and style. `Td` becomes `T♦`, and a hidden card stays `??`.
-fn symbols(card: &str) -> (String, Style) {
+fn card_text_and_style(card: &str) -> (String, Style) {
     let (symbol, style) = match card.chars().last() {
         Some('s') => ('♠', Style::Spades),
         Some('h') => ('♥', Style::Hearts),
@@ -142,7 +142,7 @@ fn symbols(card: &str) -> (String, Style) {
     (card.chars().take(1).chain([symbol]).collect(), style)
 }
 
-fn notes(row: &Row<'_>, hand: Option<&pb::Hand>) -> Vec<String> {
+fn status_notes(row: &Row<'_>, hand: Option<&pb::Hand>) -> Vec<String> {
     use pb::HandPlayerStatus::{Folded, In, Mucked};
     let mut notes = Vec::new();
     let mut note = |is_true: bool, text: &str| notes.extend(is_true.then(|| text.to_owned()));
@@ -168,7 +168,7 @@ fn notes(row: &Row<'_>, hand: Option<&pb::Hand>) -> Vec<String> {
 }
 
 /// Returns the button label for an action, such as `Raise to 40`.
-pub(super) fn button_names(legal: &pb::LegalAction) -> String {
+pub(super) fn button_label(legal: &pb::LegalAction) -> String {
     let all_in = if legal.all_in { ", all-in" } else { "" };
     let text = match Action::of_code(legal.action) {
         Some(Action::Fold) => "Fold".to_owned(),

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
 
-use crate::text::{columns, cut, for_terminal};
+use crate::text::{display_width, for_terminal, truncate};
 
 /// The visual style of a span of text.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -48,7 +48,7 @@ impl Style {
 /// A line of styled text. All text is escaped, so a name cannot inject terminal control sequences.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Line {
-    pieces: Vec<(Style, String)>,
+    spans: Vec<(Style, String)>,
     width: usize,
 }
 
@@ -63,7 +63,7 @@ impl Line {
     pub fn add(mut self, style: Style, text: &str) -> Line {
         let text = for_terminal(text).into_owned();
         self.width += text.width();
-        self.pieces.push((style, text));
+        self.spans.push((style, text));
         self
     }
 
@@ -71,7 +71,7 @@ impl Line {
     #[must_use]
     pub fn join(mut self, other: Line) -> Line {
         self.width += other.width;
-        self.pieces.extend(other.pieces);
+        self.spans.extend(other.spans);
         self
     }
 
@@ -90,16 +90,16 @@ impl Line {
     /// Renders the line, truncated to `width` columns. If `colours` is false, the result has no escape sequences.
     pub fn render(&self, width: usize, colours: bool) -> String {
         let (mut rendered, mut room) = (String::new(), width);
-        for (style, text) in &self.pieces {
-            let piece = cut(text, room, UnicodeWidthStr::width);
+        for (style, text) in &self.spans {
+            let span = truncate(text, room, UnicodeWidthStr::width);
             // Subtract the untruncated width. Dropping a wide character can leave one column, which the next span must
             // not fill.
             room = room.saturating_sub(text.width());
             // Writing to a string cannot fail.
             let _ = match (colours, style) {
-                (false, _) | (_, Style::Plain) => write!(rendered, "{piece}"),
-                _ if piece.is_empty() => Ok(()),
-                _ => write!(rendered, "\x1b[{}m{piece}\x1b[0m", style.code()),
+                (false, _) | (_, Style::Plain) => write!(rendered, "{span}"),
+                _ if span.is_empty() => Ok(()),
+                _ => write!(rendered, "\x1b[{}m{span}\x1b[0m", style.code()),
             };
         }
         rendered.truncate(rendered.trim_end_matches(' ').len());
@@ -112,7 +112,7 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
         match lines.last_mut() {
-            Some(line) if columns(line) + 1 + columns(word) <= width => line.extend([" ", word]),
+            Some(line) if display_width(line) + 1 + display_width(word) <= width => line.extend([" ", word]),
             _ => lines.push(word.to_owned()),
         }
     }

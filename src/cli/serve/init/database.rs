@@ -6,9 +6,9 @@ use anyhow::{Context, bail, ensure};
 use url::Url;
 
 use crate::cli::args::database::{self, Mode};
-use crate::cli::args::house;
+use crate::cli::args::database_guard;
 use crate::cli::output::{warn, with_warnings};
-use crate::cli::serve::checks::Checked;
+use crate::cli::serve::checks::ValidatedConfig;
 use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl, ServeConfig};
 use crate::evidence::{Checkpoint, Signer};
 use crate::store::postgres::PostgresStore;
@@ -18,19 +18,19 @@ use crate::tlog::Log;
 const IN_USE: &str = "the database is already in use: it has records or a signed log, which new keys would not match. \
                       To add a dealer, copy the first dealer's folder, or restore it from a backup. For a new room, \
                       use an empty database";
-const OLDER: &str = "the database was set up by an earlier release. Keep the first dealer's keys and options, or copy \
-                     its folder, and upgrade with `razz-dealer migrate`";
-const NOT_THE_SAME: &str = "--database and --owner-database must name the same Postgres database";
+const FROM_OLDER_RELEASE: &str = "the database was set up by an earlier release. Keep the first dealer's keys and \
+                     options, or copy its folder, and upgrade with `razz-dealer migrate`";
+const DATABASES_DIFFER: &str = "--database and --owner-database must name the same Postgres database";
 const NO_SCHEMA: &str = "the schema was not created. First check that --owner-database has the owner's role, because \
                          the dealer's role should not create it";
 const ROLE_IS_OWNER: &str = "warning: the dealer's role owns the schema, so anyone who compromises it can rewrite \
                              records and balances. A separate role can only add records: see --owner-database";
-const ROLE_IS_NO_CASHIER: &str =
+const ROLE_IS_NOT_CASHIER: &str =
     "warning: the dealer's role cannot deposit or withdraw chips. To allow that, run `GRANT razz_cashier TO ROLE`";
 
 /// The database states that `init` accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Usage {
+pub(super) enum DatabaseState {
     NoSchema,
     Empty,
     /// The log has been started and signed with the key in the folder.
@@ -40,7 +40,7 @@ pub(super) enum Usage {
 pub(super) struct Database<'a> {
     pub url: DatabaseUrl,
     owner: DatabaseUrl,
-    tuning: &'a PostgresConfig,
+    postgres_config: &'a PostgresConfig,
 }
 
 impl<'a> Database<'a> {
@@ -50,49 +50,49 @@ impl<'a> Database<'a> {
         let may_be_same = match (&url, &owner) {
             // Skip the name check with a pooler, which can expose the database under a different name.
             (DatabaseUrl::Postgres(one), DatabaseUrl::Postgres(other)) => {
-                config.postgres.database_pooler || name(one) == name(other)
+                config.postgres.database_pooler || database_name(one) == database_name(other)
             }
             _ => url == owner,
         };
-        ensure!(may_be_same, NOT_THE_SAME);
-        Ok(Database { url, owner, tuning: &config.postgres })
+        ensure!(may_be_same, DATABASES_DIFFER);
+        Ok(Database { url, owner, postgres_config: &config.postgres })
     }
 
     /// Determines the database's state without modifying it. `keys` are the log keys from an earlier run, if any.
-    pub async fn inspect(&self, keys: &[Signer]) -> anyhow::Result<Usage> {
-        house::check_not_lost(&self.url, true)?;
-        let usage = self.inspect_as(&self.url, keys).await?;
-        if usage == Usage::NoSchema && self.owner != self.url {
+    pub async fn inspect(&self, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
+        database_guard::check_not_lost(&self.url, true)?;
+        let state = self.inspect_as(&self.url, keys).await?;
+        if state == DatabaseState::NoSchema && self.owner != self.url {
             self.inspect_as(&self.owner, keys).await?;
         }
-        Ok(usage)
+        Ok(state)
     }
 
-    async fn inspect_as(&self, url: &DatabaseUrl, keys: &[Signer]) -> anyhow::Result<Usage> {
+    async fn inspect_as(&self, url: &DatabaseUrl, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
         if matches!(url, DatabaseUrl::Sqlite(path) if !path.exists() || sqlite::is_blank(path)) {
-            return Ok(Usage::NoSchema);
+            return Ok(DatabaseState::NoSchema);
         }
-        let store = match database::open(url, self.tuning, Mode::Read).await {
+        let store = match database::open(url, self.postgres_config, Mode::Read).await {
             Ok(store) => store,
             Err(error) => match error.downcast_ref() {
-                Some(StoreError::NotMigrated { found: 0, .. }) => return Ok(Usage::NoSchema),
-                Some(StoreError::NotMigrated { .. }) => bail!("database {url}: {OLDER}"),
+                Some(StoreError::NotMigrated { found: 0, .. }) => return Ok(DatabaseState::NoSchema),
+                Some(StoreError::NotMigrated { .. }) => bail!("database {url}: {FROM_OLDER_RELEASE}"),
                 _ => return Err(error),
             },
         };
-        let usage = usage_of(&*store, keys).await;
+        let state = detect_state(&*store, keys).await;
         store.close().await;
-        usage.with_context(|| format!("database {url}"))
+        state.with_context(|| format!("database {url}"))
     }
 
     /// Creates the schema, and then starts the log with the dealer's role, which proves that this role can write.
-    pub async fn set_up(&self, usage: Usage, checked: &Checked) -> anyhow::Result<()> {
+    pub async fn set_up(&self, state: DatabaseState, checked: &ValidatedConfig) -> anyhow::Result<()> {
         let context = || format!("database {}", self.url);
         let store = match &self.url {
-            DatabaseUrl::Sqlite(_) => house::open(&self.url, self.tuning).await?.0,
+            DatabaseUrl::Sqlite(_) => database_guard::open(&self.url, self.postgres_config).await?.0,
             DatabaseUrl::Postgres(url) => {
-                if usage == Usage::NoSchema {
-                    let migrated = with_warnings(database::bring_up_to_date(&self.owner)).await;
+                if state == DatabaseState::NoSchema {
+                    let migrated = with_warnings(database::migrate_schema(&self.owner)).await;
                     migrated.context(NO_SCHEMA)?;
                 }
                 self.open_postgres(url).await.with_context(context)?
@@ -108,8 +108,8 @@ impl<'a> Database<'a> {
     }
 
     async fn open_postgres(&self, url: &PostgresUrl) -> anyhow::Result<Arc<dyn Store>> {
-        let store = match PostgresStore::open(database::settings(url, self.tuning)).await {
-            Err(StoreError::NotMigrated { .. }) => bail!("the new schema is not visible here: {NOT_THE_SAME}"),
+        let store = match PostgresStore::open(database::postgres_settings(url, self.postgres_config)).await {
+            Err(StoreError::NotMigrated { .. }) => bail!("the new schema is not visible here: {DATABASES_DIFFER}"),
             opened => opened?,
         };
         let (is_owner, is_cashier) = store.is_owner_and_cashier().await?;
@@ -117,42 +117,45 @@ impl<'a> Database<'a> {
             warn(ROLE_IS_OWNER);
         }
         if !is_cashier {
-            warn(ROLE_IS_NO_CASHIER);
+            warn(ROLE_IS_NOT_CASHIER);
         }
         Ok(Arc::new(store))
     }
 }
 
-fn name(url: &PostgresUrl) -> Option<String> {
+fn database_name(url: &PostgresUrl) -> Option<String> {
     Some(Url::parse(url.servers.first()?).ok()?.path().to_owned())
 }
 
 /// Starts the log if the database is empty. If two `init` runs race for one database, the loser reports it as in use.
 async fn start_log(store: &Arc<dyn Store>, keys: &[Signer]) -> anyhow::Result<()> {
-    if usage_of(&**store, keys).await? == Usage::Empty {
+    if detect_state(&**store, keys).await? == DatabaseState::Empty {
         Log::new(Arc::clone(store), keys.to_vec()).start_if_empty().await?;
     }
-    ensure!(usage_of(&**store, keys).await? == Usage::Started, "the log was not started: run this command again");
+    ensure!(
+        detect_state(&**store, keys).await? == DatabaseState::Started,
+        "the log was not started: run this command again"
+    );
     Ok(())
 }
 
 /// Checks that the folder's keys include that of the first stored deck. Decks exist only if the folder was restored
 /// without its configuration file.
-async fn check_deck_key(store: &dyn Store, checked: &Checked) -> anyhow::Result<()> {
+async fn check_deck_key(store: &dyn Store, checked: &ValidatedConfig) -> anyhow::Result<()> {
     let Some(first) = store.decks(None, 1).await?.pop() else { return Ok(()) };
     let has_key = checked.keys.iter().any(|keys| keys.ids().any(|id| id.to_vec() == first.deck.key_id));
     ensure!(has_key, "the first deck needs the key {}: restore the right deck.key", hex::encode(&first.deck.key_id));
     Ok(())
 }
 
-async fn usage_of(store: &dyn Store, keys: &[Signer]) -> anyhow::Result<Usage> {
-    let log = store.log().context(OLDER)?.state().await?;
+async fn detect_state(store: &dyn Store, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
+    let log = store.log().context(FROM_OLDER_RELEASE)?.state().await?;
     let checkpoint = log.checkpoint.as_ref().and_then(|note| note.parse::<Checkpoint>().ok());
     if checkpoint.is_some_and(|checkpoint| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
-        return Ok(Usage::Started);
+        return Ok(DatabaseState::Started);
     }
     // Check for records too, because the owner of the database could have erased only the log.
     let has_records = !store.tables(None, 1).await?.is_empty() || !store.wallets(None, 1).await?.is_empty();
     ensure!(log.is_empty() && !has_records, IN_USE);
-    Ok(Usage::Empty)
+    Ok(DatabaseState::Empty)
 }

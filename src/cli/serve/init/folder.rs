@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
 use crate::cli::args::verifier_keys;
-use crate::cli::files::{self, Draft, PRIVATE};
+use crate::cli::files::{self, AtomicFile, PRIVATE_MODE};
 use crate::cli::output::warn;
 use crate::config::IdentityConfig;
 use crate::engine::Micros;
@@ -31,8 +31,8 @@ pub(super) const TOKEN_KEYS: &str = "token-keys.json";
 pub(super) const TOKEN: &str = "platform.token";
 
 /// The permissions of public key files. Only the owner may add a key, regardless of the umask.
-const PUBLIC: u32 = 0o644;
-const SECOND: i64 = 1_000_000;
+const PUBLIC_MODE: u32 = 0o644;
+const MICROS_PER_SECOND: i64 = 1_000_000;
 
 pub(super) struct Folder {
     /// The folder's absolute path, which is valid UTF-8 and safe to print.
@@ -44,13 +44,14 @@ pub(super) struct Folder {
 impl Folder {
     /// Creates the folder if it is missing and locks it, waiting for any other `init` that holds the lock.
     pub fn lock(path: &Path) -> anyhow::Result<Folder> {
-        let path = absolute(path)?;
+        let path = make_absolute(path)?;
         // Reject colons, because `key-file` uses them to separate paths.
-        let is_usable = path.to_str().is_some_and(|text| !text.contains(|it: char| it == ':' || it.is_control()));
+        let is_usable =
+            path.to_str().is_some_and(|text| !text.contains(|letter: char| letter == ':' || letter.is_control()));
         ensure!(is_usable, "expected a path in UTF-8, without colons or control characters");
         if !path.is_dir() {
             DirBuilder::new().recursive(true).mode(0o700).create(&path).context("the folder cannot be created")?;
-            files::sync_name(&path)?;
+            files::sync_parent_folder(&path)?;
         }
         let lock = File::open(&path)?;
         // Ignore lock errors, since some network file systems cannot lock a folder. One of two concurrent runs may then
@@ -66,7 +67,7 @@ impl Folder {
         self.path.join(file)
     }
 
-    pub fn name(&self, file: &str) -> String {
+    pub fn display_path(&self, file: &str) -> String {
         self.path(file).display().to_string()
     }
 
@@ -81,12 +82,14 @@ impl Folder {
             return Ok(());
         }
         let path = self.path(file);
-        let written = Draft::with(&path, mode, text.as_bytes()).and_then(Draft::publish);
-        written.and_then(|()| files::sync_name(&path)).with_context(|| format!("file {}", path.display()))
+        let written = AtomicFile::with_contents(&path, mode, text.as_bytes()).and_then(AtomicFile::publish);
+        written.and_then(|()| files::sync_parent_folder(&path)).with_context(|| format!("file {}", path.display()))
     }
 
     fn read(&self, file: &str) -> anyhow::Result<Zeroizing<String>> {
-        input::read_text(self.path(file)).map(Zeroizing::new).with_context(|| format!("file {}", self.name(file)))
+        input::read_text(self.path(file))
+            .map(Zeroizing::new)
+            .with_context(|| format!("file {}", self.display_path(file)))
     }
 
     /// Creates the deck key and the log key, unless they already exist.
@@ -97,7 +100,7 @@ impl Folder {
         ensure!(
             !self.has(VERIFIER_KEY),
             "{} belongs to another database, and one key must never sign two logs: use an empty folder",
-            self.name(VERIFIER_KEY)
+            self.display_path(VERIFIER_KEY)
         );
         keyfile::load_or_create(&self.path(DECK_KEY), &self.world)?;
         let Some(old) = keyfile::log::load(&self.path(LOG_KEY))? else {
@@ -107,32 +110,36 @@ impl Folder {
         ensure!(
             has_name,
             "{} has a different log name: remove --tlog-name, or use an empty folder",
-            self.name(LOG_KEY)
+            self.display_path(LOG_KEY)
         );
         Ok(())
     }
 
     pub fn publish_verifier_key(&self, keys: &[Signer]) -> anyhow::Result<()> {
-        self.create(VERIFIER_KEY, PUBLIC, &verifier_keys::lines(keys.iter().map(Signer::verifier)))
+        self.create(VERIFIER_KEY, PUBLIC_MODE, &verifier_keys::format_lines(keys.iter().map(Signer::verifier)))
     }
 
     pub fn create_token_key(&self) -> anyhow::Result<()> {
         self.check_not_orphaned(TOKEN_KEYS, TOKEN_KEY)?;
         self.check_not_orphaned(TOKEN, TOKEN_KEY)?;
         let new = SigningKey::new(&Zeroizing::new(self.world.random()?)).context("cannot create a token key")?;
-        self.create(TOKEN_KEY, PRIVATE, &new.pem())?;
-        self.create(TOKEN_KEYS, PUBLIC, &format!("{:#}\n", json!({ "keys": [self.token_key()?.public()] })))
+        self.create(TOKEN_KEY, PRIVATE_MODE, &new.pem())?;
+        self.create(TOKEN_KEYS, PUBLIC_MODE, &format!("{:#}\n", json!({ "keys": [self.token_key()?.public()] })))
     }
 
     /// Fails if `file` exists without the `key` that it was derived from, because a new key would not match it.
     fn check_not_orphaned(&self, file: &str, key: &str) -> anyhow::Result<()> {
         let is_orphaned = self.has(file) && !self.has(key);
-        ensure!(!is_orphaned, "{} exists without its key: restore {key}, or use an empty folder", self.name(file));
+        ensure!(
+            !is_orphaned,
+            "{} exists without its key: restore {key}, or use an empty folder",
+            self.display_path(file)
+        );
         Ok(())
     }
 
     fn token_key(&self) -> anyhow::Result<SigningKey> {
-        let expected = || format!("key file {}: expected a secret Ed25519 key", self.name(TOKEN_KEY));
+        let expected = || format!("key file {}: expected a secret Ed25519 key", self.display_path(TOKEN_KEY));
         SigningKey::read(self.read(TOKEN_KEY)?.as_bytes()).with_context(expected)
     }
 
@@ -140,22 +147,23 @@ impl Folder {
     pub fn create_token(&self, config: &IdentityConfig, days: i64) -> anyhow::Result<String> {
         let issuer = Some(config.token_issuer.clone()).filter(|issuer| !issuer.is_empty());
         let (rules, now) = (TokenRules { audience: config.token_audience.clone(), issuer }, self.world.now());
-        let expires = Micros(now + days * 24 * 60 * 60 * SECOND);
+        let expires = Micros(now + days * 24 * 60 * 60 * MICROS_PER_SECOND);
         let caller = Caller::new("platform", vec![Role::Platform, Role::Cashier], Some(expires))?;
-        self.create(TOKEN, PRIVATE, &(self.token_key()?.issue(&caller, &rules, Micros(now))? + "\n"))?;
-        expiry(&self.read(TOKEN)?).with_context(|| format!("{} is not a token: move or rename it", self.name(TOKEN)))
+        self.create(TOKEN, PRIVATE_MODE, &(self.token_key()?.issue(&caller, &rules, Micros(now))? + "\n"))?;
+        token_expiry(&self.read(TOKEN)?)
+            .with_context(|| format!("{} is not a token: move or rename it", self.display_path(TOKEN)))
     }
 }
 
 /// Makes `path` absolute and resolves `..`, so that it stays valid if the working directory is removed. Symlinks after
 /// the last `..` are kept, because a renewal may point one at a new certificate.
-pub(super) fn absolute(path: &Path) -> std::io::Result<PathBuf> {
+pub(super) fn make_absolute(path: &Path) -> std::io::Result<PathBuf> {
     let path = std::path::absolute(path)?;
     let Some(parent) = path.ancestors().find(|prefix| prefix.ends_with("..")) else { return Ok(path) };
     Ok(parent.canonicalize()?.components().chain(path.components().skip(parent.components().count())).collect())
 }
 
-fn expiry(token: &str) -> Option<String> {
+fn token_expiry(token: &str) -> Option<String> {
     let claims: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?).ok()?;
-    Some(rfc3339(Micros(claims["exp"].as_i64()?.checked_mul(SECOND)?)))
+    Some(rfc3339(Micros(claims["exp"].as_i64()?.checked_mul(MICROS_PER_SECOND)?)))
 }

@@ -12,12 +12,12 @@ use std::path::PathBuf;
 
 use anyhow::{Context, ensure};
 
-use self::database::{Database, Usage};
+use self::database::{Database, DatabaseState};
 use self::folder::{CONFIG, DECK_KEY, Folder, LOG_KEY, TOKEN, TOKEN_KEY, TOKEN_KEYS, VERIFIER_KEY};
 use self::options::Options;
 use super::{checks, process};
 use crate::cli::exit::CLEAN;
-use crate::cli::files::PRIVATE;
+use crate::cli::files::PRIVATE_MODE;
 use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, ServeConfig};
 use crate::keyfile;
@@ -62,25 +62,27 @@ pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
     let owner = options.remove("owner-database");
     let folder = Folder::lock(&args.folder).with_context(|| format!("folder {}", args.folder.display()))?;
     if folder.has(CONFIG) {
-        options.compare_with_file(&folder).with_context(|| format!("{} already exists", folder.name(CONFIG)))?;
-        say!("{} already exists. Nothing was changed, and the database was not checked.", folder.name(CONFIG));
+        options
+            .compare_with_file(&folder)
+            .with_context(|| format!("{} already exists", folder.display_path(CONFIG)))?;
+        say!("{} already exists. Nothing was changed, and the database was not checked.", folder.display_path(CONFIG));
     } else {
         set_up(args, &folder, options, owner.as_deref()).await?;
     }
     if std::env::var_os("RAZZ_OWNER_DATABASE").is_some() {
         say!("\nUnset RAZZ_OWNER_DATABASE now: the dealer must not know the owner's URL.");
     }
-    say!("\nStart the dealer:\n  razz-dealer serve --config {}", for_shell(&folder.name(CONFIG)));
+    say!("\nStart the dealer:\n  razz-dealer serve --config {}", shell_quote_if_needed(&folder.display_path(CONFIG)));
     Ok(CLEAN)
 }
 
 async fn set_up(args: &InitArgs, folder: &Folder, mut options: Options, owner: Option<&str>) -> anyhow::Result<()> {
     let issues_tokens = !options.has("token-keys");
-    options.complete(folder)?;
+    options.add_folder_defaults(folder)?;
     let config = options.to_config()?;
     let database = Database::new(&config, owner)?;
     let usage = database.inspect(&keyfile::log::load(&folder.path(LOG_KEY))?.unwrap_or_default()).await?;
-    if usage != Usage::Started {
+    if usage != DatabaseState::Started {
         folder.create_keys(args.tlog_name.as_deref())?;
         if issues_tokens {
             folder.create_token_key()?;
@@ -89,7 +91,7 @@ async fn set_up(args: &InitArgs, folder: &Folder, mut options: Options, owner: O
     ensure!(
         !issues_tokens || folder.has(TOKEN_KEYS),
         "{} is missing: restore it, or create it with `razz-dealer tokens new-key`",
-        folder.name(TOKEN_KEYS)
+        folder.display_path(TOKEN_KEYS)
     );
     let checked = checks::check(&config)?;
     database.set_up(usage, &checked).await?;
@@ -98,13 +100,13 @@ async fn set_up(args: &InitArgs, folder: &Folder, mut options: Options, owner: O
     let has_token_key = issues_tokens && folder.has(TOKEN_KEY);
     let expiry = has_token_key.then(|| folder.create_token(&config.identity, args.token_days)).transpose()?;
     // The file is private, because the database URL in it can contain a password.
-    folder.create(CONFIG, PRIVATE, &options.to_toml())?;
+    folder.create(CONFIG, PRIVATE_MODE, &options.to_toml())?;
     print_summary(folder, &config, &database.url, expiry.as_deref());
     Ok(())
 }
 
 fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, token_expiry: Option<&str>) {
-    if !process::is_local(config.listen) && config.tls.tls_certificate.is_none() {
+    if !process::is_loopback(config.listen) && config.tls.tls_certificate.is_none() {
         warn("warning: without tls-certificate and tls-key, tokens and cards cross the network unencrypted");
     }
     let variables: Vec<&str> = POSTGRES_VARIABLES.split(' ').filter(|name| std::env::var_os(name).is_some()).collect();
@@ -113,7 +115,7 @@ fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, 
         warn(&format!("warning: {CONFIG} does not include {names}: set them for the dealer too, or extend its URL"));
     }
     say!("The database {} is ready, and its signed log is started.", for_terminal(&database.to_string()));
-    say!("\nFiles in {}:", folder.name("").trim_end_matches('/'));
+    say!("\nFiles in {}:", folder.display_path("").trim_end_matches('/'));
     let describe = |name: &str, text: &str| say!("  {name:17}{text}");
     describe(CONFIG, "The options of `serve`, with access control on.");
     describe(DECK_KEY, "Encrypts the decks. It cannot be replaced: without it, no stored deck can be opened.");
@@ -127,7 +129,7 @@ fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, 
     say!("\nBack up these files now, above all {DECK_KEY} and {LOG_KEY}, separately from the database.");
 }
 
-fn for_shell(word: &str) -> String {
+fn shell_quote_if_needed(word: &str) -> String {
     let is_plain = word.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter));
     if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }

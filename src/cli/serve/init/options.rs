@@ -15,7 +15,7 @@ use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, ServeConfig, load_file, read_file};
 
 /// The options of `serve` that `init` rejects, each with the reason.
-const REFUSED: [(&str, &str); 4] = [
+const REJECTED_OPTIONS: [(&str, &str); 4] = [
     ("key-file", "init creates the key, or uses an existing DIR/deck.key"),
     ("tlog-key-file", "init creates the key, or uses an existing DIR/tlog.key"),
     ("migrate", "init creates the schema, and the dealer must not know the owner's URL"),
@@ -26,7 +26,7 @@ const DATABASE_HELP: &str = "The database, with the dealer's role. The default i
 const OWNER_HELP: &str = "The same Postgres database, with the role that will own the schema. The URL is not saved";
 
 /// The Postgres URL parameters whose values are file paths.
-const URL_FILES: [&str; 9] =
+const URL_FILE_PARAMETERS: [&str; 9] =
     ["sslrootcert", "sslcert", "sslkey", "sslcrl", "passfile", "ssl-root-cert", "ssl-ca", "ssl-cert", "ssl-key"];
 const ESCAPED_IN_URL: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
 
@@ -46,7 +46,7 @@ impl Args for Options {
         ServeConfig::augment_args(command).mut_args(|arg| match arg.get_long() {
             Some("database") => explain(arg, DATABASE_HELP),
             Some("owner-database") => explain(arg, OWNER_HELP),
-            Some(name) if REFUSED.iter().any(|(refused, _)| *refused == name) => arg.hide(true),
+            Some(name) if REJECTED_OPTIONS.iter().any(|(refused, _)| *refused == name) => arg.hide(true),
             _ => arg,
         })
     }
@@ -97,30 +97,30 @@ impl Options {
         let mut options = self.0.clone();
         for (name, values) in &mut options {
             for value in values.iter_mut().filter(|value| !value.is_empty()) {
-                *value = absolute_value(name, value).with_context(|| format!("--{name}"))?;
+                *value = make_value_absolute(name, value).with_context(|| format!("--{name}"))?;
             }
         }
         Ok(Options(options))
     }
 
     /// Rejects options that `init` does not support, and adds the paths of the folder's files as defaults.
-    pub fn complete(&mut self, folder: &Folder) -> anyhow::Result<()> {
-        if let Some((name, why)) = REFUSED.iter().find(|(name, _)| self.has(name)) {
+    pub fn add_folder_defaults(&mut self, folder: &Folder) -> anyhow::Result<()> {
+        if let Some((name, why)) = REJECTED_OPTIONS.iter().find(|(name, _)| self.has(name)) {
             let variable = name.to_uppercase().replace('-', "_");
             bail!("--{name} and RAZZ_{variable} are not allowed here: {why}");
         }
-        let hides_room = !self.has("database") && folder.has("razz-dealer.db");
+        let has_existing_database = !self.has("database") && folder.has("razz-dealer.db");
         ensure!(
-            !hides_room,
+            !has_existing_database,
             "a dealer already uses {}: for a new room, use an empty folder",
-            folder.name("razz-dealer.db")
+            folder.display_path("razz-dealer.db")
         );
         let is_usable = self.has("token-keys") || !self.has("token-roles-claim");
         ensure!(is_usable, "--token-roles-claim is for an identity provider: add its --token-keys");
         for (name, file) in
             [("database", DATABASE), ("key-file", DECK_KEY), ("tlog-key-file", LOG_KEY), ("token-keys", TOKEN_KEYS)]
         {
-            self.0.entry(name.to_owned()).or_insert_with(|| vec![folder.name(file)]);
+            self.0.entry(name.to_owned()).or_insert_with(|| vec![folder.display_path(file)]);
         }
         Ok(())
     }
@@ -174,29 +174,29 @@ impl Options {
     }
 }
 
-fn absolute_value(option: &str, value: &str) -> anyhow::Result<String> {
+fn make_value_absolute(option: &str, value: &str) -> anyhow::Result<String> {
     match option {
         "database" => match DatabaseUrl::parse(value)? {
-            DatabaseUrl::Sqlite(path) => absolute(path),
-            DatabaseUrl::Postgres(_) => absolute_in_url(value),
+            DatabaseUrl::Sqlite(path) => absolute_path_string(path),
+            DatabaseUrl::Postgres(_) => make_url_paths_absolute(value),
         },
         "webhook-secret-file" => match value.split_once('=').filter(|(name, _)| !name.contains('/')) {
-            Some((name, file)) => Ok(format!("{name}={}", absolute(file)?)),
-            None => absolute(value),
+            Some((name, file)) => Ok(format!("{name}={}", absolute_path_string(file)?)),
+            None => absolute_path_string(value),
         },
-        "tls-certificate" | "tls-key" | "client-ca" => absolute(value),
+        "tls-certificate" | "tls-key" | "client-ca" => absolute_path_string(value),
         // These options also accept a URL or a key, so only an existing file is treated as a path.
-        "token-keys" | "old-verifier-key" if Path::new(value).exists() => absolute(value),
+        "token-keys" | "old-verifier-key" if Path::new(value).exists() => absolute_path_string(value),
         _ => Ok(value.to_owned()),
     }
 }
 
 /// Makes the file paths in a Postgres URL absolute. Parses by hand, because the `url` crate rejects multiple hosts.
-fn absolute_in_url(url: &str) -> anyhow::Result<String> {
+fn make_url_paths_absolute(url: &str) -> anyhow::Result<String> {
     let Some((server, query)) = url.split_once('?') else { return Ok(url.to_owned()) };
     let parameters = query.split('&').map(|parameter| match parameter.split_once('=') {
-        Some((name, file)) if URL_FILES.contains(&name) && !["", "system"].contains(&file) => {
-            let file = absolute(&*percent_decode_str(file).decode_utf8()?)?;
+        Some((name, file)) if URL_FILE_PARAMETERS.contains(&name) && !["", "system"].contains(&file) => {
+            let file = absolute_path_string(&*percent_decode_str(file).decode_utf8()?)?;
             Ok(format!("{name}={}", utf8_percent_encode(&file, ESCAPED_IN_URL)))
         }
         _ => Ok(parameter.to_owned()),
@@ -204,6 +204,6 @@ fn absolute_in_url(url: &str) -> anyhow::Result<String> {
     Ok(format!("{server}?{}", parameters.collect::<anyhow::Result<Vec<_>>>()?.join("&")))
 }
 
-fn absolute(path: impl AsRef<Path>) -> anyhow::Result<String> {
-    super::folder::absolute(path.as_ref())?.to_str().map(str::to_owned).context("expected a path in UTF-8")
+fn absolute_path_string(path: impl AsRef<Path>) -> anyhow::Result<String> {
+    super::folder::make_absolute(path.as_ref())?.to_str().map(str::to_owned).context("expected a path in UTF-8")
 }

@@ -1,9 +1,9 @@
 //! Streams live table updates to the browser as server-sent events.
 
-mod feed;
 pub mod players_page;
 mod runout;
 pub mod shared;
+mod watcher;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,30 +13,32 @@ use futures_util::{StreamExt, TryStreamExt};
 use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
+use super::backfill;
 use super::buy_in::Funds;
-use super::earlier;
-use super::table::{live_felt, outcome_of, regions};
+use super::table::{render_felt, render_outcome, render_regions};
 use crate::client::{Problem, ProblemKind};
+use crate::console::context::PageContext;
+use crate::console::html::format;
 use crate::console::html::last_actions::LastActions;
-use crate::console::html::words;
-use crate::console::http::{self, Answer};
-use crate::console::visit::Visit;
+use crate::console::http::{self, PageResult};
 use crate::pb::{self, GameEventType as Type};
 
 /// Streams the updates of a single table. The response ends when the dealer's stream does, and the client then
 /// reconnects with the last resume token.
-pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
-    let stream = match watch(visit, id, visit.params.get("resume")).await {
-        Err(problem) if problem.kind == ProblemKind::Refused => watch(visit, id, "").await?,
+pub async fn stream_table(page: &Arc<PageContext>, id: &str) -> PageResult {
+    let stream = match open_watch_stream(page, id, page.params.get("resume")).await {
+        Err(problem) if problem.kind == ProblemKind::Refused => open_watch_stream(page, id, "").await?,
         stream => stream?,
     };
-    let updates = unfold(Some((Arc::clone(visit), stream, Sent::default())), |state| async {
-        let (visit, mut stream, mut sent) = state?;
+    let updates = unfold(Some((Arc::clone(page), stream, SentState::default())), |state| async {
+        let (page, mut stream, mut sent) = state?;
         match stream.try_next().await {
-            Ok(message) => Some((encode(&update(&visit, message?, &mut sent).await), Some((visit, stream, sent)))),
+            Ok(message) => {
+                Some((encode_sse_event(&build_update(&page, message?, &mut sent).await), Some((page, stream, sent))))
+            }
             // The resume token is unusable, so clear the client's copy.
             Err(problem) if matches!(problem.kind, ProblemKind::Refused | ProblemKind::NotFound) => {
-                Some((encode(&no_change("")), None))
+                Some((encode_sse_event(&empty_update("")), None))
             }
             Err(_) => None,
         }
@@ -44,26 +46,26 @@ pub async fn events(visit: &Arc<Visit>, id: &str) -> Answer {
     Ok(http::stream("text/event-stream", updates))
 }
 
-type Messages = BoxStream<'static, Answer<pb::WatchTableResponse>>;
+type WatchStream = BoxStream<'static, PageResult<pb::WatchTableResponse>>;
 
-async fn watch(visit: &Visit, id: &str, resume: &str) -> Answer<Messages> {
+async fn open_watch_stream(page: &PageContext, id: &str, resume: &str) -> PageResult<WatchStream> {
     let (table_id, resume_token) = (id.to_owned(), resume.to_owned());
-    let request = pb::WatchTableRequest { table_id, as_player: visit.as_player(), resume_token };
-    Ok(call!(visit, watch.watch_table(request))?.map_err(Problem::from).boxed())
+    let request = pb::WatchTableRequest { table_id, as_player: page.as_player(), resume_token };
+    Ok(call!(page, watch.watch_table(request))?.map_err(Problem::from).boxed())
 }
 
 /// Encodes a server-sent event. Compact JSON contains no line breaks, so the content cannot end the event early.
-fn encode(message: &Value) -> String {
+fn encode_sse_event(message: &Value) -> String {
     format!("data: {message}\n\n")
 }
 
-fn no_change(resume: &str) -> Value {
+fn empty_update(resume: &str) -> Value {
     json!({ "regions": {}, "events": "", "resume": resume })
 }
 
 /// The state that was last sent to the browser. A region is sent again only if it has changed.
 #[derive(Default)]
-struct Sent {
+struct SentState {
     regions: HashMap<&'static str, String>,
     funds: Funds,
     /// The ID of the hand that `actions` belong to, or `None` before the first update.
@@ -71,37 +73,38 @@ struct Sent {
     actions: LastActions,
 }
 
-impl Sent {
+impl SentState {
     /// Updates the seats' last actions from `events`, which must belong to the table's current hand.
-    async fn follow(&mut self, visit: &Visit, table: &pb::Table, events: &[pb::GameEvent]) {
+    async fn track_actions(&mut self, page: &PageContext, table: &pb::Table, events: &[pb::GameEvent]) {
         let hand_id = table.hand.as_ref().map(|hand| hand.hand_id.clone()).unwrap_or_default();
         let before = self.hand_id.replace(hand_id);
         if before != self.hand_id {
             self.actions = LastActions::default();
         }
-        self.actions.follow(events);
+        self.actions.apply_events(events);
         let has_missed_events = before.is_none() && !events.iter().any(|event| event.r#type() == Type::HandStarted);
         if has_missed_events {
-            self.actions.follow(&earlier::events(visit, table).await.unwrap_or_default());
+            self.actions.apply_events(&backfill::fetch_events(page, table).await.unwrap_or_default());
         }
     }
 }
 
-async fn update(visit: &Visit, mut message: pb::WatchTableResponse, sent: &mut Sent) -> Value {
+async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, sent: &mut SentState) -> Value {
     let (table, mut changed) = (message.table.unwrap_or_default(), Map::new());
-    sent.funds.refresh(visit, &table).await;
+    sent.funds.refresh(page, &table).await;
     // While a stream catches up, the message's table can be at a later hand than its events.
-    let of_hand = message.events_hand_id;
-    let is_behind = !of_hand.is_empty() && table.hand.as_ref().is_some_and(|hand| hand.hand_id != of_hand);
+    let events_hand_id = message.events_hand_id;
+    let is_behind =
+        !events_hand_id.is_empty() && table.hand.as_ref().is_some_and(|hand| hand.hand_id != events_hand_id);
     let current = if is_behind { &[][..] } else { &message.events };
-    Box::pin(sent.follow(visit, &table, current)).await;
-    let draw = |table| live_felt(visit, &table, &sent.actions, &sent.funds).0;
-    let runout: Vec<String> = runout::tables(&table, current, visit.player()).into_iter().map(draw).collect();
-    let mut regions = regions(visit, &table, &sent.actions, &sent.funds);
+    Box::pin(sent.track_actions(page, &table, current)).await;
+    let draw = |table| render_felt(page, &table, &sent.actions, &sent.funds).0;
+    let runout: Vec<String> = runout::snapshots(&table, current, page.player()).into_iter().map(draw).collect();
+    let mut regions = render_regions(page, &table, &sent.actions, &sent.funds);
     let [(_, outcome), ..] = &mut regions;
     let is_previous = is_behind && message.events_hand_number + 2 == table.next_hand_number;
     if outcome.0.is_empty() && is_previous && message.events.iter().any(ends_hand) {
-        *outcome = outcome_of(&table, Box::pin(earlier::hand(visit, of_hand)).await.as_ref());
+        *outcome = render_outcome(&table, Box::pin(backfill::fetch_hand(page, events_hand_id)).await.as_ref());
     }
     for (id, content) in regions {
         if !content.0.is_empty() && sent.regions.get(id) != Some(&content.0) {
@@ -110,9 +113,9 @@ async fn update(visit: &Visit, mut message: pb::WatchTableResponse, sent: &mut S
         }
     }
     if table.settings.as_ref().is_some_and(|settings| settings.self_service) {
-        words::add_ids(&mut message.events);
+        format::append_player_ids(&mut message.events);
     }
-    let events = html! { @for event in &message.events { (line(visit, &table, event)) } };
+    let events = html! { @for event in &message.events { (render_event(page, &table, event)) } };
     let (hand, resume) = (table.hand.map(|hand| hand.hand_number), message.resume_token);
     json!({ "regions": changed, "events": events.0, "resume": resume, "hand": hand, "runout": runout })
 }
@@ -121,12 +124,12 @@ fn ends_hand(event: &pb::GameEvent) -> bool {
     matches!(event.r#type(), Type::HandSettled | Type::HandVoided)
 }
 
-fn line(visit: &Visit, table: &pb::Table, event: &pb::GameEvent) -> Markup {
+fn render_event(page: &PageContext, table: &pb::Table, event: &pb::GameEvent) -> Markup {
     let kind = event.r#type();
     let ended = table.hand.as_ref().filter(|hand| {
         ends_hand(event)
             && hand.end_time == event.time
-            && hand.players.iter().any(|player| visit.may_see(&player.player_id))
+            && hand.players.iter().any(|player| page.may_see(&player.player_id))
     });
     let is_heading = matches!(kind, Type::HandStarted | Type::StreetDealt);
     // The page's script uses these attributes to hide the cards of a player who folds.
@@ -135,7 +138,7 @@ fn line(visit: &Visit, table: &pb::Table, event: &pb::GameEvent) -> Markup {
     html! {
         p.street[is_heading].muted[matches!(kind, Type::AntePaid | Type::CardsDealt)]
             data-start[kind == Type::HandStarted] data-dealt=[dealt] data-folds=[folds] {
-            (words::event(event))
+            (format::event(event))
             @if let Some(hand) = ended {
                 ". " a href={ "/hands/" (hand.hand_id) } { "Replay hand " (hand.hand_number) }
             }

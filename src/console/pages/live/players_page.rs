@@ -6,9 +6,9 @@ use std::time::Duration;
 use hyper::http::request::Parts;
 use tokio::time::timeout;
 
+use crate::console::context::PageContext;
 use crate::console::html::alerts;
 use crate::console::http::{self, Params, Response};
-use crate::console::visit::Visit;
 use crate::console::{Console, guard, verify};
 
 /// How long to wait for the dealer to identify the visitor. The timeout is short, because the page also works without a
@@ -17,8 +17,8 @@ const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Returns the `/verify` page with alerts in its footer, or `None` if the visitor is not a player.
 pub async fn page(console: Arc<Console>, request: &Parts) -> Option<Response> {
-    let token = guard::token(request);
-    let begin = Visit::begin(console, token.as_deref(), "/verify", Params::default());
-    let visit = timeout(IDENTIFY_TIMEOUT, Box::pin(begin)).await.ok()?.ok()?;
-    (!visit.player().is_empty()).then(|| http::file(verify::HTML, verify::with_footer(&alerts::markup(&visit).0)))
+    let token = guard::token_from_cookie(request);
+    let begin = PageContext::new(console, token.as_deref(), "/verify", Params::default());
+    let page = timeout(IDENTIFY_TIMEOUT, Box::pin(begin)).await.ok()?.ok()?;
+    (!page.player().is_empty()).then(|| http::file(verify::HTML, verify::page_with_footer(&alerts::render(&page).0)))
 }

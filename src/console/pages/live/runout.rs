@@ -8,7 +8,7 @@ const SEVENTH: i32 = pb::Street::Seventh as i32;
 
 /// Returns a snapshot of the table before each street that `events` dealt after the last bet. The snapshots contain
 /// only cards that are in `table`.
-pub fn tables(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb::Table> {
+pub fn snapshots(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb::Table> {
     let has_showdown = table.hand.as_ref().is_some_and(felt::has_showdown);
     let is_bet = |it: &&pb::GameEvent| {
         it.r#type() == Type::Acted && !matches!(it.action(), pb::ActionType::Show | pb::ActionType::Muck)
@@ -24,11 +24,11 @@ pub fn tables(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb:
     for player in players.filter(|player| !are_open && player.player_id != own) {
         player.cards.iter_mut().take(2).for_each(|card| "??".clone_into(card));
     }
-    ((first.street - 1).max(THIRD)..SEVENTH).map(|street| on_street(table.clone(), street)).collect()
+    ((first.street - 1).max(THIRD)..SEVENTH).map(|street| rewind_to_street(table.clone(), street)).collect()
 }
 
 /// Rewinds the table to `street`, by removing the later cards and everything that would give the result away.
-fn on_street(mut table: pb::Table, street: i32) -> pb::Table {
+fn rewind_to_street(mut table: pb::Table, street: i32) -> pb::Table {
     let Some(hand) = &mut table.hand else { return table };
     (hand.street, hand.turn, hand.end_time, hand.common_card) = (street, None, None, String::new());
     hand.set_status(pb::HandStatus::Playing);

@@ -37,9 +37,9 @@ struct Detail<'a> {
 }
 
 pub(super) fn response(error: &Status, budget: &Arc<Budget>) -> Response<Body> {
-    let (code, http) = translate(error.code());
+    let (code, http) = to_connect_code(error.code());
     let details = tonic_types::pb::Status::decode(error.details()).unwrap_or_default().details;
-    let body = ErrorBody { code, message: error.message(), details: details.iter().map(detail).collect() };
+    let body = ErrorBody { code, message: error.message(), details: details.iter().map(to_connect_detail).collect() };
     let text = serde_json::to_string(&body).unwrap_or_default() + "\n";
     let mut response = Codec::Json.response(budget.add_unread(text.into(), None));
     set_status(&mut response, StatusCode::from_u16(http).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR));
@@ -60,7 +60,7 @@ pub(super) fn set_status(response: &mut Response<Body>, status: StatusCode) {
     response.headers_mut().insert(name, HeaderValue::from_static(value));
 }
 
-fn detail(any: &Any) -> Detail<'_> {
+fn to_connect_detail(any: &Any) -> Detail<'_> {
     let name = any.type_url.rsplit('/').next().unwrap_or_default();
     let debug = DESCRIPTORS.get_message_by_name(name).and_then(|descriptor| {
         let message = DynamicMessage::decode(descriptor, &any.value[..]).ok()?;
@@ -70,7 +70,7 @@ fn detail(any: &Any) -> Detail<'_> {
 }
 
 /// Returns the name and HTTP status that the Connect protocol defines for a gRPC code.
-const fn translate(code: Code) -> (&'static str, u16) {
+const fn to_connect_code(code: Code) -> (&'static str, u16) {
     match code {
         Code::Cancelled => ("canceled", 499),
         Code::Ok | Code::Unknown => ("unknown", 500),

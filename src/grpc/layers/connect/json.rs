@@ -54,7 +54,7 @@ pub(super) fn from_proto(descriptor: MessageDescriptor, message: Bytes) -> anyho
 
 pub(super) fn to_proto(descriptor: &MessageDescriptor, text: &[u8]) -> Result<Vec<u8>, Status> {
     let unreadable = |why: &dyn fmt::Display| {
-        status::unreadable(Code::InvalidArgument, format!("expected a JSON object in UTF-8: {why}"))
+        status::unreadable_request(Code::InvalidArgument, format!("expected a JSON object in UTF-8: {why}"))
     };
     let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
     if text.is_empty() {
@@ -63,15 +63,15 @@ pub(super) fn to_proto(descriptor: &MessageDescriptor, text: &[u8]) -> Result<Ve
     // Parsing to `RawValue` checks the syntax without recursion. Later steps go only as deep as the message type.
     let object: &RawValue = serde_json::from_slice(text).map_err(|error| unreadable(&error))?;
     let members =
-        object.deserialize_map(Members).map_err(|_| unreadable(&"the body is valid JSON, but not an object"))?;
+        object.deserialize_map(MembersVisitor).map_err(|_| unreadable(&"the body is valid JSON, but not an object"))?;
     check_members(descriptor, members, "")?;
     Ok(DynamicMessage::deserialize(descriptor.clone(), object).map_err(|error| unreadable(&error))?.encode_to_vec())
 }
 
 /// Reads the members of an object, including duplicates, and leaves their values as text.
-struct Members;
+struct MembersVisitor;
 
-impl<'de> Visitor<'de> for Members {
+impl<'de> Visitor<'de> for MembersVisitor {
     type Value = Vec<(String, &'de RawValue)>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -94,11 +94,11 @@ fn check_members(
             let name: String = name.escape_debug().take(MAX_NAME_CHARS).collect();
             let known: Vec<String> = message.fields().map(|field| field.json_name().to_owned()).collect();
             let known = if known.is_empty() { "no fields".to_owned() } else { format!("one of {}", known.join(", ")) };
-            return Err(invalid(&format!("{prefix}{name}"), &format!("{known}; this is an unknown field")));
+            return Err(invalid_field(&format!("{prefix}{name}"), &format!("{known}; this is an unknown field")));
         };
         let path = [prefix, field.name()].concat();
         if seen.contains(&field.number()) {
-            return Err(invalid(&path, "only one value; this is a duplicate field"));
+            return Err(invalid_field(&path, "only one value; this is a duplicate field"));
         }
         seen.push(field.number());
         // `null` is the same as a missing field.
@@ -113,14 +113,14 @@ fn check_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<
     let kind = field.kind();
     let wrong = || {
         let array = if field.is_list() { "an array in which each item is " } else { "" };
-        invalid(path, &format!("{array}{}", describe(&kind)))
+        invalid_field(path, &format!("{array}{}", describe_type(&kind)))
     };
     let items = if field.is_list() { serde_json::from_str(value.get()).map_err(|_| wrong())? } else { vec![value] };
     // Recurse into nested messages, except for the well-known types, which are strings in JSON.
     if let Some(message) = kind.as_message().filter(|message| message.package_name() != "google.protobuf") {
         return items.iter().enumerate().try_for_each(|(index, item)| {
             let prefix = if field.is_list() { format!("{path}[{index}].") } else { format!("{path}.") };
-            check_members(message, item.deserialize_map(Members).map_err(|_| wrong())?, &prefix)
+            check_members(message, item.deserialize_map(MembersVisitor).map_err(|_| wrong())?, &prefix)
         });
     }
     let is_exact = matches!(kind, Kind::Double | Kind::Float) || !items.iter().any(|item| is_inexact(item.get()));
@@ -140,7 +140,7 @@ fn is_inexact(value: &str) -> bool {
     number.abs() >= MAX_EXACT_FLOAT || after_point.any(|digit| digit != b'0')
 }
 
-fn describe(kind: &Kind) -> String {
+fn describe_type(kind: &Kind) -> String {
     match kind {
         Kind::Enum(options) => {
             let names: Vec<String> = options.values().map(|value| value.name().to_owned()).collect();
@@ -162,6 +162,6 @@ fn describe(kind: &Kind) -> String {
     .to_owned()
 }
 
-fn invalid(path: &str, expected: &str) -> BadRequest {
+fn invalid_field(path: &str, expected: &str) -> BadRequest {
     BadRequest { fields: vec![(path.to_owned(), expected.to_owned())] }
 }

@@ -46,7 +46,7 @@ pub(super) enum Codec {
 }
 
 impl Codec {
-    pub fn of(media_type: &str) -> Option<Codec> {
+    pub fn from_media_type(media_type: &str) -> Option<Codec> {
         [Codec::Json, Codec::Proto].into_iter().find(|codec| codec.media_type().eq_ignore_ascii_case(media_type))
     }
 
@@ -70,10 +70,13 @@ pub(super) async fn call(
     codec: Codec,
     grpc: impl FnOnce(Request<Body>) -> BoxFuture<Result<Response<Body>, Infallible>>,
 ) -> Response<Body> {
-    let exchange = Exchange::of(&mut request);
+    let responder = ErrorResponder::from_request(&mut request);
     let outcome = async {
         if request.uri().query().is_some_and(|query| !query.is_empty()) {
-            return Err(status::unreadable(Code::InvalidArgument, "expected all fields in the body, not in the URL"));
+            return Err(status::unreadable_request(
+                Code::InvalidArgument,
+                "expected all fields in the body, not in the URL",
+            ));
         }
         translate_headers(request.headers_mut())?;
         *request.version_mut() = Version::HTTP_2;
@@ -83,21 +86,21 @@ pub(super) async fn call(
     };
     match outcome.await {
         Ok(message) => codec.response(message),
-        Err(error) => exchange.fail(&error).await,
+        Err(error) => responder.respond(&error).await,
     }
 }
 
 /// Responds with `error` in Connect's format, but with the HTTP status `http`.
-pub(super) async fn refuse(mut request: Request<Body>, http: StatusCode, error: Status) -> Response<Body> {
-    let mut response = Exchange::of(&mut request).fail(&error).await;
+pub(super) async fn reject(mut request: Request<Body>, http: StatusCode, error: Status) -> Response<Body> {
+    let mut response = ErrorResponder::from_request(&mut request).respond(&error).await;
     error::set_status(&mut response, http);
     response
 }
 
 fn translate_headers(headers: &mut HeaderMap) -> Result<(), Status> {
-    let invalid = |why| status::unreadable(Code::InvalidArgument, why);
+    let invalid = |why| status::unreadable_request(Code::InvalidArgument, why);
     if headers.get(CONTENT_ENCODING).is_some_and(|encoding| encoding != "identity") {
-        return Err(status::unreadable(
+        return Err(status::unreadable_request(
             Code::Unimplemented,
             "Content-Encoding: expected identity, without compression",
         ));
@@ -121,30 +124,30 @@ fn translate_headers(headers: &mut HeaderMap) -> Result<(), Status> {
 async fn read_response(response: Response<Body>) -> Result<Bytes, Status> {
     let (head, body) = response.into_parts();
     let body = body.collect().await?;
-    match Status::from_header_map(body.trailers().unwrap_or(&head.headers)).unwrap_or_else(status::fault) {
+    match Status::from_header_map(body.trailers().unwrap_or(&head.headers)).unwrap_or_else(status::internal_error) {
         status if status.code() == Code::Ok => Ok(body.to_bytes()),
         error => Err(error),
     }
 }
 
 /// The state needed to send an error after the request has been passed to the inner service.
-struct Exchange {
+struct ErrorResponder {
     body: SharedBody,
     budget: Arc<Budget>,
 }
 
-impl Exchange {
-    fn of(request: &mut Request<Body>) -> Exchange {
+impl ErrorResponder {
+    fn from_request(request: &mut Request<Body>) -> ErrorResponder {
         let body = Arc::new(Mutex::new(std::mem::take(request.body_mut())));
         let body = SharedBody { body, is_http2: request.version() == Version::HTTP_2 };
         *request.body_mut() = Body::new(body.clone());
         let budget = request.extensions().get::<Peer>().map(|peer| Arc::clone(&peer.budget)).unwrap_or_default();
-        Exchange { body, budget }
+        ErrorResponder { body, budget }
     }
 
     /// Builds the error response, after draining the rest of a normal-sized request. Otherwise HTTP/1.1 would close the
     /// connection and HTTP/2 would reset the stream, and some clients report that instead of the error.
-    async fn fail(mut self, error: &Status) -> Response<Body> {
+    async fn respond(mut self, error: &Status) -> Response<Body> {
         let is_drained = tokio::time::timeout(DRAIN_TIMEOUT, self.body.drain()).await.unwrap_or(false);
         let mut response = error::response(error, &self.budget);
         if !is_drained && self.body.is_http2 {
@@ -190,7 +193,7 @@ impl HttpBody for SharedBody {
             None => !self.is_http2 || body.is_end_stream(),
         };
         *body = Body::empty();
-        let error = || status::unreadable(Code::InvalidArgument, "the body is incomplete, or not valid HTTP");
+        let error = || status::unreadable_request(Code::InvalidArgument, "the body is incomplete, or not valid HTTP");
         Poll::Ready((!is_complete).then(error).map(Err))
     }
 

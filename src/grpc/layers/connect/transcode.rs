@@ -42,17 +42,17 @@ impl Service<Request<Body>> for Transcode {
 
 async fn transcode(routes: Routes, request: Request<Body>, codec: Codec) -> Result<Response<Body>, Status> {
     let (head, body) = request.into_parts();
-    let method = method_at(head.uri.path()).ok_or_else(status::no_such_method)?;
+    let method = find_method(head.uri.path()).ok_or_else(status::no_such_method)?;
     let frame = match (codec, read_to_end(body).await?) {
-        (Codec::Json, text) => framed(&json::to_proto(&method.input(), &text)?),
-        (Codec::Proto, message) => framed(&message),
+        (Codec::Json, text) => to_grpc_frame(&json::to_proto(&method.input(), &text)?),
+        (Codec::Proto, message) => to_grpc_frame(&message),
     };
     let Ok(response) = routes.oneshot(Request::from_parts(head, frame)).await;
     let message = read_response(response).await?.slice(MESSAGE_HEADER_BYTES..);
     let message = match codec {
         Codec::Json => json::from_proto(method.output(), message).map_err(|error| {
             tracing::error!(%error, method = method.full_name(), "a response cannot be written as JSON");
-            status::fault()
+            status::internal_error()
         })?,
         Codec::Proto => message,
     };
@@ -61,12 +61,12 @@ async fn transcode(routes: Routes, request: Request<Body>, codec: Codec) -> Resu
     Ok(Response::new(Body::new(Full::new(message).with_trailers(ready(Some(Ok(trailers)))))))
 }
 
-fn method_at(path: &str) -> Option<MethodDescriptor> {
+fn find_method(path: &str) -> Option<MethodDescriptor> {
     let (service, name) = path.strip_prefix('/')?.split_once('/')?;
     json::DESCRIPTORS.get_service_by_name(service)?.methods().find(|method| method.name() == name)
 }
 
-fn framed(message: &[u8]) -> Body {
+fn to_grpc_frame(message: &[u8]) -> Body {
     let length = u32::try_from(message.len()).unwrap_or(u32::MAX).to_be_bytes();
     Body::new(Full::<Bytes>::from([&[0][..], &length, message].concat()))
 }

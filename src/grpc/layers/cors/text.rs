@@ -22,7 +22,7 @@ const BINARY: &str = "application/grpc-web+proto";
 const TEXT: &str = "application/grpc-web-text+proto";
 
 /// How many bytes of a response are encoded at a time. A multiple of 3, so that only a message's end has padding.
-const PIECE_BYTES: usize = 12 * 1024;
+const CHUNK_BYTES: usize = 12 * 1024;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mode {
@@ -32,7 +32,7 @@ enum Mode {
 
 impl Mode {
     /// Returns the mode of a media type, or `None` if it is not gRPC-Web.
-    fn of(media_type: &str) -> Option<Mode> {
+    fn from_media_type(media_type: &str) -> Option<Mode> {
         let name = media_type.split(';').next()?.trim().to_ascii_lowercase();
         match name.strip_suffix("+proto").unwrap_or(&name) {
             "application/grpc-web" => Some(Mode::Binary),
@@ -42,10 +42,10 @@ impl Mode {
     }
 
     /// Returns the modes of the request and the response. They differ only if `Accept` lists just the other mode.
-    fn of_call(headers: &HeaderMap) -> Option<(Mode, Mode)> {
-        let request = Mode::of(headers.get(CONTENT_TYPE)?.to_str().ok()?)?;
+    fn negotiate(headers: &HeaderMap) -> Option<(Mode, Mode)> {
+        let request = Mode::from_media_type(headers.get(CONTENT_TYPE)?.to_str().ok()?)?;
         let lists = headers.get_all(ACCEPT).iter().filter_map(|list| list.to_str().ok());
-        let accepted = lists.flat_map(|list| list.split(',')).filter_map(Mode::of);
+        let accepted = lists.flat_map(|list| list.split(',')).filter_map(Mode::from_media_type);
         Some((request, accepted.min_by_key(|mode| *mode != request).unwrap_or(request)))
     }
 }
@@ -68,27 +68,27 @@ where
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        let Some((sent, wanted)) = Mode::of_call(request.headers()) else { return Box::pin(self.0.call(request)) };
+        let Some((sent, wanted)) = Mode::negotiate(request.headers()) else { return Box::pin(self.0.call(request)) };
         request.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(BINARY));
         request.headers_mut().remove(ACCEPT);
         if sent == Mode::Text {
-            request = request.map(|text| Body::new(Decoded { text, rest: Vec::new(), has_ended: false }));
+            request = request.map(|text| Body::new(DecodingBody { text, rest: Vec::new(), has_ended: false }));
         }
-        let answer = self.0.call(request);
+        let response = self.0.call(request);
         Box::pin(async move {
-            let mut answer = answer.await?;
-            if wanted == Mode::Binary || answer.headers().get(CONTENT_TYPE).is_none_or(|kind| kind != BINARY) {
-                return Ok(answer);
+            let mut response = response.await?;
+            if wanted == Mode::Binary || response.headers().get(CONTENT_TYPE).is_none_or(|kind| kind != BINARY) {
+                return Ok(response);
             }
-            answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(TEXT));
-            answer.headers_mut().remove(CONTENT_LENGTH);
-            Ok(answer.map(|binary| Body::new(Encoded { binary, rest: Bytes::new(), in_flight: None })))
+            response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(TEXT));
+            response.headers_mut().remove(CONTENT_LENGTH);
+            Ok(response.map(|binary| Body::new(EncodingBody { binary, rest: Bytes::new(), in_flight: None })))
         })
     }
 }
 
 /// A request body that is decoded from base64. The usual size and time limits apply to the decoded bytes.
-struct Decoded {
+struct DecodingBody {
     text: Body,
     /// Leftover input that does not yet fill a group of four characters.
     rest: Vec<u8>,
@@ -106,7 +106,7 @@ fn decode(text: &[u8]) -> Result<Frame<Bytes>, Status> {
     Ok(Frame::data(bytes.into()))
 }
 
-impl HttpBody for Decoded {
+impl HttpBody for DecodingBody {
     type Data = Bytes;
     type Error = Status;
 
@@ -129,7 +129,7 @@ impl HttpBody for Decoded {
 
 /// A response body that is encoded as base64. Only one encoded chunk exists at a time, so it needs little more memory
 /// than the binary form.
-struct Encoded {
+struct EncodingBody {
     binary: Body,
     /// The part of the current frame that has not been encoded yet.
     rest: Bytes,
@@ -138,20 +138,20 @@ struct Encoded {
 }
 
 /// An encoded chunk of a response.
-struct Piece {
+struct Chunk {
     text: String,
     /// Keeps the original bytes alive, because the budget counts a response as unread only while they exist.
     _binary: Bytes,
     _in_flight: oneshot::Sender<()>,
 }
 
-impl AsRef<[u8]> for Piece {
+impl AsRef<[u8]> for Chunk {
     fn as_ref(&self) -> &[u8] {
         self.text.as_bytes()
     }
 }
 
-impl HttpBody for Encoded {
+impl HttpBody for EncodingBody {
     type Data = Bytes;
     type Error = Status;
 
@@ -166,15 +166,15 @@ impl HttpBody for Encoded {
             self.rest = frame?.into_data().unwrap_or_default();
         }
         // Move the last chunk out, because an empty `rest` would keep the frame in the budget while a stream is idle.
-        let binary = if self.rest.len() > PIECE_BYTES {
-            self.rest.split_to(PIECE_BYTES)
+        let binary = if self.rest.len() > CHUNK_BYTES {
+            self.rest.split_to(CHUNK_BYTES)
         } else {
             std::mem::take(&mut self.rest)
         };
         let (sender, in_flight) = oneshot::channel();
         self.in_flight = Some(in_flight);
-        let piece = Piece { text: STANDARD.encode(&binary), _binary: binary, _in_flight: sender };
-        Poll::Ready(Some(Ok(Frame::data(Bytes::from_owner(piece)))))
+        let chunk = Chunk { text: STANDARD.encode(&binary), _binary: binary, _in_flight: sender };
+        Poll::Ready(Some(Ok(Frame::data(Bytes::from_owner(chunk)))))
     }
 
     fn is_end_stream(&self) -> bool {
@@ -196,20 +196,20 @@ mod tests {
     use crate::grpc::net::memory::Budget;
 
     #[tokio::test]
-    async fn an_answer_is_counted_until_its_last_piece_is_read() {
+    async fn text_response_stays_in_budget_until_last_chunk_is_read() {
         let budget = Arc::new(Budget::default());
         let has_unread = || !(budget.next_period() & budget.next_period());
         let counted = Arc::clone(&budget);
         let service = service_fn(move |_| {
-            let answer = counted.add_unread(vec![7; PIECE_BYTES + 1].into(), None);
-            std::future::ready(Ok::<_, Infallible>(Response::new(Full::new(answer))))
+            let response = counted.add_unread(vec![7; CHUNK_BYTES + 1].into(), None);
+            std::future::ready(Ok::<_, Infallible>(Response::new(Full::new(response))))
         });
         let request = Request::post("/").header(CONTENT_TYPE, TEXT).body(Body::empty()).expect("a request");
-        let answer = TextService(GrpcWebLayer::new().layer(service)).oneshot(request).await;
-        let mut text = answer.expect("a response").into_body();
+        let response = TextService(GrpcWebLayer::new().layer(service)).oneshot(request).await;
+        let mut text = response.expect("a response").into_body();
         let mut next = || text.frame().now_or_never().map(|frame| frame?.ok()?.into_data().ok());
         let first = next().flatten().expect("a chunk");
-        assert_eq!(first, "BwcH".repeat(PIECE_BYTES / 3));
+        assert_eq!(first, "BwcH".repeat(CHUNK_BYTES / 3));
         assert_eq!(next(), None, "the next chunk waits for the transport");
         drop(first);
         let last = next().flatten().expect("a chunk");

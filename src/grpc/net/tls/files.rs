@@ -56,7 +56,7 @@ impl TlsFiles {
         let files = [Some(&self.certificate), Some(&self.key), self.client_ca.as_ref()];
         let unreadable: Vec<_> = files.into_iter().flatten().filter_map(|path| read(path).err()).collect();
         if unreadable.is_empty() {
-            return self.read().and_then(|contents| self.config(&contents)).err().into_iter().collect();
+            return self.read().and_then(|contents| self.build_config(&contents)).err().into_iter().collect();
         }
         unreadable
     }
@@ -70,9 +70,9 @@ impl TlsFiles {
     }
 
     /// Builds the server's TLS config, and returns it with the certificate's validity period.
-    pub(super) fn config(&self, contents: &Contents) -> anyhow::Result<(ServerConfig, Validity)> {
-        let certificates = certificates(&self.certificate, &contents.certificate)?;
-        let validity = validity(&certificates[0]).with_context(|| self.certificate.display().to_string())?;
+    pub(super) fn build_config(&self, contents: &Contents) -> anyhow::Result<(ServerConfig, Validity)> {
+        let certificates = parse_certificates(&self.certificate, &contents.certificate)?;
+        let validity = parse_validity(&certificates[0]).with_context(|| self.certificate.display().to_string())?;
         let key = PrivateKeyDer::from_pem_slice(&contents.key)
             .with_context(|| format!("{}: expected a private key in PEM format", self.key.display()))?;
         let provider = Arc::new(ring::default_provider());
@@ -81,7 +81,7 @@ impl TlsFiles {
         let builder = match (&self.client_ca, &contents.client_ca) {
             (Some(path), Some(bytes)) => {
                 let mut roots = RootCertStore::empty();
-                for authority in self::certificates(path, bytes)? {
+                for authority in self::parse_certificates(path, bytes)? {
                     roots.add(authority).with_context(|| path.display().to_string())?;
                 }
                 let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
@@ -107,14 +107,14 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
 }
 
 /// Parses the certificates in a PEM file. Returns an error if there are none.
-fn certificates(path: &Path, bytes: &[u8]) -> anyhow::Result<Vec<CertificateDer<'static>>> {
+fn parse_certificates(path: &Path, bytes: &[u8]) -> anyhow::Result<Vec<CertificateDer<'static>>> {
     let expected = || format!("{}: expected certificates in PEM format", path.display());
     let all = CertificateDer::pem_slice_iter(bytes).collect::<Result<Vec<_>, _>>().with_context(expected)?;
     ensure!(!all.is_empty(), expected());
     Ok(all)
 }
 
-fn validity(certificate: &CertificateDer<'_>) -> anyhow::Result<Validity> {
+fn parse_validity(certificate: &CertificateDer<'_>) -> anyhow::Result<Validity> {
     let certificate = Certificate::from_der(certificate)?;
     let validity = certificate.tbs_certificate().validity();
     let seconds = |time: x509_cert::time::Time| i64::try_from(time.to_unix_duration().as_secs());

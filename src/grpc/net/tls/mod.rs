@@ -22,11 +22,11 @@ use crate::telemetry;
 use crate::world::{Stopwatch, World};
 
 /// How often the TLS files are checked for changes.
-const POLL: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a handshake may take.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often the warning about an expiring certificate is repeated.
-const REMINDER: Duration = Duration::from_hours(24);
+const EXPIRY_WARNING_INTERVAL: Duration = Duration::from_hours(24);
 
 /// The server's TLS state, which always uses the current certificate.
 pub(in crate::grpc) struct Tls {
@@ -34,7 +34,7 @@ pub(in crate::grpc) struct Tls {
 
     config: watch::Sender<Arc<ServerConfig>>,
     /// The validity of the certificate and the digest of the files, as loaded at startup.
-    first: (Validity, [u8; 32]),
+    initial: (Validity, [u8; 32]),
 }
 
 impl Tls {
@@ -44,10 +44,10 @@ impl Tls {
     /// If a file cannot be used.
     pub fn load(files: TlsFiles) -> anyhow::Result<Tls> {
         let contents = files.read()?;
-        let (config, validity) = files.config(&contents)?;
-        warn_if_it_expires(validity);
+        let (config, validity) = files.build_config(&contents)?;
+        report_expiry(validity);
         let config = watch::Sender::new(Arc::new(config));
-        Ok(Tls { files, config, first: (validity, contents.digest()) })
+        Ok(Tls { files, config, initial: (validity, contents.digest()) })
     }
 
     /// Performs the handshake. Returns the stream, and the client's certificate if it sent one.
@@ -64,15 +64,15 @@ impl Tls {
 
     /// Reloads the TLS files whenever they change, for as long as the service runs. If the new files are invalid, the
     /// old ones stay in use.
-    pub async fn follow_files(&self) {
-        let (mut validity, digest) = self.first;
+    pub async fn watch_files(&self) {
+        let (mut validity, digest) = self.initial;
         let (mut used, mut seen) = (Some(digest), Some(digest));
         let mut reminded = Stopwatch::start();
         loop {
-            tokio::time::sleep(POLL).await;
-            if reminded.elapsed() > REMINDER {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            if reminded.elapsed() > EXPIRY_WARNING_INTERVAL {
                 reminded = Stopwatch::start();
-                warn_if_it_expires(validity);
+                report_expiry(validity);
             }
             let files = self.files.clone();
             let read = tokio::task::spawn_blocking(move || files.read()).await;
@@ -83,12 +83,12 @@ impl Tls {
                 continue;
             }
             used = digest;
-            match contents.and_then(|contents| self.files.config(&contents)) {
+            match contents.and_then(|contents| self.files.build_config(&contents)) {
                 Ok((config, renewed)) => {
                     validity = renewed;
                     self.config.send_replace(Arc::new(config));
                     tracing::info!("new connections use the reloaded TLS files");
-                    warn_if_it_expires(validity);
+                    report_expiry(validity);
                 }
                 Err(error) => {
                     let error = format!("{error:#}");
@@ -100,7 +100,7 @@ impl Tls {
 }
 
 /// Updates the expiry metric, and logs a warning if less than a tenth of the certificate's lifetime is left.
-fn warn_if_it_expires(validity: Validity) {
+fn report_expiry(validity: Validity) {
     telemetry::set_certificate_expiry(u64::try_from(validity.ends).unwrap_or_default());
     let left = validity.ends - World::system().now() / 1_000_000;
     if left <= 0 {

@@ -3,14 +3,14 @@
 
 use std::mem::take;
 
-use crate::grpc::convert::{Cut, ExportCursor, Skipped};
+use crate::grpc::convert::{ExportCursor, PartialHand, SkippedHands};
 use crate::store::HandEnd;
 
 /// The maximum size of a part in bytes, unless the part is a single long hand.
-const PART: usize = 1 << 20;
+const PART_BYTES: usize = 1 << 20;
 
 /// The maximum size of a hand that is sent unsplit. Clients accept 4 MiB by default, including the other fields.
-const WHOLE: usize = (4 << 20) - 1024;
+const MAX_UNSPLIT_BYTES: usize = (4 << 20) - 1024;
 
 pub(super) struct Part {
     pub text: String,
@@ -20,7 +20,7 @@ pub(super) struct Part {
 }
 
 /// Collects the text of hands and splits it into parts.
-pub(super) struct Parts {
+pub(super) struct PartSplitter {
     text: String,
     hand_count: i32,
     cursor: ExportCursor,
@@ -28,17 +28,17 @@ pub(super) struct Parts {
     sent: ExportCursor,
 }
 
-impl Parts {
-    pub fn new(head: &str, cursor: ExportCursor) -> Parts {
-        Parts { text: head.to_owned(), hand_count: 0, cursor, sent: cursor }
+impl PartSplitter {
+    pub fn new(head: &str, cursor: ExportCursor) -> PartSplitter {
+        PartSplitter { text: head.to_owned(), hand_count: 0, cursor, sent: cursor }
     }
 
     /// Returns the position within the next hand, if the export was resumed in the middle of it.
-    pub const fn cut(&self) -> Option<Cut> {
-        self.cursor.cut
+    pub const fn partial_hand(&self) -> Option<PartialHand> {
+        self.cursor.partial
     }
 
-    pub const fn skipped(&self) -> Option<Skipped> {
+    pub const fn skipped(&self) -> Option<SkippedHands> {
         self.cursor.skipped
     }
 
@@ -47,48 +47,48 @@ impl Parts {
     pub fn add(&mut self, end: HandEnd, text: Option<String>) -> Option<Vec<Part>> {
         let (is_written, text) = (text.is_some(), text.unwrap_or_default());
         let length = text.len();
-        let mut rest = match self.cursor.cut {
+        let mut rest = match self.cursor.partial {
             Some(cut) => text.get(cut.sent..).filter(|_| cut.length == length)?,
             None => &text,
         };
         let mut full = Vec::new();
-        if !self.text.is_empty() && self.text.len() + rest.len() > PART {
-            full.push(self.take());
+        if !self.text.is_empty() && self.text.len() + rest.len() > PART_BYTES {
+            full.push(self.take_part());
         }
-        while length > WHOLE && rest.len() > PART {
-            let (piece, later) = rest.split_at(rest.floor_char_boundary(PART));
+        while length > MAX_UNSPLIT_BYTES && rest.len() > PART_BYTES {
+            let (chunk, later) = rest.split_at(rest.floor_char_boundary(PART_BYTES));
             rest = later;
-            self.text.push_str(piece);
-            self.cursor.cut = Some(Cut { sent: length - rest.len(), length });
-            full.push(self.take());
+            self.text.push_str(chunk);
+            self.cursor.partial = Some(PartialHand { sent: length - rest.len(), length });
+            full.push(self.take_part());
         }
         self.text.push_str(rest);
         self.hand_count += i32::from(is_written);
-        (self.cursor.after, self.cursor.cut) = (end, None);
+        (self.cursor.after, self.cursor.partial) = (end, None);
         Some(full)
     }
 
-    /// Skips an unreadable hand. The return value is the same as for [`Parts::add`].
+    /// Skips an unreadable hand. The return value is the same as for [`PartSplitter::add`].
     pub fn skip(&mut self, end: HandEnd) -> Option<Vec<Part>> {
         let full = self.add(end, None)?;
-        let skipped = self.cursor.skipped.get_or_insert(Skipped { first: end.hand, count: 0 });
+        let skipped = self.cursor.skipped.get_or_insert(SkippedHands { first: end.hand, count: 0 });
         skipped.count = skipped.count.saturating_add(1);
         Some(full)
     }
 
     /// Returns the current part, if the cursor has advanced since the previous part.
     pub fn flush(&mut self) -> Option<Part> {
-        (self.cursor != self.sent).then(|| self.take())
+        (self.cursor != self.sent).then(|| self.take_part())
     }
 
     /// Returns the final part, if one is needed to send the header of an empty export or to clear the skipped hands
     /// from the cursor. The skipped hands are reported next, and a resumed export must not report them again.
     pub fn finish(mut self) -> Option<Part> {
         self.cursor.skipped = None;
-        (self.cursor != self.sent || !self.text.is_empty()).then(|| self.take())
+        (self.cursor != self.sent || !self.text.is_empty()).then(|| self.take_part())
     }
 
-    fn take(&mut self) -> Part {
+    fn take_part(&mut self) -> Part {
         self.sent = self.cursor;
         Part { text: take(&mut self.text), hand_count: take(&mut self.hand_count), cursor: self.cursor }
     }
@@ -98,8 +98,8 @@ impl Parts {
 mod tests {
     use super::*;
 
-    fn parts_of(hands: &[String], from: ExportCursor) -> Option<Vec<Part>> {
-        let (mut parts, mut all) = (Parts::new("", from), Vec::new());
+    fn split_into_parts(hands: &[String], from: ExportCursor) -> Option<Vec<Part>> {
+        let (mut parts, mut all) = (PartSplitter::new("", from), Vec::new());
         for (number, text) in (1..).zip(hands).filter(|(number, _)| *number > from.after.number) {
             all.extend(parts.add(HandEnd { number, ..HandEnd::default() }, Some(text.clone()))?);
         }
@@ -107,22 +107,31 @@ mod tests {
         Some(all)
     }
 
-    fn joined(parts: &[Part]) -> String {
+    fn join_text(parts: &[Part]) -> String {
         parts.iter().map(|part| part.text.as_str()).collect()
     }
 
     #[test]
-    fn every_part_fits_and_can_be_resumed() {
-        // `PART` is not a multiple of three, so the split falls inside a three-byte character.
-        let hands = ["a".to_owned(), "雷".repeat(WHOLE / 2), "b".repeat(WHOLE), "c".repeat(PART), "d".to_owned()];
-        let parts = parts_of(&hands, ExportCursor::default()).expect("parts");
-        assert!(joined(&parts) == hands.concat() && parts.iter().all(|part| part.text.len() <= WHOLE));
+    fn export_parts_fit_size_limit_and_are_resumable() {
+        // `PART_BYTES` is not a multiple of three, so the split falls inside a three-byte character.
+        let hands = [
+            "a".to_owned(),
+            "雷".repeat(MAX_UNSPLIT_BYTES / 2),
+            "b".repeat(MAX_UNSPLIT_BYTES),
+            "c".repeat(PART_BYTES),
+            "d".to_owned(),
+        ];
+        let parts = split_into_parts(&hands, ExportCursor::default()).expect("parts");
+        assert!(join_text(&parts) == hands.concat() && parts.iter().all(|part| part.text.len() <= MAX_UNSPLIT_BYTES));
         assert!(parts.iter().any(|part| part.text == hands[2]), "a hand that fits stays whole");
         assert_eq!(parts.iter().map(|part| part.hand_count).sum::<i32>(), 5);
         for (at, part) in parts.iter().enumerate() {
-            assert!(joined(&parts_of(&hands, part.cursor).expect("parts")) == joined(&parts[at + 1..]), "part {at}");
+            assert!(
+                join_text(&split_into_parts(&hands, part.cursor).expect("parts")) == join_text(&parts[at + 1..]),
+                "part {at}"
+            );
         }
-        let other = ["a".to_owned(), "x".repeat(2 * WHOLE)];
-        assert!(parts_of(&other, parts[1].cursor).is_none(), "the rest of another text is refused");
+        let other = ["a".to_owned(), "x".repeat(2 * MAX_UNSPLIT_BYTES)];
+        assert!(split_into_parts(&other, parts[1].cursor).is_none(), "the rest of another text is refused");
     }
 }

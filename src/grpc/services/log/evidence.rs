@@ -4,19 +4,19 @@ use tonic::{Request, Status};
 
 use crate::dealer::{Dealer, DealerError, DeckRequest};
 use crate::grpc::access::{self, Requester};
-use crate::grpc::convert::{self, All, BadRequest};
+use crate::grpc::convert::{self, BadRequest, ValidateAll};
 use crate::grpc::status;
 use crate::pb;
 
-pub(super) async fn get(
+pub(super) async fn get_evidence(
     dealer: &Dealer,
     request: Request<pb::GetEvidenceRequest>,
 ) -> Result<pb::GetEvidenceResponse, Status> {
-    let (requester, request) = access::open(request)?;
+    let (requester, request) = access::authorise(request)?;
     let (hand, viewer, deck) = (
         convert::hand_id(&request.hand_id),
         convert::viewer(&request.as_player),
-        request.open_deck.map(|options| deck_request(&requester, &options)).transpose(),
+        request.open_deck.map(|options| parse_deck_request(&requester, &options)).transpose(),
     )
         .all()?;
     let evidence = match deck {
@@ -35,17 +35,17 @@ pub(super) async fn get(
     }
 }
 
-fn deck_request(requester: &Requester, options: &pb::OpenDeckOptions) -> Result<DeckRequest, BadRequest> {
+fn parse_deck_request(requester: &Requester, options: &pb::OpenDeckOptions) -> Result<DeckRequest, BadRequest> {
     let fields = (
         requester.context(&options.request_id),
-        convert::name("opened_by", &options.opened_by),
-        convert::reason(&options.reason),
+        convert::parse_staff_name("opened_by", &options.opened_by),
+        convert::parse_reason(&options.reason),
     );
-    let (context, auditor, reason) = fields.all().map_err(|mut wrong| {
-        for (field, _) in &mut wrong.fields {
+    let (context, auditor, reason) = fields.all().map_err(|mut error| {
+        for (field, _) in &mut error.fields {
             field.insert_str(0, "open_deck.");
         }
-        wrong
+        error
     })?;
     Ok(DeckRequest { auditor, reason, quiet: options.quiet, context })
 }

@@ -12,12 +12,15 @@ use crate::grpc::{access, convert, status};
 use crate::identity::Role;
 use crate::pb;
 
-pub(super) type Answers = Pin<Box<dyn Stream<Item = Result<pb::WatchLogResponse, Status>> + Send>>;
+pub(super) type ResponseStream = Pin<Box<dyn Stream<Item = Result<pb::WatchLogResponse, Status>> + Send>>;
 
-pub(super) async fn watch(dealer: &Arc<Dealer>, request: Request<pb::WatchLogRequest>) -> Result<Answers, Status> {
-    let (requester, request) = access::open(request)?;
-    let (is_auditor, sees_actors) = (requester.caller.is(Role::Auditor), requester.sees_actors());
-    let start = convert::feed_start(&request).ok_or_else(status::wrong_feed_token)?;
+pub(super) async fn watch_log(
+    dealer: &Arc<Dealer>,
+    request: Request<pb::WatchLogRequest>,
+) -> Result<ResponseStream, Status> {
+    let (requester, request) = access::authorise(request)?;
+    let (is_auditor, sees_actors) = (requester.caller.is(Role::Auditor), requester.can_see_actors());
+    let start = convert::feed_start(&request).ok_or_else(status::invalid_feed_token)?;
     let watch = Arc::clone(dealer).watch_log(start).await?;
     Ok(Box::pin(try_unfold(watch, move |watch| async move {
         let (entries, actors, watch) = watch.next(sees_actors).await?;

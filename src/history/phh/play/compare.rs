@@ -6,9 +6,10 @@ use crate::engine::{Card, CardSet, Player, Seat};
 use crate::history::phh::{ParsedHand, RecordedHand, Show};
 
 /// Compares what the engine offers next with `_legal`.
-pub(super) fn legal_actions(parsed: &ParsedHand, seat: Seat, game: &Game) -> Option<String> {
+pub(super) fn diff_legal_actions(parsed: &ParsedHand, seat: Seat, game: &Game) -> Option<String> {
     let (expected, decisions) = (parsed.recorded.expected.legal.as_ref()?, game.turns.len());
-    let offered = format!("{}: {}", player_name(&parsed.recorded, seat), parsed.unit.write_legal(&game.hand.legal()));
+    let offered =
+        format!("{}: {}", player_name(&parsed.recorded, seat), parsed.unit.format_legal_actions(&game.hand.legal()));
     match expected.get(decisions) {
         None => Some(format!("the service offers '{offered}', but _legal ends after {decisions} decisions")),
         Some((_, text)) if *text == offered => None,
@@ -17,26 +18,26 @@ pub(super) fn legal_actions(parsed: &ParsedHand, seat: Seat, game: &Game) -> Opt
 }
 
 /// Compares everything except the final amounts.
-pub(super) fn play(parsed: &ParsedHand, game: &Game, is_unfinished: bool, checks_order: bool) -> Option<String> {
+pub(super) fn diff_play(parsed: &ParsedHand, game: &Game, is_unfinished: bool, checks_order: bool) -> Option<String> {
     let hand = &parsed.recorded;
     let has_showdown = !is_unfinished && game.hand.live().len() > 1;
-    missing_decision(hand, game.turns.len())
-        .or_else(|| show_order(hand, if is_unfinished { &[] } else { &game.showdown }))
+    diff_decision_count(hand, game.turns.len())
+        .or_else(|| diff_show_order(hand, if is_unfinished { &[] } else { &game.showdown }))
         .or_else(|| {
             hand.shows.iter().find_map(|show| match &show.cards {
-                Some(cards) => shown_cards(parsed, game, show, cards),
-                None if has_showdown => muck(hand, game, show, checks_order),
+                Some(cards) => diff_shown_cards(parsed, game, show, cards),
+                None if has_showdown => diff_muck(hand, game, show, checks_order),
                 None => None,
             })
         })
 }
 
-fn missing_decision(hand: &RecordedHand, decisions: usize) -> Option<String> {
+fn diff_decision_count(hand: &RecordedHand, decisions: usize) -> Option<String> {
     let (line, text) = hand.expected.legal.as_ref()?.get(decisions)?;
     Some(format!("the hand is over after {decisions} decisions, the file says '{text}' (line {line})"))
 }
 
-fn show_order(hand: &RecordedHand, showdown: &[Seat]) -> Option<String> {
+fn diff_show_order(hand: &RecordedHand, showdown: &[Seat]) -> Option<String> {
     let expected = hand.expected.show_order.as_ref()?.split_whitespace().collect::<Vec<_>>().join(" ");
     let order: Vec<String> = showdown.iter().map(|&seat| player_name(hand, seat)).collect();
     let order = order.join(" ");
@@ -47,7 +48,7 @@ fn show_order(hand: &RecordedHand, showdown: &[Seat]) -> Option<String> {
 
 /// Checks that the player was allowed to muck. If the showdown order is not checked, a player may muck unless they win
 /// a contested pot (R31).
-fn muck(hand: &RecordedHand, game: &Game, show: &Show, checks_order: bool) -> Option<String> {
+fn diff_muck(hand: &RecordedHand, game: &Game, show: &Show, checks_order: bool) -> Option<String> {
     let seat = hand.players[show.player].seat;
     let must_show = if checks_order {
         game.hand.shown().any(|shown| shown == seat)
@@ -61,7 +62,7 @@ fn muck(hand: &RecordedHand, game: &Game, show: &Show, checks_order: bool) -> Op
 
 /// Compares the shown cards with the player's hand. Any player who has not folded may show, even after all others have
 /// folded.
-fn shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card]) -> Option<String> {
+fn diff_shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card]) -> Option<String> {
     let seat = parsed.recorded.players[show.player].seat;
     if !game.hand.live().contains(seat) {
         return Some(format!("seat {seat} does not show, the file says it shows (line {})", show.line));

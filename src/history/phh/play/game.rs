@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{END, compare, last_line, player_name, shows_of};
+use super::{END_OF_ACTIONS, compare, last_move_line, player_name, shows_of};
 use crate::engine::{Action, Command, Deck, Due, Event, Hand, Legal, Opening, Refused, Seat, Street, decide};
 use crate::history::phh::{LineResult, Move, MoveKind, ParsedHand, Problem, RecordedHand};
 
@@ -31,7 +31,7 @@ pub(crate) struct Game {
     pub(super) is_unfinished: bool,
     /// The last wager that the file reduced to what the opponents can call: its seat, its street and the size of the
     /// reduction.
-    cut_wager: Option<(Seat, Street, i64)>,
+    reduced_wager: Option<(Seat, Street, i64)>,
 }
 
 impl Game {
@@ -46,7 +46,7 @@ impl Game {
             difference: None,
             has_played_all_moves: false,
             is_unfinished: parsed.lacks_cards,
-            cut_wager: None,
+            reduced_wager: None,
         };
         let refused = |error: Refused| (recorded.line, Problem::Refused(error.to_string()));
         game.run(&Command::Deal(Arc::clone(opening))).map_err(refused)?;
@@ -55,23 +55,23 @@ impl Game {
             let Some(next) = moves.next() else {
                 // Later cards or a showdown mean that an action is missing, not that the file ends early.
                 if parsed.street > game.hand.street() || !recorded.shows.is_empty() {
-                    return Err(game.missing_action(recorded));
+                    return Err(game.missing_action_error(recorded));
                 }
                 game.is_unfinished = true;
                 return Ok(game);
             };
-            if game.differs_in_offer(parsed, seat) {
+            if game.record_offer_difference(parsed, seat) {
                 return Ok(game);
             }
-            game.play_move(parsed, seat, next).map_err(|reason| illegal(next, reason))?;
+            game.play_move(parsed, seat, next).map_err(|reason| illegal_move_error(next, reason))?;
         }
         if let Some(next) = moves.next() {
-            return Err(illegal(next, "the hand is over".to_owned()));
+            return Err(illegal_move_error(next, "the hand is over".to_owned()));
         }
         game.has_played_all_moves = true;
         while let Due::Choice(seat) = game.hand.due()
             && !parsed.lacks_cards
-            && !game.differs_in_offer(parsed, seat)
+            && !game.record_offer_difference(parsed, seat)
         {
             let shows = shows_of(recorded, seat).any(|show| show.cards.is_some());
             game.act(seat, game.hand.legal(), if shows { Action::Show } else { Action::Muck }).map_err(refused)?;
@@ -80,51 +80,55 @@ impl Game {
     }
 
     /// Returns the error for a file that ends while the engine is waiting for a player.
-    pub(crate) fn missing_action(&self, recorded: &RecordedHand) -> (usize, Problem) {
-        (last_line(recorded), Problem::Illegal { text: END.to_owned(), reason: self.waiting(recorded) })
+    pub(crate) fn missing_action_error(&self, recorded: &RecordedHand) -> (usize, Problem) {
+        (
+            last_move_line(recorded),
+            Problem::Illegal { text: END_OF_ACTIONS.to_owned(), reason: self.describe_next_turn(recorded) },
+        )
     }
 
     /// Returns the chips that `seat` has wagered in the engine but not in the file. The engine returns them when the
     /// round ends (R21).
-    pub(super) fn overpaid(&self, seat: Seat) -> i64 {
+    pub(super) fn excess_wager(&self, seat: Seat) -> i64 {
         let is_open = |street| matches!(self.hand.due(), Due::Bet(_)) && street == self.hand.street();
-        self.cut_wager.filter(|&(whose, street, _)| whose == seat && is_open(street)).map_or(0, |(_, _, cut)| cut)
+        self.reduced_wager.filter(|&(whose, street, _)| whose == seat && is_open(street)).map_or(0, |(_, _, cut)| cut)
     }
 
-    fn waiting(&self, recorded: &RecordedHand) -> String {
+    fn describe_next_turn(&self, recorded: &RecordedHand) -> String {
         let seat = self.hand.waits_for().map(|seat| format!("{} (seat {seat})", player_name(recorded, seat)));
         format!("the service is waiting for {} on {}", seat.as_deref().unwrap_or("nobody"), self.hand.street().words())
     }
 
-    fn differs_in_offer(&mut self, parsed: &ParsedHand, seat: Seat) -> bool {
-        self.difference = compare::legal_actions(parsed, seat, self);
+    fn record_offer_difference(&mut self, parsed: &ParsedHand, seat: Seat) -> bool {
+        self.difference = compare::diff_legal_actions(parsed, seat, self);
         self.difference.is_some()
     }
 
     /// Plays one recorded move, or returns the reason why it is illegal.
     fn play_move(&mut self, parsed: &ParsedHand, seat: Seat, next: &Move) -> Result<(), String> {
         if parsed.recorded.players[next.player].seat != seat || next.street != self.hand.street() {
-            return Err(self.waiting(&parsed.recorded));
+            return Err(self.describe_next_turn(&parsed.recorded));
         }
         let (legal, unit) = (self.hand.legal(), parsed.unit);
-        let action = action_of(next.kind, &legal);
+        let action = action_for_move(next.kind, &legal);
         if let (MoveKind::WagerTo(to), Some(offer)) = (next.kind, legal.offer(action))
             && to != offer.to.units()
         {
-            let right = offer.to.units();
-            if to > right || Some(to) != self.most_callable(seat) {
-                return Err(format!("the amount for {action} is {}, not {}", unit.write(right), unit.write(to)));
+            let full = offer.to.units();
+            if to > full || Some(to) != self.max_callable_wager(seat) {
+                return Err(format!("the amount for {action} is {}, not {}", unit.format(full), unit.format(to)));
             }
-            self.cut_wager = Some((seat, next.street, right - to));
+            self.reduced_wager = Some((seat, next.street, full - to));
         }
-        let in_unit = |error: Refused| error.to_string().replace(&legal.to_string(), &unit.write_legal(&legal));
+        let in_unit =
+            |error: Refused| error.to_string().replace(&legal.to_string(), &unit.format_legal_actions(&legal));
         self.act(seat, legal, action).map_err(in_unit)
     }
 
     /// Returns the most that any opponent can wager in this round, if that exceeds the highest wager so far. Wagering
     /// this amount is equivalent to a full wager, because no opponent can raise it and the excess would be returned
     /// (R18, R21).
-    fn most_callable(&self, seat: Seat) -> Option<i64> {
+    fn max_callable_wager(&self, seat: Seat) -> Option<i64> {
         let opponents = self.hand.players().filter(|&(other, player)| other != seat && !player.folded);
         let most = opponents.map(|(_, player)| player.wager + player.stack).max()?;
         self.hand.players().all(|(_, player)| player.wager < most).then_some(most.units())
@@ -146,12 +150,12 @@ impl Game {
     }
 }
 
-fn illegal(recorded: &Move, reason: String) -> (usize, Problem) {
+fn illegal_move_error(recorded: &Move, reason: String) -> (usize, Problem) {
     (recorded.line, Problem::Illegal { text: recorded.text.clone(), reason })
 }
 
 /// Translates a recorded move into an action. If no such action is legal now, the engine will refuse it and say why.
-fn action_of(kind: MoveKind, legal: &Legal) -> Action {
+fn action_for_move(kind: MoveKind, legal: &Legal) -> Action {
     let first_legal = |actions: &[Action]| actions.iter().copied().find(|&action| legal.offer(action).is_some());
     match kind {
         MoveKind::Fold => Action::Fold,

@@ -12,21 +12,21 @@ const MAX_STEPS: u32 = 20_000;
 
 /// The number of cards of each rank, packed into four bits per rank. Suits do not matter for a low.
 #[derive(Clone, Copy, Default)]
-struct Ranks(u64);
+struct RankCounts(u64);
 
-impl Ranks {
+impl RankCounts {
     /// The highest bit of each count. A count is at most 4, so this bit is free.
-    const SPARE: u64 = 0x8888_8888_8888_8888;
+    const SPARE_BITS: u64 = 0x8888_8888_8888_8888;
 
-    const fn with(self, rank: Rank) -> Ranks {
-        Ranks(self.0 + (1 << (4 * rank.index())))
+    const fn with(self, rank: Rank) -> RankCounts {
+        RankCounts(self.0 + (1 << (4 * rank.index())))
     }
 
     /// Subtracts `other`. Returns `None` if there are too few cards of a rank, in which case the subtraction borrows
     /// that rank's spare bit.
-    fn without(self, other: Ranks) -> Option<Ranks> {
-        let rest = (self.0 | Ranks::SPARE) - other.0;
-        (rest & Ranks::SPARE == Ranks::SPARE).then_some(Ranks(rest & !Ranks::SPARE))
+    fn without(self, other: RankCounts) -> Option<RankCounts> {
+        let rest = (self.0 | RankCounts::SPARE_BITS) - other.0;
+        (rest & RankCounts::SPARE_BITS == RankCounts::SPARE_BITS).then_some(RankCounts(rest & !RankCounts::SPARE_BITS))
     }
 }
 
@@ -36,21 +36,21 @@ impl Ranks {
 /// # Errors
 /// If the file does not say who wins a pot.
 pub(super) fn choose_cards(parsed: &ParsedHand, game: &Game, checks_order: bool) -> LineResult<Deck> {
-    let mut showdown = Showdown::of(parsed, game, checks_order);
+    let mut showdown = Showdown::new(parsed, game, checks_order);
     let mut chosen = Vec::new();
     if let Some(seat) = showdown.unseen_winner()? {
         // All other players in a pot have mucked. Give the winner the best cards, so that the others can most easily
         // lose.
         let best = showdown.losing_choices(seat).into_iter().min_by_key(|(_, low)| *low);
-        let Some((ranks, low)) = best else { return Err(showdown.undecided(seat)) };
+        let Some((ranks, low)) = best else { return Err(showdown.undecided_error(seat)) };
         showdown.lows[seat] = Some(low);
         chosen.push((seat, ranks));
     }
     let losers = parsed.hidden.iter().map(|(seat, _)| *seat).filter(|&seat| showdown.lows[seat].is_none());
     let losers: Vec<Choices> = losers.map(|seat| (seat, showdown.losing_choices(seat))).collect();
-    let free = showdown.fillers.iter().fold(Ranks::default(), |ranks, card| ranks.with(card.rank()));
+    let free = showdown.fillers.iter().fold(RankCounts::default(), |ranks, card| ranks.with(card.rank()));
     let free = chosen.iter().try_fold(free, |free, (_, ranks)| free.without(*ranks));
-    match free.and_then(|free| search(&losers.iter().collect::<Vec<_>>(), free, &mut { MAX_STEPS })) {
+    match free.and_then(|free| assign_ranks(&losers.iter().collect::<Vec<_>>(), free, &mut { MAX_STEPS })) {
         Some(found) => chosen.extend(found),
         None => match parsed.hidden.iter().find(|(seat, _)| !showdown.muckers.contains(*seat)) {
             Some((_, error)) => return Err(error.clone()),
@@ -61,18 +61,18 @@ pub(super) fn choose_cards(parsed: &ParsedHand, game: &Game, checks_order: bool)
 }
 
 /// A seat, and the ranks that its unknown cards may have, each with the resulting low.
-type Choices = (Seat, Vec<(Ranks, Low)>);
+type Choices = (Seat, Vec<(RankCounts, Low)>);
 
 /// Assigns each hand one of its choices from the `free` cards, by backtracking. Starts with the hand that has the
 /// fewest choices.
-fn search(hands: &[&Choices], free: Ranks, steps: &mut u32) -> Option<Vec<(Seat, Ranks)>> {
+fn assign_ranks(hands: &[&Choices], free: RankCounts, steps: &mut u32) -> Option<Vec<(Seat, RankCounts)>> {
     let possible = |hand: &Choices| hand.1.iter().filter(|(ranks, _)| free.without(*ranks).is_some()).count();
     let Some((seat, choices)) = hands.iter().min_by_key(|hand| possible(hand)) else { return Some(Vec::new()) };
     let others: Vec<&Choices> = hands.iter().copied().filter(|hand| hand.0 != *seat).collect();
     for &(ranks, _) in choices {
         let Some(rest) = free.without(ranks) else { continue };
         *steps = steps.checked_sub(1)?;
-        if let Some(mut found) = search(&others, rest, steps) {
+        if let Some(mut found) = assign_ranks(&others, rest, steps) {
             found.push((*seat, ranks));
             return Some(found);
         }
@@ -94,7 +94,7 @@ struct Showdown<'a> {
 }
 
 impl<'a> Showdown<'a> {
-    fn of(parsed: &'a ParsedHand, game: &'a Game, checks_order: bool) -> Showdown<'a> {
+    fn new(parsed: &'a ParsedHand, game: &'a Game, checks_order: bool) -> Showdown<'a> {
         let live = game.hand.live();
         let mucks = |seat: &Seat| shows_of(&parsed.recorded, *seat).any(|show| show.cards.is_none());
         let mut showdown = Showdown {
@@ -125,7 +125,7 @@ impl<'a> Showdown<'a> {
         down.chain(board).chain(hand.common()).filter(|&card| !self.parsed.fillers.contains(card)).collect()
     }
 
-    fn undecided(&self, seat: Seat) -> (usize, Problem) {
+    fn undecided_error(&self, seat: Seat) -> (usize, Problem) {
         let hidden = &self.parsed.hidden;
         hidden.iter().find(|(other, _)| *other == seat).unwrap_or(&hidden[0]).1.clone()
     }
@@ -141,7 +141,7 @@ impl<'a> Showdown<'a> {
             if claimants.len() == 1 {
                 winner = Some(unseen);
             } else if !claimants.iter().any(|seat| self.lows[seat].is_some() && shows(seat)) {
-                return Err(self.undecided(unseen));
+                return Err(self.undecided_error(unseen));
             }
         }
         Ok(winner)
@@ -149,7 +149,7 @@ impl<'a> Showdown<'a> {
 
     /// Returns the low that `seat` must be worse than in order to lose every pot that a known hand claims. If the
     /// showdown order is checked, a player may muck only against hands shown before theirs (R30).
-    fn bound(&self, seat: Seat) -> Option<Low> {
+    fn losing_threshold(&self, seat: Seat) -> Option<Low> {
         let earlier: SeatSet = self.game.hand.show_order().take_while(|&other| other != seat).collect();
         let follows_order = self.checks_order && self.muckers.contains(seat);
         let best = |pot: &SeatSet| {
@@ -162,19 +162,25 @@ impl<'a> Showdown<'a> {
 
     /// Lists the ranks of unknown cards with which `seat` loses. Low cards come first, because the other losers need
     /// them least.
-    fn losing_choices(&self, seat: Seat) -> Vec<(Ranks, Low)> {
-        let (bound, mut choices) = (self.bound(seat), Vec::new());
-        add_choices(&self.fillers, self.unknown_positions(seat).len(), self.known_cards(seat), Ranks(0), &mut choices);
+    fn losing_choices(&self, seat: Seat) -> Vec<(RankCounts, Low)> {
+        let (bound, mut choices) = (self.losing_threshold(seat), Vec::new());
+        add_choices(
+            &self.fillers,
+            self.unknown_positions(seat).len(),
+            self.known_cards(seat),
+            RankCounts(0),
+            &mut choices,
+        );
         choices.retain(|&(_, low)| bound.is_none_or(|bound| low > bound));
         choices
     }
 
-    fn deck_with(&self, chosen: &[(Seat, Ranks)]) -> Option<Deck> {
+    fn deck_with(&self, chosen: &[(Seat, RankCounts)]) -> Option<Deck> {
         let mut order = self.game.deck.order().map(|card| (!self.parsed.fillers.contains(card)).then_some(card));
         let mut free = self.fillers.clone();
         for &(seat, mut ranks) in chosen {
             for position in self.unknown_positions(seat) {
-                let without = |card: &Card| ranks.without(Ranks(0).with(card.rank()));
+                let without = |card: &Card| ranks.without(RankCounts(0).with(card.rank()));
                 let (index, rest) = free.iter().enumerate().find_map(|(index, card)| Some((index, without(card)?)))?;
                 (order[position], ranks) = (Some(free.remove(index)), rest);
             }
@@ -185,7 +191,7 @@ impl<'a> Showdown<'a> {
 }
 
 /// Lists each way to add `count` ranks from the `free` cards to `cards`. `added` holds the ranks chosen so far.
-fn add_choices(free: &[Card], count: usize, cards: CardSet, added: Ranks, choices: &mut Vec<(Ranks, Low)>) {
+fn add_choices(free: &[Card], count: usize, cards: CardSet, added: RankCounts, choices: &mut Vec<(RankCounts, Low)>) {
     if count == 0 {
         choices.push((added, Low::of(cards)));
         return;

@@ -7,7 +7,7 @@ mod opening;
 mod payout;
 
 pub(crate) use game::Game;
-pub(crate) use payout::Compared;
+pub(crate) use payout::ComparedStacks;
 
 use super::{LineResult, ParsedHand, Problem, RecordedHand, Show};
 use crate::engine::{Preset, Seat, Street};
@@ -15,16 +15,16 @@ use payout::Payout;
 
 /// The rules to use for a hand that specifies none.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Fallback {
+pub(crate) enum FallbackRules {
     /// The user chose this preset.
-    Named(Preset),
+    Chosen(Preset),
     /// The rules are unknown. The hand is played with this preset, but the players may show in any order.
     Guessed(Preset),
 }
 
-impl Fallback {
+impl FallbackRules {
     pub(crate) const fn preset(self) -> Preset {
-        let (Fallback::Named(preset) | Fallback::Guessed(preset)) = self;
+        let (FallbackRules::Chosen(preset) | FallbackRules::Guessed(preset)) = self;
         preset
     }
 }
@@ -37,7 +37,7 @@ pub(crate) struct Replayed {
     pub difference: Option<String>,
     /// Each seat and its stack, in seat order.
     pub stacks: Vec<(Seat, i64)>,
-    pub compared: Compared,
+    pub compared: ComparedStacks,
     /// The street on which the actions end, if they end before the hand does.
     pub unfinished: Option<Street>,
     /// The rake inferred from the file's results, if the file specifies no rake rules.
@@ -48,10 +48,11 @@ pub(crate) struct Replayed {
 ///
 /// # Errors
 /// If the rules do not allow what the file says, or if unknown cards decide a pot.
-pub(crate) fn replay(parsed: &ParsedHand, fallback: Fallback) -> LineResult<Replayed> {
+pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult<Replayed> {
     let recorded = &parsed.recorded;
-    let checks_order = recorded.rules.is_some() || matches!(fallback, Fallback::Named(_));
-    let opening = opening::of(parsed, fallback.preset()).map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
+    let checks_order = recorded.rules.is_some() || matches!(fallback, FallbackRules::Chosen(_));
+    let opening =
+        opening::build(parsed, fallback.preset()).map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
     let mut game = Game::play(parsed, &opening, recorded.deck.clone())?;
     let mut is_unfinished = game.is_unfinished || payout::ends_before_showdown(parsed, &game);
     // Down cards have no effect before the showdown, so the first run already has the right pots and showdown order.
@@ -62,15 +63,15 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: Fallback) -> LineResult<Repl
             Err(error) => return Err(error),
         }
     }
-    let payout = Payout::of(parsed, &game, is_unfinished);
+    let payout = Payout::compute(parsed, &game, is_unfinished);
     let difference = game.difference.clone().or_else(|| {
-        let play = compare::play(parsed, &game, is_unfinished, checks_order);
+        let play = compare::diff_play(parsed, &game, is_unfinished, checks_order);
         play.or_else(|| payout.difference(parsed))
     });
     Ok(Replayed {
         difference,
         stacks: payout.stacks(),
-        compared: Compared::of(parsed),
+        compared: ComparedStacks::for_hand(parsed),
         unfinished: is_unfinished.then_some(parsed.street),
         implied_rake: payout.implied_rake,
         game,
@@ -82,10 +83,13 @@ pub(super) fn with_final_deck(parsed: ParsedHand) -> LineResult<RecordedHand> {
     if parsed.lacks_cards {
         let reason = format!("several players are still in on {}", parsed.street.words());
         let expected = "folds, or cards up to seventh street (R23, R24)".to_owned();
-        return Err((last_line(&parsed.recorded), Problem::Deal { text: END.to_owned(), reason, expected }));
+        return Err((
+            last_move_line(&parsed.recorded),
+            Problem::Deal { text: END_OF_ACTIONS.to_owned(), reason, expected },
+        ));
     }
     let Some((_, undecided)) = parsed.hidden.first() else { return Ok(parsed.recorded) };
-    let replayed = replay(&parsed, Fallback::Named(Preset::Pokerstars))?;
+    let replayed = replay(&parsed, FallbackRules::Chosen(Preset::Pokerstars))?;
     if replayed.unfinished.is_some() {
         return Err(undecided.clone());
     }
@@ -93,9 +97,9 @@ pub(super) fn with_final_deck(parsed: ParsedHand) -> LineResult<RecordedHand> {
 }
 
 /// The text that error messages quote in place of a missing action.
-const END: &str = "the end of the actions";
+const END_OF_ACTIONS: &str = "the end of the actions";
 
-fn last_line(hand: &RecordedHand) -> usize {
+fn last_move_line(hand: &RecordedHand) -> usize {
     hand.moves.last().map_or(hand.line, |last| last.line)
 }
 

@@ -10,28 +10,32 @@ use crate::history::phh::{ParsedHand, RecordedRake, Unit};
 
 /// Builds the hand's `Opening`, or returns the reason why the rules reject it. `preset` applies if the hand specifies
 /// no rules.
-pub(super) fn of(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, String> {
+pub(super) fn build(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, String> {
     let (hand, unit) = (&parsed.recorded, parsed.unit);
-    let rake = hand.rake.map(|recorded| rake(recorded, unit)).transpose()?;
+    let rake = hand.rake.map(|recorded| build_rake(recorded, unit)).transpose()?;
     let rules = HouseRules { rake, ..hand.rules.unwrap_or(preset.rules()) };
-    let stakes = Stakes::new(chips(hand.ante, unit)?, chips(hand.bring_in, unit)?, chips(hand.small_bet, unit)?);
+    let stakes = Stakes::new(
+        checked_chips(hand.ante, unit)?,
+        checked_chips(hand.bring_in, unit)?,
+        checked_chips(hand.small_bet, unit)?,
+    );
     let stakes = stakes.map_err(|error| {
-        let (ante, bring_in) = (unit.write(hand.ante), unit.write(hand.bring_in));
-        let below = format!("less than small_bet, {} (R7)", unit.write(hand.small_bet));
+        let (ante, bring_in) = (unit.format(hand.ante), unit.format(hand.bring_in));
+        let below = format!("less than small_bet, {} (R7)", unit.format(hand.small_bet));
         match error {
             StakesError::Ante { .. } => format!("the ante is {ante}; expected {below}"),
             _ => format!("bring_in is {bring_in}; expected more than 0, and {below}"),
         }
     })?;
     // Check the total of all stacks, because the engine's arithmetic relies on this limit.
-    chips(hand.players.iter().fold(0, |sum, player| player.stack.saturating_add(sum)), unit)?;
+    checked_chips(hand.players.iter().fold(0, |sum, player| player.stack.saturating_add(sum)), unit)?;
     let mut dealt_in = Vec::with_capacity(hand.players.len());
     for (number, player) in (1..).zip(&hand.players) {
         let id = PlayerId::new(&format!("p{number}")).ok_or("a player has an invalid ID")?;
         dealt_in.push(DealtIn {
             seat: player.seat,
             player: id,
-            stack: chips(player.stack, unit)?,
+            stack: checked_chips(player.stack, unit)?,
             card_key: None,
             cut_pledge: None,
             name: None,
@@ -51,14 +55,15 @@ pub(super) fn of(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, St
     }))
 }
 
-fn chips(units: i64, unit: Unit) -> Result<Chips, String> {
-    Chips::new(units).ok_or_else(|| format!("a table can hold at most {} chips", unit.write(Chips::MAX.units())))
+fn checked_chips(units: i64, unit: Unit) -> Result<Chips, String> {
+    Chips::new(units).ok_or_else(|| format!("a table can hold at most {} chips", unit.format(Chips::MAX.units())))
 }
 
-fn rake(rake: RecordedRake, unit: Unit) -> Result<Rake, String> {
-    let cap = rake.cap.map(|cap| chips(cap, unit)).transpose()?;
-    Rake::new(chips(rake.amount, unit)?, chips(rake.step, unit)?, [cap; 7], rake.none_on_third_street).map_err(|_| {
-        let (amount, step) = (unit.write(rake.amount), unit.write(rake.step));
-        format!("_rake_amount is {amount}; expected more than 0, and at most _rake_step, {step} (R37)")
-    })
+fn build_rake(rake: RecordedRake, unit: Unit) -> Result<Rake, String> {
+    let cap = rake.cap.map(|cap| checked_chips(cap, unit)).transpose()?;
+    Rake::new(checked_chips(rake.amount, unit)?, checked_chips(rake.step, unit)?, [cap; 7], rake.none_on_third_street)
+        .map_err(|_| {
+            let (amount, step) = (unit.format(rake.amount), unit.format(rake.step));
+            format!("_rake_amount is {amount}; expected more than 0, and at most _rake_step, {step} (R37)")
+        })
 }

@@ -9,7 +9,7 @@ const RAKE_DIVISOR: i64 = 4;
 
 /// Which of the `finishing_stacks` can be compared.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Compared {
+pub(crate) enum ComparedStacks {
     All,
     /// Some stacks are unknown, so only the known ones, if any, are compared.
     Known,
@@ -17,27 +17,27 @@ pub(crate) enum Compared {
     Nothing,
 }
 
-impl Compared {
-    pub(super) fn of(parsed: &ParsedHand) -> Compared {
+impl ComparedStacks {
+    pub(super) fn for_hand(parsed: &ParsedHand) -> ComparedStacks {
         match &parsed.stacks {
-            None => Compared::Nothing,
-            Some(stacks) if stacks.contains(&None) => Compared::Known,
-            Some(_) => Compared::All,
+            None => ComparedStacks::Nothing,
+            Some(stacks) if stacks.contains(&None) => ComparedStacks::Known,
+            Some(_) => ComparedStacks::All,
         }
     }
 }
 
 /// The chips of a player.
-struct Account {
+struct PlayerChips {
     seat: Seat,
     /// The chips that the player did not put into the pot.
-    kept: i64,
+    behind: i64,
     won: i64,
 }
 
 pub(super) struct Payout {
     /// One account for each player, in file order.
-    accounts: Vec<Account>,
+    accounts: Vec<PlayerChips>,
     rake: i64,
     is_unfinished: bool,
     pub implied_rake: Option<i64>,
@@ -48,29 +48,29 @@ pub(super) struct Payout {
 pub(super) fn ends_before_showdown(parsed: &ParsedHand, game: &Game) -> bool {
     let (live, recorded) = (game.hand.live(), &parsed.recorded);
     let lacks_show = live.len() > 1 && live.iter().any(|seat| shows_of(recorded, seat).next().is_none());
-    let agree = |is_unfinished| Payout::of(parsed, game, is_unfinished).stacks_agree(parsed);
+    let agree = |is_unfinished| Payout::compute(parsed, game, is_unfinished).stacks_agree(parsed);
     // Require that all stacks are known and differ from the full payout, because the pot may have gone to an unknown
     // stack or entirely to the rake.
-    lacks_show && Compared::of(parsed) == Compared::All && agree(true) && !agree(false)
+    lacks_show && ComparedStacks::for_hand(parsed) == ComparedStacks::All && agree(true) && !agree(false)
 }
 
 impl Payout {
-    pub(super) fn of(parsed: &ParsedHand, game: &Game, is_unfinished: bool) -> Payout {
+    pub(super) fn compute(parsed: &ParsedHand, game: &Game, is_unfinished: bool) -> Payout {
         // The engine may have continued dealing after the file ends. Ignore any awards that result from those cards.
         let awards = if is_unfinished { &[] } else { game.hand.awards() };
         let account = |seat| {
             let kept = game.hand.player(seat).map_or(0, |player| player.brought.less(player.put_in).units());
             let shares = awards.iter().flat_map(|award| &award.shares).filter(|share| share.0 == seat);
-            Account { seat, kept: kept + game.overpaid(seat), won: shares.map(|share| share.1.units()).sum() }
+            PlayerChips { seat, behind: kept + game.excess_wager(seat), won: shares.map(|share| share.1.units()).sum() }
         };
         let accounts = parsed.recorded.players.iter().map(|player| account(player.seat)).collect();
         let rake = awards.iter().map(|award| award.rake.units()).sum();
         let payout = Payout { accounts, rake, is_unfinished, implied_rake: None };
-        payout.after_implied_rake(parsed, awards).unwrap_or(payout)
+        payout.with_implied_rake(parsed, awards).unwrap_or(payout)
     }
 
     /// Returns the payout according to `winnings`, if the file has no rake rules but a rake would explain its results.
-    fn after_implied_rake(&self, parsed: &ParsedHand, awards: &[Award]) -> Option<Payout> {
+    fn with_implied_rake(&self, parsed: &ParsedHand, awards: &[Award]) -> Option<Payout> {
         let winnings = parsed.winnings.as_ref().filter(|_| parsed.recorded.rake.is_none())?;
         let pot: i64 = self.accounts.iter().map(|account| account.won).sum();
         let rake = pot - winnings.iter().sum::<i64>();
@@ -85,7 +85,7 @@ impl Payout {
         if !(1..=pot / RAKE_DIVISOR).contains(&rake) || !same_winners || !splits_evenly {
             return None;
         }
-        let accounts = paid().map(|(account, won)| Account { won, ..*account }).collect();
+        let accounts = paid().map(|(account, won)| PlayerChips { won, ..*account }).collect();
         let raked = Payout { accounts, rake, is_unfinished: false, implied_rake: Some(rake) };
         raked.stacks_agree(parsed).then_some(raked)
     }
@@ -93,16 +93,16 @@ impl Payout {
     /// Returns each seat and its final stack, in seat order.
     pub(super) fn stacks(&self) -> Vec<(Seat, i64)> {
         let mut stacks: Vec<_> =
-            self.accounts.iter().map(|account| (account.seat, account.kept + account.won)).collect();
+            self.accounts.iter().map(|account| (account.seat, account.behind + account.won)).collect();
         stacks.sort_unstable();
         stacks
     }
 
     /// Describes the first difference from the file.
     pub(super) fn difference(&self, parsed: &ParsedHand) -> Option<String> {
-        let Some(difference) = self.wrong_stack(parsed).or_else(|| self.wrong_winnings(parsed)) else {
+        let Some(difference) = self.diff_stacks(parsed).or_else(|| self.diff_winnings(parsed)) else {
             let expected = parsed.recorded.expected.rake.filter(|&expected| expected != self.rake)?;
-            return Some(format!("the rake is {}", amounts(parsed.unit, self.rake, expected)));
+            return Some(format!("the rake is {}", describe_mismatch(parsed.unit, self.rake, expected)));
         };
         let has_short_ante = parsed.recorded.players.iter().any(|player| player.stack < parsed.recorded.ante);
         let cause = if self.is_unfinished {
@@ -116,26 +116,30 @@ impl Payout {
     }
 
     fn stacks_agree(&self, parsed: &ParsedHand) -> bool {
-        self.wrong_stack(parsed).is_none()
+        self.diff_stacks(parsed).is_none()
     }
 
-    fn wrong_stack(&self, parsed: &ParsedHand) -> Option<String> {
+    fn diff_stacks(&self, parsed: &ParsedHand) -> Option<String> {
         self.accounts.iter().zip(parsed.stacks.as_ref()?).find_map(|(account, expected)| {
-            let stack = account.kept + account.won;
+            let stack = account.behind + account.won;
             let expected = expected.filter(|&expected| expected != stack)?;
-            Some(format!("seat {} ends with {}", account.seat, amounts(parsed.unit, stack, expected)))
+            Some(format!("seat {} ends with {}", account.seat, describe_mismatch(parsed.unit, stack, expected)))
         })
     }
 
-    fn wrong_winnings(&self, parsed: &ParsedHand) -> Option<String> {
+    fn diff_winnings(&self, parsed: &ParsedHand) -> Option<String> {
         let mut paid = self.accounts.iter().zip(parsed.winnings.as_ref()?);
         let (account, &expected) = paid.find(|(account, expected)| account.won != **expected)?;
-        Some(format!("the winnings of seat {} are {}", account.seat, amounts(parsed.unit, account.won, expected)))
+        Some(format!(
+            "the winnings of seat {} are {}",
+            account.seat,
+            describe_mismatch(parsed.unit, account.won, expected)
+        ))
     }
 }
 
-fn amounts(unit: Unit, actual: i64, expected: i64) -> String {
+fn describe_mismatch(unit: Unit, actual: i64, expected: i64) -> String {
     let word = if actual > expected { "more" } else { "less" };
-    let [actual, expected, difference] = [actual, expected, (actual - expected).abs()].map(|chips| unit.write(chips));
+    let [actual, expected, difference] = [actual, expected, (actual - expected).abs()].map(|chips| unit.format(chips));
     format!("{actual}, the file says {expected} ({difference} {word})")
 }

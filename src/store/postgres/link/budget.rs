@@ -14,24 +14,24 @@ use crate::world::Stopwatch;
 
 /// A snapshot of the writes that all dealers have in progress on a server.
 #[derive(Clone, Copy)]
-pub(super) struct Activity {
+pub(super) struct WriteActivity {
     /// Measures the time since the activity query was sent.
-    pub asked: Stopwatch,
+    pub since_query: Stopwatch,
     /// The age of the oldest write, or zero if there is none.
     pub oldest_write: Duration,
     /// The age of the oldest write that is waiting for a standby.
     pub oldest_wait: Duration,
 }
 
-impl Activity {
+impl WriteActivity {
     /// Returns whether a write may still be in progress, given the time since it was `abandoned`.
     pub fn may_include(&self, abandoned: Stopwatch) -> bool {
-        abandoned.elapsed() <= self.asked.elapsed() + self.oldest_write
+        abandoned.elapsed() <= self.since_query.elapsed() + self.oldest_write
     }
 }
 
 /// The session permits that the pool and the writers share.
-pub(super) struct Budget {
+pub(super) struct SessionBudget {
     permits: Arc<Semaphore>,
     abandoned: Mutex<Vec<(Stopwatch, OwnedSemaphorePermit)>>,
     /// Whether commits have been waiting for a standby for longer than the statement timeout.
@@ -40,14 +40,14 @@ pub(super) struct Budget {
 }
 
 /// A permit to keep one session open.
-pub(crate) struct Permit {
-    budget: Arc<Budget>,
+pub(crate) struct SessionPermit {
+    budget: Arc<SessionBudget>,
     held: Option<OwnedSemaphorePermit>,
     /// Whether a commit is in progress. If the permit is dropped meanwhile, the session counts as abandoned.
     pub is_committing: bool,
 }
 
-impl Drop for Permit {
+impl Drop for SessionPermit {
     fn drop(&mut self) {
         if let Some(held) = self.held.take().filter(|_| self.is_committing) {
             self.budget.abandoned.lock().push((Stopwatch::start(), held));
@@ -56,9 +56,9 @@ impl Drop for Permit {
     }
 }
 
-impl Budget {
-    pub fn new(sessions: usize) -> Arc<Budget> {
-        Arc::new(Budget {
+impl SessionBudget {
+    pub fn new(sessions: usize) -> Arc<SessionBudget> {
+        Arc::new(SessionBudget {
             permits: Arc::new(Semaphore::new(sessions)),
             abandoned: Mutex::default(),
             stalled: watch::Sender::new(false),
@@ -67,14 +67,14 @@ impl Budget {
     }
 
     /// Waits until a permit is available.
-    pub async fn acquire(self: &Arc<Budget>) -> Permit {
+    pub async fn acquire(self: &Arc<SessionBudget>) -> SessionPermit {
         // This cannot fail: the semaphore is never closed.
         let held = Arc::clone(&self.permits).acquire_owned().await.ok();
-        Permit { budget: Arc::clone(self), held, is_committing: false }
+        SessionPermit { budget: Arc::clone(self), held, is_committing: false }
     }
 
     /// Releases the permits of abandoned sessions that have ended.
-    pub fn release_ended(&self, activity: &Activity) {
+    pub fn release_ended(&self, activity: &WriteActivity) {
         self.abandoned.lock().retain(|(since, _)| activity.may_include(*since));
     }
 
@@ -99,7 +99,7 @@ impl Budget {
         let _ = self.stalled.subscribe().wait_for(|stalled| !stalled).await;
     }
 
-    /// Waits until a session is abandoned or the server is stalled, which is when its [`Activity`] must be polled.
+    /// Waits until a session is abandoned or the server is stalled, which is when its [`WriteActivity`] must be polled.
     pub async fn until_check_needed(&self) {
         while !self.has_abandoned() && !self.is_stalled() {
             self.check_needed.notified().await;

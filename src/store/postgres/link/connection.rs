@@ -10,7 +10,7 @@ use super::servers::{Servers, Session};
 use crate::store::postgres::error::Failure;
 
 /// A writer's connection, which is opened on demand and dropped after an error.
-pub(crate) struct Connection {
+pub(crate) struct WriterConnection {
     pub servers: Arc<Servers>,
     open: Option<Session>,
     /// The number of connections that all writers have lost. `lost_seen` is the value that this writer last saw.
@@ -18,18 +18,18 @@ pub(crate) struct Connection {
     lost_seen: u64,
 }
 
-impl Connection {
+impl WriterConnection {
     /// Creates a writer's connection without opening it. All writers share the `lost` counter.
-    pub const fn new(servers: Arc<Servers>, lost: Arc<AtomicU64>) -> Connection {
-        Connection { servers, open: None, lost, lost_seen: 0 }
+    pub const fn new(servers: Arc<Servers>, lost: Arc<AtomicU64>) -> WriterConnection {
+        WriterConnection { servers, open: None, lost, lost_seen: 0 }
     }
 
     /// Returns the open session, connecting first if necessary.
-    pub async fn get(&mut self) -> Result<&mut Session, Failure> {
-        self.servers.ready_to_commit().await?;
+    pub async fn session(&mut self) -> Result<&mut Session, Failure> {
+        self.servers.wait_until_ready_to_commit().await?;
         let limit = self.servers.settings.acquire_timeout;
         let Ok(found) = tokio::time::timeout(limit, self.take_or_connect()).await else {
-            return Err(self.servers.no_connection_in_time("the database does not accept connections"));
+            return Err(self.servers.connect_timeout_error("the database does not accept connections"));
         };
         Ok(self.open.insert(found?))
     }
@@ -55,7 +55,7 @@ impl Connection {
     }
 
     /// Pings the connection and drops it if it is broken. Call this only while no statement is in progress.
-    pub async fn check(&mut self) {
+    pub async fn drop_if_broken(&mut self) {
         let Some(session) = &mut self.open else { return };
         let alive = tokio::time::timeout(self.servers.settings.acquire_timeout, session.conn.ping()).await;
         if !matches!(alive, Ok(Ok(()))) {

@@ -3,11 +3,11 @@
 mod budget;
 pub(super) mod connection;
 pub(super) mod endpoint;
-pub(super) mod office;
 pub(super) mod options;
 pub(super) mod pool;
 pub(super) mod primary;
 mod probe;
-mod questions;
 pub(super) mod servers;
+pub(super) mod shares;
+mod status_queries;
 pub(super) mod waits;

@@ -23,7 +23,7 @@ const SESSION_SETTINGS: [(&str, &str); 8] = [
 
 /// How many milliseconds a session may be idle in a transaction before the server ends it. This keeps a frozen dealer
 /// from holding its locks for long.
-const STALLED_MS: u16 = 1_000;
+const IDLE_TRANSACTION_MS: u16 = 1_000;
 
 /// The purpose of a session, which determines how its statements are planned.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,7 +57,7 @@ pub(super) fn with_settings(
     let timeouts = [
         ("statement_timeout", timeout.clone()),
         ("lock_timeout", timeout),
-        ("idle_in_transaction_session_timeout", STALLED_MS.to_string()),
+        ("idle_in_transaction_session_timeout", IDLE_TRANSACTION_MS.to_string()),
     ];
     let plans = [("plan_cache_mode", workload.plan_cache_mode())];
     options.options(SESSION_SETTINGS).options(timeouts).options(plans)
@@ -71,18 +71,18 @@ pub(crate) fn begin(settings: &PostgresSettings) -> String {
     let timeout = settings.statement_timeout.as_millis();
     let sql = format!(
         "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = {timeout}; \
-         SET LOCAL lock_timeout = {timeout}; SET LOCAL idle_in_transaction_session_timeout = {STALLED_MS}"
+         SET LOCAL lock_timeout = {timeout}; SET LOCAL idle_in_transaction_session_timeout = {IDLE_TRANSACTION_MS}"
     );
     let settings = SESSION_SETTINGS.iter().skip(1).map(|(name, value)| format!("; SET LOCAL {name} = {value}"));
     std::iter::once(sql).chain(settings).collect()
 }
 
-/// How often the server checks that the client is still connected. See [`check_client`].
+/// How often the server checks that the client is still connected. See [`client_check_sql`].
 pub(super) const CLIENT_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Returns the SQL that makes the server abort a statement when its client disconnects. The setting is applied only on
 /// Linux, macOS and BSD, because Postgres rejects it elsewhere.
-pub(super) fn check_client(settings: &PostgresSettings) -> String {
+pub(super) fn client_check_sql(settings: &PostgresSettings) -> String {
     let (interval, is_local) = (CLIENT_CHECK_INTERVAL.as_millis(), settings.pooler);
     format!(
         "SELECT set_config('client_connection_check_interval', '{interval}', {is_local}) \
@@ -92,8 +92,8 @@ pub(super) fn check_client(settings: &PostgresSettings) -> String {
 
 /// The mode in which a read runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Reading {
-    Usual,
+pub(super) enum ReadMode {
+    Normal,
     /// Disables sorting, to force index order. With stale statistics, the planner would read and sort all rows for one
     /// page.
     InOrder,
@@ -101,26 +101,26 @@ pub(super) enum Reading {
     Slow,
 }
 
-impl Reading {
+impl ReadMode {
     pub fn timeout(self, settings: &PostgresSettings) -> Duration {
-        if self == Reading::Slow { Duration::from_hours(1) } else { settings.statement_timeout }
+        if self == ReadMode::Slow { Duration::from_hours(1) } else { settings.statement_timeout }
     }
 
     /// Returns the SQL that begins the read's transaction, or `None` if the session settings are sufficient.
     pub fn begin(self, settings: &PostgresSettings, checks_client: bool) -> Option<String> {
         let timeout = self.timeout(settings).as_millis();
-        let own = match self {
-            Reading::Usual if !settings.pooler => return None,
-            Reading::Usual => String::new(),
+        let mode_settings = match self {
+            ReadMode::Normal if !settings.pooler => return None,
+            ReadMode::Normal => String::new(),
             // This read locks no rows, so a busy dealer can be given a longer idle timeout.
-            Reading::InOrder => format!(
+            ReadMode::InOrder => format!(
                 "SET LOCAL enable_sort = off; SET LOCAL enable_incremental_sort = off; \
                  SET LOCAL idle_in_transaction_session_timeout = {timeout}"
             ),
-            Reading::UnlessLocked => "SET LOCAL lock_timeout = 20".to_owned(),
-            Reading::Slow => format!("SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}"),
+            ReadMode::UnlessLocked => "SET LOCAL lock_timeout = 20".to_owned(),
+            ReadMode::Slow => format!("SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}"),
         };
-        let check = if checks_client && settings.pooler { check_client(settings) } else { String::new() };
-        Some(format!("{}; {own}; {check}", begin(settings)))
+        let check = if checks_client && settings.pooler { client_check_sql(settings) } else { String::new() };
+        Some(format!("{}; {mode_settings}; {check}", begin(settings)))
     }
 }

@@ -10,7 +10,7 @@ use sqlx::{AssertSqlSafe, Connection as _, Execute as _, FromRow, Postgres};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{sleep, timeout};
 
-use super::options::{CLIENT_CHECK_INTERVAL, Reading, Workload, begin, check_client};
+use super::options::{CLIENT_CHECK_INTERVAL, ReadMode, Workload, begin, client_check_sql};
 use super::servers::{Servers, Session};
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
@@ -20,36 +20,36 @@ use crate::world::Stopwatch;
 
 /// A connection that has been idle for this long is pinged before a read, because a firewall may have dropped it
 /// silently.
-const IDLE: Duration = Duration::from_secs(5);
+const PING_AFTER_IDLE: Duration = Duration::from_secs(5);
 
 /// How long a statement waits for a permit from its share of the pool.
 const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a read on a pool share continues after its caller has gone. Most reads finish by then, so their connections
 /// can be reused.
-const GRACE: Duration = Duration::from_millis(250);
+const ABANDONED_READ_GRACE: Duration = Duration::from_millis(250);
 
 /// A query with bound parameters, whose rows are decoded as `T`.
-pub(crate) type Rows<T> = QueryAs<'static, Postgres, T, PgArguments>;
+pub(crate) type TypedQuery<T> = QueryAs<'static, Postgres, T, PgArguments>;
 
 /// A type that a row can be decoded into.
-pub(crate) trait Decoded: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static {}
+pub(crate) trait DecodeRow: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static {}
 
-impl<T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static> Decoded for T {}
+impl<T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static> DecodeRow for T {}
 
 /// A query without a row type, so that the code that runs it is compiled once instead of once per type.
 pub(crate) type Statement = Query<'static, Postgres, PgArguments>;
 
-fn untyped<T: Decoded>(mut query: Rows<T>) -> Result<Statement, sqlx::Error> {
+fn erase_row_type<T: DecodeRow>(mut query: TypedQuery<T>) -> Result<Statement, sqlx::Error> {
     let arguments = query.take_arguments().map_err(sqlx::Error::Encode)?;
     Ok(sqlx::query_with(query.sql(), arguments.unwrap_or_default()))
 }
 
-fn decoded<T: Decoded>(rows: Result<Vec<PgRow>, Failure>) -> Result<Vec<T>, StoreError> {
-    let rows = rows.map_err(Failure::of_read)?;
+fn decode_rows<T: DecodeRow>(rows: Result<Vec<PgRow>, Failure>) -> Result<Vec<T>, StoreError> {
+    let rows = rows.map_err(Failure::into_read_error)?;
     let mut all = Vec::with_capacity(rows.len());
     for row in rows {
-        all.push(T::from_row(&row).map_err(|error| Failure::from(error).of_read())?);
+        all.push(T::from_row(&row).map_err(|error| Failure::from(error).into_read_error())?);
     }
     Ok(all)
 }
@@ -68,7 +68,7 @@ pub(crate) struct Pool {
 }
 
 /// A connection borrowed from the pool. Dropping it without giving it back closes it.
-pub(crate) struct Borrowed {
+pub(crate) struct PooledConnection {
     pub session: Session,
     _permit: OwnedSemaphorePermit,
 }
@@ -86,12 +86,12 @@ impl Pool {
         Arc::new(Pool { servers: Arc::clone(servers), idle: Arc::clone(idle), permits: Arc::clone(permits), limits })
     }
 
-    async fn enter_share(&self) -> Result<Vec<OwnedSemaphorePermit>, Failure> {
+    async fn acquire_share_permits(&self) -> Result<Vec<OwnedSemaphorePermit>, Failure> {
         let mut permits = Vec::new();
         for limit in &self.limits {
             let permit = timeout(SHARE_TIMEOUT, Arc::clone(limit).acquire_owned()).await;
             // Acquiring can only time out, because the semaphore is never closed.
-            permits.extend(permit.map_err(|_| Failure::NotDone(StoreError::Busy))?);
+            permits.extend(permit.map_err(|_| Failure::NotExecuted(StoreError::Busy))?);
         }
         Ok(permits)
     }
@@ -99,90 +99,94 @@ impl Pool {
     /// Opens the first connection.
     pub async fn start(&self) -> Result<(), Failure> {
         let opened = timeout(self.servers.start_timeout(), self.servers.connect(Workload::Reads)).await;
-        let mut session = opened.map_err(|_| self.servers.no_connection_in_time("the server does not respond"))??;
+        let mut session = opened.map_err(|_| self.servers.connect_timeout_error("the server does not respond"))??;
         self.servers.check_stalled(&mut session).await?;
         self.idle.lock().push((session, Stopwatch::start()));
         Ok(())
     }
 
     /// Runs a read, and retries once on another connection if the first one is broken.
-    pub async fn read<T: Decoded>(
+    pub async fn read<T: DecodeRow>(
         self: &Arc<Pool>,
-        query: impl Fn() -> Rows<T> + Send + Sync,
+        query: impl Fn() -> TypedQuery<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
-        decoded(self.read_with_retry(&|| untyped(query()), Reading::Usual).await)
+        decode_rows(self.read_with_retry(&|| erase_row_type(query()), ReadMode::Normal).await)
     }
 
     /// Like [`Pool::read`], but disables sorting. Use it for a page that an index returns in the right order.
-    pub async fn read_in_order<T: Decoded>(
+    pub async fn read_in_order<T: DecodeRow>(
         self: &Arc<Pool>,
-        query: impl Fn() -> Rows<T> + Send + Sync,
+        query: impl Fn() -> TypedQuery<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
-        decoded(self.read_with_retry(&|| untyped(query()), Reading::InOrder).await)
+        decode_rows(self.read_with_retry(&|| erase_row_type(query()), ReadMode::InOrder).await)
     }
 
     /// Like [`Pool::read`], but returns `Busy` instead of waiting for a lock. A held lock is not an outage, because
     /// other statements still work.
-    pub async fn read_unless_locked<T: Decoded>(
+    pub async fn read_unless_locked<T: DecodeRow>(
         self: &Arc<Pool>,
-        query: impl Fn() -> Rows<T> + Send + Sync,
+        query: impl Fn() -> TypedQuery<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
-        match self.read_with_retry(&|| untyped(query()), Reading::UnlessLocked).await {
+        match self.read_with_retry(&|| erase_row_type(query()), ReadMode::UnlessLocked).await {
             Err(Failure::Locked) => Err(StoreError::Busy),
-            rows => decoded(rows),
+            rows => decode_rows(rows),
         }
     }
 
     async fn read_with_retry(
         self: &Arc<Pool>,
         query: &(dyn Fn() -> Result<Statement, sqlx::Error> + Sync),
-        how: Reading,
+        mode: ReadMode,
     ) -> Result<Vec<PgRow>, Failure> {
-        let first = self.try_read(query()?, how).await;
-        if matches!(first, Err(Failure::Lost(_))) { self.try_read(query()?, how).await } else { first }
+        let first = self.try_read(query()?, mode).await;
+        if matches!(first, Err(Failure::Lost(_))) { self.try_read(query()?, mode).await } else { first }
     }
 
     /// Runs a read with a timeout of one hour.
-    pub async fn read_slowly<T: Decoded>(self: &Arc<Pool>, query: Rows<T>) -> Result<Vec<T>, StoreError> {
-        decoded(async { self.try_read(untyped(query)?, Reading::Slow).await }.await)
+    pub async fn read_slowly<T: DecodeRow>(self: &Arc<Pool>, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
+        decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Slow).await }.await)
     }
 
     /// Runs one attempt of a read in a separate task, so that it can finish if the caller stops waiting. Otherwise the
     /// connection would be closed, and opening a new one costs the server more than a quick read.
-    async fn try_read(self: &Arc<Pool>, query: Statement, how: Reading) -> Result<Vec<PgRow>, Failure> {
-        let share = self.enter_share().await?;
+    async fn try_read(self: &Arc<Pool>, query: Statement, mode: ReadMode) -> Result<Vec<PgRow>, Failure> {
+        let share = self.acquire_share_permits().await?;
         let (pool, borrowed) = (Arc::clone(self), self.borrow(false).await?);
         let (_caller, caller_gone) = oneshot::channel::<()>();
         let read = async move {
             let abandoned = async {
                 let _ = caller_gone.await;
-                sleep(GRACE).await;
+                sleep(ABANDONED_READ_GRACE).await;
             };
             tokio::select! {
                 biased;
-                rows = pool.read_over(borrowed, query, how) => return rows,
+                rows = pool.read_on_connection(borrowed, query, mode) => return rows,
                 () = abandoned, if !share.is_empty() => {}
             }
             // The connection is closed now. Keep the share's permits until the server has noticed and ended the
             // session.
             sleep(CLIENT_CHECK_INTERVAL).await;
-            Err(unreachable("the caller cancelled the read"))
+            Err(unreachable_failure("the caller cancelled the read"))
         };
         tokio::spawn(in_current_call(read)).await.unwrap_or_else(|error| Err(Failure::Lost(error.to_string())))
     }
 
     /// Runs a write that adds no record to the event log, in its own transaction.
-    pub async fn write<T: Decoded>(&self, query: Rows<T>) -> Result<Vec<T>, StoreError> {
+    pub async fn write<T: DecodeRow>(&self, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
         self.write_after(Vec::new(), query).await
     }
 
     /// Runs the `first` statements and then `query`, in one transaction. If one of `first` matches no row, the
     /// transaction is rolled back and no rows are returned.
-    pub async fn write_after<T: Decoded>(&self, first: Vec<Statement>, query: Rows<T>) -> Result<Vec<T>, StoreError> {
-        let _share = self.enter_share().await.map_err(Failure::of_read)?;
-        let mut borrowed = self.borrow_checked().await.map_err(Failure::of_read)?;
+    pub async fn write_after<T: DecodeRow>(
+        &self,
+        first: Vec<Statement>,
+        query: TypedQuery<T>,
+    ) -> Result<Vec<T>, StoreError> {
+        let _share = self.acquire_share_permits().await.map_err(Failure::into_read_error)?;
+        let mut borrowed = self.borrow_checked().await.map_err(Failure::into_read_error)?;
         let (settings, session) = (&self.servers.settings, &mut borrowed.session);
-        let done = with_warning(async {
+        let result = with_warning(async {
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
             for statement in first {
                 if statement.persistent(!settings.pooler).execute(&mut *transaction).await?.rows_affected() == 0 {
@@ -194,74 +198,80 @@ impl Pool {
             transaction.commit().await?;
             Ok(rows)
         });
-        let done = self.servers.with_timeout(session.server, settings.statement_timeout, done).await;
-        let done = self.servers.confirm_if_warned(session, done).await;
-        self.give_back(borrowed, &done);
-        done.map_err(Failure::of_commit)
+        let result = self.servers.with_timeout(session.server, settings.statement_timeout, result).await;
+        let result = self.servers.confirm_if_warned(session, result).await;
+        self.give_back(borrowed, &result);
+        result.map_err(Failure::into_commit_error)
     }
 
     /// Runs a read on a borrowed connection, and returns the connection to the pool.
-    async fn read_over(&self, mut borrowed: Borrowed, query: Statement, how: Reading) -> Result<Vec<PgRow>, Failure> {
+    async fn read_on_connection(
+        &self,
+        mut borrowed: PooledConnection,
+        query: Statement,
+        mode: ReadMode,
+    ) -> Result<Vec<PgRow>, Failure> {
         let (settings, session, is_share) = (&self.servers.settings, &mut borrowed.session, !self.limits.is_empty());
-        let answer = self.servers.with_timeout(session.server, how.timeout(settings), async {
+        let result = self.servers.with_timeout(session.server, mode.timeout(settings), async {
             if is_share && !settings.pooler && !std::mem::replace(&mut session.checks_client, true) {
-                sqlx::raw_sql(AssertSqlSafe(check_client(settings))).execute(&mut session.conn).await?;
+                sqlx::raw_sql(AssertSqlSafe(client_check_sql(settings))).execute(&mut session.conn).await?;
             }
-            let Some(begin) = how.begin(settings, is_share) else { return query.fetch_all(&mut session.conn).await };
+            let Some(begin) = mode.begin(settings, is_share) else { return query.fetch_all(&mut session.conn).await };
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
-            let answer = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
+            let result = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
             transaction.rollback().await?;
-            Ok(answer)
+            Ok(result)
         });
-        let answer = answer.await;
-        self.give_back(borrowed, &answer);
-        answer
+        let result = result.await;
+        self.give_back(borrowed, &result);
+        result
     }
 
     /// Borrows a connection for a commit. It is pinged first, so that only a loss during the commit makes the outcome
     /// unknown.
-    pub async fn borrow_checked(&self) -> Result<Borrowed, Failure> {
-        self.servers.ready_to_commit().await?;
+    pub async fn borrow_checked(&self) -> Result<PooledConnection, Failure> {
+        self.servers.wait_until_ready_to_commit().await?;
         let mut borrowed = self.borrow(true).await?;
         borrowed.session.permit.is_committing = true;
         Ok(borrowed)
     }
 
     /// Borrows a connection. Unless `checked` is set, the connection may have broken while it was idle.
-    async fn borrow(&self, checked: bool) -> Result<Borrowed, Failure> {
+    async fn borrow(&self, checked: bool) -> Result<PooledConnection, Failure> {
         let limit = self.servers.settings.acquire_timeout;
         if let Ok(found) = timeout(limit, self.take_or_connect(checked)).await {
             return found;
         }
         self.drop_idle();
-        Err(self.servers.no_connection_in_time("timed out waiting for a free connection"))
+        Err(self.servers.connect_timeout_error("timed out waiting for a free connection"))
     }
 
-    async fn take_or_connect(&self, checked: bool) -> Result<Borrowed, Failure> {
-        let permit = Arc::clone(&self.permits).acquire_owned().await.map_err(|_| unreachable("the store is closed"))?;
-        while let Some((mut session, idle)) = self.pop() {
-            let is_trusted = !checked && idle.elapsed() < IDLE;
-            if self.servers.is_in_use(session.server) && (is_trusted || self.answers(&mut session).await) {
-                return Ok(Borrowed { session, _permit: permit });
+    async fn take_or_connect(&self, checked: bool) -> Result<PooledConnection, Failure> {
+        let permit =
+            Arc::clone(&self.permits).acquire_owned().await.map_err(|_| unreachable_failure("the store is closed"))?;
+        while let Some((mut session, idle)) = self.pop_idle() {
+            let is_trusted = !checked && idle.elapsed() < PING_AFTER_IDLE;
+            if self.servers.is_in_use(session.server) && (is_trusted || self.responds_to_ping(&mut session).await) {
+                return Ok(PooledConnection { session, _permit: permit });
             }
             self.drop_idle();
         }
-        Ok(Borrowed { session: self.servers.connect(Workload::Reads).await?, _permit: permit })
+        Ok(PooledConnection { session: self.servers.connect(Workload::Reads).await?, _permit: permit })
     }
 
     /// Returns whether the session responds to a ping soon enough to leave time for opening another connection.
-    async fn answers(&self, session: &mut Session) -> bool {
+    async fn responds_to_ping(&self, session: &mut Session) -> bool {
         let limit = self.servers.settings.acquire_timeout / 2;
         matches!(timeout(limit, session.conn.ping()).await, Ok(Ok(())))
     }
 
     /// Takes an idle session. This is a separate function so that a `while let` loop does not keep the lock.
-    fn pop(&self) -> Option<(Session, Stopwatch)> {
+    fn pop_idle(&self) -> Option<(Session, Stopwatch)> {
         self.idle.lock().pop()
     }
 
     /// Returns a connection to the pool if `outcome` shows that it is still usable, and drops it otherwise.
-    pub fn give_back<T>(&self, mut borrowed: Borrowed, outcome: &Result<T, Failure>) {
+    pub fn give_back<T>(&self, mut borrowed: PooledConnection, outcome: &Result<T, Failure>) {
         borrowed.session.permit.is_committing &= matches!(outcome, Err(Failure::Lost(_)));
         match outcome {
             Ok(_) if !self.permits.is_closed() => self.idle.lock().push((borrowed.session, Stopwatch::start())),
@@ -282,7 +292,7 @@ impl Pool {
         let all = self.permits.acquire_many(self.servers.settings.connections.max(1));
         let _ = timeout(self.servers.settings.acquire_timeout, all).await;
         self.permits.close();
-        while let Some((session, _)) = self.pop() {
+        while let Some((session, _)) = self.pop_idle() {
             let closed = timeout(self.servers.settings.acquire_timeout, session.conn.close());
             if let Ok(Err(error)) = closed.await {
                 tracing::debug!(%error, "a database connection did not close cleanly");
@@ -291,6 +301,6 @@ impl Pool {
     }
 }
 
-fn unreachable(why: &str) -> Failure {
-    Failure::NotDone(StoreError::Unreachable(why.to_owned()))
+fn unreachable_failure(why: &str) -> Failure {
+    Failure::NotExecuted(StoreError::Unreachable(why.to_owned()))
 }

@@ -6,7 +6,7 @@ use crate::store::StoreError;
 
 /// A server that accepts and confirms commits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Confirmed {
+pub(super) struct ConfirmedServer {
     /// The server's start time, in microseconds since 1970.
     pub start: i64,
     /// The server's system identifier, which its standbys share. `pg_upgrade`, logical replication and restoring a dump
@@ -21,7 +21,7 @@ pub(super) struct Confirmed {
 
 /// The reason why a server cannot be used.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(super) enum Unfit {
+pub(super) enum UnusableServer {
     #[error("the server is a standby or is read-only")]
     Standby,
     #[error("the server does not confirm commits: is its synchronous standby running?")]
@@ -30,11 +30,11 @@ pub(super) enum Unfit {
     Failed(StoreError),
 }
 
-impl Unfit {
+impl UnusableServer {
     /// Describes the problem, for use in a message that already says that the database is unreachable.
     pub fn reason(&self) -> String {
         match self {
-            Unfit::Failed(StoreError::Unreachable(why)) => why.clone(),
+            UnusableServer::Failed(StoreError::Unreachable(why)) => why.clone(),
             other => other.to_string(),
         }
     }
@@ -50,41 +50,41 @@ pub(crate) struct Primary {
 
 /// A server's status from this dealer's point of view.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Status {
+pub(super) enum ServerStatus {
     /// The server is the primary in use.
     Primary,
     /// The server was the primary before a failover, and still confirms commits.
-    Former,
+    FormerPrimary,
     /// The server belongs to a cluster that the database has moved away from.
-    Left,
+    OldCluster,
     /// The server claims to be the primary, but so does another one.
-    Rival,
-    Unfit(Unfit),
+    RivalPrimary,
+    Unusable(UnusableServer),
 }
 
 /// The dealer's knowledge of all servers.
 #[derive(Debug, Default)]
-pub(super) struct Cluster {
+pub(super) struct ClusterState {
     /// The latest probe result of each server.
-    pub servers: Vec<Option<Result<Confirmed, Unfit>>>,
+    pub servers: Vec<Option<Result<ConfirmedServer, UnusableServer>>>,
     /// The status that was last logged for each server.
-    pub logged: Vec<Option<Status>>,
+    pub logged: Vec<Option<ServerStatus>>,
     /// For each system identifier, the newest timeline on which any server has confirmed a commit.
-    newest: BTreeMap<i64, i64>,
+    newest_timelines: BTreeMap<i64, i64>,
     /// The identifiers of all systems that this dealer has used.
-    used: BTreeSet<i64>,
+    used_systems: BTreeSet<i64>,
     /// The index and system identifier of the most recently used server.
-    last: (usize, i64),
+    last_used: (usize, i64),
 }
 
-impl Cluster {
-    pub fn new(count: usize) -> Cluster {
-        Cluster { servers: vec![None; count], logged: vec![None; count], ..Cluster::default() }
+impl ClusterState {
+    pub fn new(count: usize) -> ClusterState {
+        ClusterState { servers: vec![None; count], logged: vec![None; count], ..ClusterState::default() }
     }
 
     /// Returns the servers that confirmed a commit in their latest probe.
-    fn confirmed(&self) -> impl Iterator<Item = (Primary, Confirmed)> {
-        self.servers.iter().enumerate().filter_map(|(index, answer)| match answer {
+    fn confirmed_servers(&self) -> impl Iterator<Item = (Primary, ConfirmedServer)> {
+        self.servers.iter().enumerate().filter_map(|(index, result)| match result {
             Some(Ok(server)) => Some((Primary { index, start: server.start }, *server)),
             _ => None,
         })
@@ -92,61 +92,64 @@ impl Cluster {
 
     /// Selects the server to use. A former primary is never used again, even if it is the only one that responds. If
     /// several servers claim to be the primary, the one in use is kept, and no new one is selected.
-    pub fn choose(&mut self, in_use: Option<Primary>) -> Option<Primary> {
+    pub fn choose_primary(&mut self, in_use: Option<Primary>) -> Option<Primary> {
         for server in self.servers.iter().flatten().flatten() {
-            let newest = self.newest.entry(server.system).or_default();
+            let newest = self.newest_timelines.entry(server.system).or_default();
             *newest = server.timeline.max(*newest);
         }
-        let latest = self.confirmed().filter(|(at, server)| self.outdated(at.index, server).is_none());
+        let latest = self.confirmed_servers().filter(|(at, server)| self.outdated_status(at.index, server).is_none());
         let (chosen, server) = match latest.collect::<Vec<_>>().as_slice() {
             [one] => *one,
             several => *several.iter().find(|(at, _)| Some(*at) == in_use)?,
         };
-        self.used.insert(server.system);
-        self.last = (chosen.index, server.system);
+        self.used_systems.insert(server.system);
+        self.last_used = (chosen.index, server.system);
         Some(chosen)
     }
 
     /// Returns the reason why a server may be missing commits, if there is one. An earlier system at the address of the
     /// most recently used server is accepted, because it means that an operator has rolled back an upgrade.
-    fn outdated(&self, index: usize, server: &Confirmed) -> Option<Status> {
-        if self.newest.get(&server.system).is_some_and(|newest| server.timeline < *newest) {
-            return Some(Status::Former);
+    fn outdated_status(&self, index: usize, server: &ConfirmedServer) -> Option<ServerStatus> {
+        if self.newest_timelines.get(&server.system).is_some_and(|newest| server.timeline < *newest) {
+            return Some(ServerStatus::FormerPrimary);
         }
-        (self.used.contains(&server.system) && index != self.last.0 && server.system != self.last.1)
-            .then_some(Status::Left)
+        (self.used_systems.contains(&server.system) && index != self.last_used.0 && server.system != self.last_used.1)
+            .then_some(ServerStatus::OldCluster)
     }
 
     /// Returns the status of a server, or `None` if it has not been probed yet.
-    pub fn status(&self, index: usize, in_use: Option<Primary>) -> Option<Status> {
-        self.servers[index].as_ref().map(|answer| match answer {
-            Err(unfit) => Status::Unfit(unfit.clone()),
-            Ok(server) if in_use == Some(Primary { index, start: server.start }) => Status::Primary,
-            Ok(server) => self.outdated(index, server).unwrap_or(Status::Rival),
+    pub fn status(&self, index: usize, in_use: Option<Primary>) -> Option<ServerStatus> {
+        self.servers[index].as_ref().map(|result| match result {
+            Err(reason) => ServerStatus::Unusable(reason.clone()),
+            Ok(server) if in_use == Some(Primary { index, start: server.start }) => ServerStatus::Primary,
+            Ok(server) => self.outdated_status(index, server).unwrap_or(ServerStatus::RivalPrimary),
         })
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Cluster, Confirmed, Primary, Unfit};
+    use super::{ClusterState, ConfirmedServer, Primary, UnusableServer};
 
     /// Builds the probe results of two servers. -1 means no result, and 0 means a standby. Any other number is a
     /// primary, with its system identifier in the tens digit and its timeline in the units digit.
-    fn answers(timelines: [i64; 2]) -> Vec<Option<Result<Confirmed, Unfit>>> {
-        let answer = |timeline| match timeline {
+    fn probe_results(timelines: [i64; 2]) -> Vec<Option<Result<ConfirmedServer, UnusableServer>>> {
+        let result = |timeline| match timeline {
             -1 => None,
-            0 => Some(Err(Unfit::Standby)),
-            timeline => {
-                Some(Ok(Confirmed { start: 7, system: timeline / 10, timeline: timeline % 10, is_synchronous: true }))
-            }
+            0 => Some(Err(UnusableServer::Standby)),
+            timeline => Some(Ok(ConfirmedServer {
+                start: 7,
+                system: timeline / 10,
+                timeline: timeline % 10,
+                is_synchronous: true,
+            })),
         };
-        timelines.into_iter().map(answer).collect()
+        timelines.into_iter().map(result).collect()
     }
 
     /// Each case is a sequence of probe results, each paired with the index of the server that must then be selected.
     #[test]
-    fn the_primary_is_the_server_with_the_newest_timeline() {
+    fn server_with_newest_timeline_is_chosen_as_primary() {
         let cases: [&[([i64; 2], Option<usize>)]; _] = [
             &[([1, 0], Some(0)), ([-1, 0], None), ([-1, 2], Some(1)), ([1, 2], Some(1))],
             // The former primary comes back while the new one is down.
@@ -167,10 +170,10 @@ mod tests {
             &[([1, -1], Some(0)), ([1, 0], Some(0))],
         ];
         for case in cases {
-            let (mut cluster, mut in_use) = (Cluster::new(2), None);
+            let (mut cluster, mut in_use) = (ClusterState::new(2), None);
             for (step, (timelines, expected)) in case.iter().enumerate() {
-                cluster.servers = answers(*timelines);
-                in_use = cluster.choose(in_use);
+                cluster.servers = probe_results(*timelines);
+                in_use = cluster.choose_primary(in_use);
                 assert_eq!(in_use, expected.map(|index| Primary { index, start: 7 }), "{case:?}, step {step}");
             }
         }

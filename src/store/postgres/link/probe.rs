@@ -4,20 +4,20 @@ use std::time::Duration;
 
 use sqlx::PgConnection;
 
-use super::budget::{Activity, Budget};
+use super::budget::{SessionBudget, WriteActivity};
 use super::endpoint::Endpoint;
 use super::options::Workload;
-use super::primary::{Confirmed, Unfit};
-use super::questions;
+use super::primary::{ConfirmedServer, UnusableServer};
+use super::status_queries;
 use crate::store::StoreError;
-use crate::store::postgres::error::no_connection;
+use crate::store::postgres::error::connect_error;
 use crate::store::postgres::settings::PostgresSettings;
 use crate::world::Stopwatch;
 
 pub(super) struct Probe<'a> {
     settings: &'a PostgresSettings,
     endpoint: &'a Endpoint,
-    budget: &'a Budget,
+    budget: &'a SessionBudget,
     /// The timeout for opening the connection.
     pub connect_timeout: Duration,
     /// The probe's connection, which is kept only while the server responds.
@@ -29,7 +29,7 @@ pub(super) struct Probe<'a> {
 }
 
 impl<'a> Probe<'a> {
-    pub const fn new(settings: &'a PostgresSettings, endpoint: &'a Endpoint, budget: &'a Budget) -> Probe<'a> {
+    pub const fn new(settings: &'a PostgresSettings, endpoint: &'a Endpoint, budget: &'a SessionBudget) -> Probe<'a> {
         Probe {
             settings,
             endpoint,
@@ -42,34 +42,37 @@ impl<'a> Probe<'a> {
     }
 
     /// Reads the server's state, and checks that it confirms a commit.
-    pub async fn confirm(&mut self) -> Result<Confirmed, Unfit> {
-        let activity = self.activity().await?;
-        let mut conn = self.connection().await?;
-        let (start, timeline, is_synchronous) = self.step(questions::state(&mut conn)).await?;
+    pub async fn confirm(&mut self) -> Result<ConfirmedServer, UnusableServer> {
+        let activity = self.read_activity().await?;
+        let mut conn = self.take_or_connect().await?;
+        let (start, timeline, is_synchronous) = self.with_timeout(status_queries::server_state(&mut conn)).await?;
         // Skip the test commit on a stalled server. Each probe, and each restart of the dealer, would add another
         // waiting session.
         let is_stalled = activity.oldest_wait > self.settings.statement_timeout
             || self.unconfirmed.is_some_and(|since| activity.may_include(since));
         let Some(timeline) = timeline.filter(|_| !is_stalled) else {
             self.conn = Some(conn);
-            return Err(if timeline.is_some() { Unfit::Unconfirmed } else { Unfit::Standby });
+            return Err(if timeline.is_some() { UnusableServer::Unconfirmed } else { UnusableServer::Standby });
         };
         let system = match self.system {
-            Some((system, of_start)) if of_start == start => system,
-            _ => self.step(questions::system(&mut conn)).await?,
+            Some((system, cached_start)) if cached_start == start => system,
+            _ => self.with_timeout(status_queries::system_identifier(&mut conn)).await?,
         };
         self.system = Some((system, start));
-        let confirmed = tokio::time::timeout(self.settings.statement_timeout, questions::confirm(&mut conn)).await;
+        let confirmed =
+            tokio::time::timeout(self.settings.statement_timeout, status_queries::confirm_commits(&mut conn)).await;
         self.unconfirmed = (!matches!(confirmed, Ok(Ok(_)))).then(Stopwatch::start);
-        confirmed.map_err(|_| Unfit::Unconfirmed)?.map_err(|error| Unfit::Failed(no_connection(&error)))?;
+        confirmed
+            .map_err(|_| UnusableServer::Unconfirmed)?
+            .map_err(|error| UnusableServer::Failed(connect_error(&error)))?;
         self.conn = Some(conn);
-        Ok(Confirmed { start, system, timeline, is_synchronous })
+        Ok(ConfirmedServer { start, system, timeline, is_synchronous })
     }
 
     /// Queries the writes in progress, and releases the permits of abandoned sessions that have ended.
-    pub async fn activity(&mut self) -> Result<Activity, Unfit> {
-        let mut conn = self.connection().await?;
-        let activity = self.step(questions::activity(&mut conn)).await?;
+    pub async fn read_activity(&mut self) -> Result<WriteActivity, UnusableServer> {
+        let mut conn = self.take_or_connect().await?;
+        let activity = self.with_timeout(status_queries::write_activity(&mut conn)).await?;
         self.budget.release_ended(&activity);
         self.conn = Some(conn);
         Ok(activity)
@@ -79,21 +82,24 @@ impl<'a> Probe<'a> {
         self.conn = None;
     }
 
-    async fn connection(&mut self) -> Result<PgConnection, Unfit> {
+    async fn take_or_connect(&mut self) -> Result<PgConnection, UnusableServer> {
         if let Some(conn) = self.conn.take() {
             return Ok(conn);
         }
         let opened = tokio::time::timeout(self.connect_timeout, self.endpoint.connect(Workload::Writes)).await;
-        opened.map_err(|_| silent())?.map_err(Unfit::Failed)
+        opened.map_err(|_| no_response_error())?.map_err(UnusableServer::Failed)
     }
 
     /// Runs a statement with a timeout.
-    async fn step<T>(&self, answer: impl Future<Output = Result<T, sqlx::Error>>) -> Result<T, Unfit> {
-        let answer = tokio::time::timeout(self.settings.acquire_timeout, answer).await;
-        answer.map_err(|_| silent())?.map_err(|error| Unfit::Failed(no_connection(&error)))
+    async fn with_timeout<T>(
+        &self,
+        response: impl Future<Output = Result<T, sqlx::Error>>,
+    ) -> Result<T, UnusableServer> {
+        let response = tokio::time::timeout(self.settings.acquire_timeout, response).await;
+        response.map_err(|_| no_response_error())?.map_err(|error| UnusableServer::Failed(connect_error(&error)))
     }
 }
 
-fn silent() -> Unfit {
-    Unfit::Failed(StoreError::Unreachable("the server does not respond".to_owned()))
+fn no_response_error() -> UnusableServer {
+    UnusableServer::Failed(StoreError::Unreachable("the server does not respond".to_owned()))
 }

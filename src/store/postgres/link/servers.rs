@@ -12,19 +12,19 @@ use parking_lot::Mutex;
 use sqlx::PgConnection;
 use tokio::sync::{Notify, watch};
 
-use super::budget::{Activity, Budget, Permit};
+use super::budget::{SessionBudget, SessionPermit, WriteActivity};
 use super::endpoint::Endpoint;
 use super::options::Workload;
-use super::primary::{Cluster, Confirmed, Primary, Status, Unfit};
+use super::primary::{ClusterState, ConfirmedServer, Primary, ServerStatus, UnusableServer};
 use super::probe::Probe;
-use super::questions;
-pub(crate) use super::questions::confirm;
+use super::status_queries;
+pub(crate) use super::status_queries::confirm_commits;
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::settings::PostgresSettings;
 
 /// How much longer than the server's own timeout the dealer waits. Only an unresponsive connection takes longer.
-const MARGIN: Duration = Duration::from_secs(2);
+const TIMEOUT_MARGIN: Duration = Duration::from_secs(2);
 
 /// The time between two probes of a server.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
@@ -36,30 +36,30 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const MIN_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
 /// How long the probe keeps an unused connection open when there is only one server.
-const LINGER: Duration = Duration::from_secs(10);
+const PROBE_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
-const STALLED: &str = "the database does not confirm commits: is its synchronous standby running?";
+const STALLED_MESSAGE: &str = "the database does not confirm commits: is its synchronous standby running?";
 
 /// The configured database servers, and the one that is currently in use.
 pub(crate) struct Servers {
     pub settings: PostgresSettings,
     endpoints: Vec<Endpoint>,
     /// The session budget of each server. The probe's session and the notification listener's session are not counted.
-    budgets: Vec<Arc<Budget>>,
-    cluster: Mutex<Cluster>,
+    budgets: Vec<Arc<SessionBudget>>,
+    cluster: Mutex<ClusterState>,
     in_use: watch::Sender<Option<Primary>>,
     /// Wakes the probes when a connection to the server in use fails.
     probe_now: Notify,
     /// The error of the last attempt to connect to the server in use, if that attempt failed.
-    refusal: Mutex<Option<String>>,
+    last_connect_error: Mutex<Option<String>>,
 }
 
 /// An open connection, with its server and its session permit.
 pub(crate) struct Session {
     pub conn: PgConnection,
     pub server: Primary,
-    pub permit: Permit,
-    /// Whether [`super::options::check_client`] has run on this session.
+    pub permit: SessionPermit,
+    /// Whether [`super::options::client_check_sql`] has run on this session.
     pub checks_client: bool,
 }
 
@@ -70,11 +70,11 @@ impl Servers {
         if endpoints.is_empty() {
             return Err(StoreError::Unusable("no server URL is configured".to_owned()));
         }
-        let budgets = endpoints.iter().map(|_| Budget::new(settings.sessions())).collect();
-        let cluster = Mutex::new(Cluster::new(endpoints.len()));
+        let budgets = endpoints.iter().map(|_| SessionBudget::new(settings.max_sessions())).collect();
+        let cluster = Mutex::new(ClusterState::new(endpoints.len()));
         let (in_use, _) = watch::channel((!settings.needs_primary).then(Primary::default));
-        let (probe_now, refusal) = (Notify::new(), Mutex::default());
-        Ok(Servers { settings, endpoints, budgets, cluster, in_use, probe_now, refusal })
+        let (probe_now, last_connect_error) = (Notify::new(), Mutex::default());
+        Ok(Servers { settings, endpoints, budgets, cluster, in_use, probe_now, last_connect_error })
     }
 
     /// Returns the timeout for the first connection, which may be longer because a server may have to wake up.
@@ -82,7 +82,7 @@ impl Servers {
         self.endpoints[0].connect_timeout.unwrap_or_default().max(self.settings.acquire_timeout)
     }
 
-    fn probe(&self, index: usize) -> Probe<'_> {
+    fn new_probe(&self, index: usize) -> Probe<'_> {
         Probe::new(&self.settings, &self.endpoints[index], &self.budgets[index])
     }
 
@@ -92,40 +92,41 @@ impl Servers {
             return Ok(());
         }
         for index in 0..self.endpoints.len() {
-            let mut probe = self.probe(index);
+            let mut probe = self.new_probe(index);
             probe.connect_timeout = self.start_timeout();
             match probe.confirm().await {
                 // A configuration error is permanent, so fail at once.
-                Err(Unfit::Failed(error @ StoreError::Unusable(_))) => return Err(error),
-                answer => self.cluster.lock().servers[index] = Some(answer),
+                Err(UnusableServer::Failed(error @ StoreError::Unusable(_))) => return Err(error),
+                result => self.cluster.lock().servers[index] = Some(result),
             }
         }
-        self.choose();
+        self.update_primary();
         let found = self.in_use.borrow().is_some();
-        if found { Ok(()) } else { Err(StoreError::Unreachable(self.why_no_primary(true))) }
+        if found { Ok(()) } else { Err(StoreError::Unreachable(self.no_primary_message(true))) }
     }
 
     /// Probes a server for as long as the store is open.
     pub async fn monitor(self: Arc<Servers>, index: usize) {
-        let (mut probe, mut in_use) = (self.probe(index), self.in_use.subscribe());
+        let (mut probe, mut in_use) = (self.new_probe(index), self.in_use.subscribe());
         if !self.settings.needs_primary {
             return self.monitor_single(probe).await;
         }
         loop {
-            let answer = probe.confirm().await;
-            self.cluster.lock().servers[index] = Some(answer);
-            self.choose();
+            let result = probe.confirm().await;
+            self.cluster.lock().servers[index] = Some(result);
+            self.update_primary();
             let interval = if in_use.borrow_and_update().is_none() { RETRY_INTERVAL } else { PROBE_INTERVAL };
-            let (mut pause, mut is_asked) = (pin!(tokio::time::sleep(interval)), pin!(self.probe_now.notified()));
+            let (mut pause, mut probe_requested) =
+                (pin!(tokio::time::sleep(interval)), pin!(self.probe_now.notified()));
             loop {
                 tokio::select! {
                     biased;
                     () = &mut pause => break,
-                    () = &mut is_asked => break,
+                    () = &mut probe_requested => break,
                     _ = in_use.changed() => break,
                     () = self.budgets[index].until_check_needed() => {}
                 }
-                tokio::time::sleep(check_interval(probe.activity().await.ok())).await;
+                tokio::time::sleep(check_interval(probe.read_activity().await.ok())).await;
             }
         }
     }
@@ -133,11 +134,11 @@ impl Servers {
     /// Monitors a lone server. It is probed only while it is stalled or has abandoned commits.
     async fn monitor_single(&self, mut probe: Probe<'_>) {
         loop {
-            while tokio::time::timeout(LINGER, self.budgets[0].until_check_needed()).await.is_err() {
+            while tokio::time::timeout(PROBE_IDLE_TIMEOUT, self.budgets[0].until_check_needed()).await.is_err() {
                 probe.disconnect();
             }
-            let activity = probe.activity().await;
-            *self.refusal.lock() = activity.as_ref().err().map(Unfit::reason);
+            let activity = probe.read_activity().await;
+            *self.last_connect_error.lock() = activity.as_ref().err().map(UnusableServer::reason);
             let activity = activity.ok();
             self.set_stalled(activity);
             tokio::time::sleep(check_interval(activity)).await;
@@ -148,16 +149,16 @@ impl Servers {
     /// sessions.
     pub async fn check_stalled(&self, session: &mut Session) -> Result<(), Failure> {
         if !self.settings.needs_primary {
-            let activity = questions::activity(&mut session.conn);
+            let activity = status_queries::write_activity(&mut session.conn);
             self.set_stalled(Some(self.with_timeout(session.server, self.settings.statement_timeout, activity).await?));
         }
         Ok(())
     }
 
-    fn set_stalled(&self, activity: Option<Activity>) {
+    fn set_stalled(&self, activity: Option<WriteActivity>) {
         let is_stalled = activity.is_some_and(|activity| activity.oldest_wait > self.settings.statement_timeout);
         match (self.budgets[0].set_stalled(is_stalled), is_stalled) {
-            (true, true) => tracing::error!("{STALLED} Commands fail until it does"),
+            (true, true) => tracing::error!("{STALLED_MESSAGE} Commands fail until it does"),
             (true, false) if activity.is_some() => tracing::info!("the database confirms commits again"),
             _ => {}
         }
@@ -165,14 +166,14 @@ impl Servers {
 
     /// Waits briefly for a stalled server to recover, and fails if it does not. Call this before a commit, which would
     /// otherwise tie up a session that reads need.
-    pub async fn ready_to_commit(&self) -> Result<(), Failure> {
+    pub async fn wait_until_ready_to_commit(&self) -> Result<(), Failure> {
         // Only a lone server needs this check. With several servers, a stalled one is taken out of use.
         let budget = &self.budgets[0];
         if !budget.is_stalled() {
             return Ok(());
         }
         let ready = tokio::time::timeout(self.settings.acquire_timeout, budget.until_not_stalled()).await;
-        ready.map_err(|_| Failure::NotDone(StoreError::Unreachable(STALLED.to_owned())))
+        ready.map_err(|_| Failure::NotExecuted(StoreError::Unreachable(STALLED_MESSAGE.to_owned())))
     }
 
     /// Opens a connection to the primary. Waits while there is no primary or no free permit.
@@ -184,15 +185,16 @@ impl Servers {
                 () = self.until_out_of_use(server) => continue,
             };
             let opened = self.endpoint(server).connect(workload).await;
-            *self.refusal.lock() = opened.as_ref().err().map(|error| Unfit::Failed(error.clone()).reason());
+            *self.last_connect_error.lock() =
+                opened.as_ref().err().map(|error| UnusableServer::Failed(error.clone()).reason());
             match opened {
                 Ok(mut conn) => {
-                    if self.is_same_start(server, &mut conn).await {
+                    if self.has_same_start_time(server, &mut conn).await {
                         return Ok(Session { conn, server, permit, checks_client: false });
                     }
                 }
                 Err(error) if !self.settings.needs_primary || !matches!(error, StoreError::Unreachable(_)) => {
-                    return Err(Failure::NotDone(error));
+                    return Err(Failure::NotExecuted(error));
                 }
                 Err(_) => {}
             }
@@ -203,31 +205,31 @@ impl Servers {
     }
 
     /// Builds the error for a caller that timed out waiting for a connection. It gives the cause if one is known, and
-    /// `otherwise` if not.
-    pub fn no_connection_in_time(&self, otherwise: &str) -> Failure {
-        let (in_use, refusal) = (*self.in_use.borrow(), self.refusal.lock().clone());
-        Failure::NotDone(StoreError::Unreachable(match (in_use, refusal) {
+    /// `fallback` if not.
+    pub fn connect_timeout_error(&self, fallback: &str) -> Failure {
+        let (in_use, connect_error) = (*self.in_use.borrow(), self.last_connect_error.lock().clone());
+        Failure::NotExecuted(StoreError::Unreachable(match (in_use, connect_error) {
             // API clients see this error, so leave out the host names.
-            (None, _) => self.why_no_primary(false),
-            (_, Some(refusal)) => refusal,
-            (Some(server), _) if self.budgets[server.index].is_stalled() => STALLED.to_owned(),
-            _ => otherwise.to_owned(),
+            (None, _) => self.no_primary_message(false),
+            (_, Some(connect_error)) => connect_error,
+            (Some(server), _) if self.budgets[server.index].is_stalled() => STALLED_MESSAGE.to_owned(),
+            _ => fallback.to_owned(),
         }))
     }
 
-    fn why_no_primary(&self, names_hosts: bool) -> String {
+    fn no_primary_message(&self, include_hosts: bool) -> String {
         let cluster = self.cluster.lock();
-        let why = self.endpoints.iter().zip(&cluster.servers).filter_map(|(endpoint, answer)| {
-            let name = if names_hosts { format!("{}: ", endpoint.name()) } else { String::new() };
-            Some(format!("; {name}{}", answer.as_ref()?.as_ref().err()?.reason()))
+        let why = self.endpoints.iter().zip(&cluster.servers).filter_map(|(endpoint, result)| {
+            let name = if include_hosts { format!("{}: ", endpoint.name()) } else { String::new() };
+            Some(format!("; {name}{}", result.as_ref()?.as_ref().err()?.reason()))
         });
         format!("no server is the primary{}", why.collect::<String>())
     }
 
     /// Returns whether the server has been running since it was probed. After a crash, it may expose commits that its
     /// standby does not have yet.
-    async fn is_same_start(&self, server: Primary, conn: &mut PgConnection) -> bool {
-        !self.settings.needs_primary || questions::start(conn).await.ok() == Some(server.start)
+    async fn has_same_start_time(&self, server: Primary, conn: &mut PgConnection) -> bool {
+        !self.settings.needs_primary || status_queries::start_time(conn).await.ok() == Some(server.start)
     }
 
     /// Returns the server in use, waiting until there is one.
@@ -268,9 +270,9 @@ impl Servers {
     ) -> Result<T, Failure> {
         tokio::select! {
             biased;
-            done = work => Ok(done?),
+            result = work => Ok(result?),
             () = self.until_out_of_use(server) => Err(Failure::Lost("the server is no longer the primary".to_owned())),
-            () = tokio::time::sleep(limit + MARGIN) => {
+            () = tokio::time::sleep(limit + TIMEOUT_MARGIN) => {
                 Err(Failure::Lost("the database did not respond in time".to_owned()))
             }
         }
@@ -283,21 +285,21 @@ impl Servers {
         session: &mut Session,
         committed: Result<(T, Option<String>), Failure>,
     ) -> Result<T, Failure> {
-        let (done, warning) = committed?;
+        let (result, warning) = committed?;
         if let Some(warning) = warning {
             tracing::warn!(warning, "the database sent a warning during a commit: checking that the commit is durable");
             let confirmed =
-                self.with_timeout(session.server, self.settings.statement_timeout, confirm(&mut session.conn));
+                self.with_timeout(session.server, self.settings.statement_timeout, confirm_commits(&mut session.conn));
             confirmed.await.map_err(|failure| Failure::Lost(failure.to_string()))?;
         }
-        Ok(done)
+        Ok(result)
     }
 
     /// Selects the server to use from the latest probe results, and logs any status changes.
-    fn choose(&self) {
+    fn update_primary(&self) {
         let mut cluster = self.cluster.lock();
         let changed = self.in_use.send_if_modified(|in_use| {
-            let next = cluster.choose(*in_use);
+            let next = cluster.choose_primary(*in_use);
             std::mem::replace(in_use, next) != next
         });
         let in_use = *self.in_use.borrow();
@@ -314,35 +316,42 @@ impl Servers {
     }
 
     /// Logs the new status of a server.
-    fn log_status(&self, index: usize, status: Option<&Status>, answer: Option<&Result<Confirmed, Unfit>>) {
+    fn log_status(
+        &self,
+        index: usize,
+        status: Option<&ServerStatus>,
+        result: Option<&Result<ConfirmedServer, UnusableServer>>,
+    ) {
         let server = self.endpoints[index].name();
         match status {
-            Some(Status::Primary) => {
+            Some(ServerStatus::Primary) => {
                 tracing::info!(server, "this database server is the primary");
-                if answer.is_some_and(|answer| answer.as_ref().is_ok_and(|server| !server.is_synchronous)) {
+                if result.is_some_and(|result| result.as_ref().is_ok_and(|server| !server.is_synchronous)) {
                     tracing::warn!(
                         server,
                         "the primary has no synchronous standby: a failover can lose acknowledged commands"
                     );
                 }
             }
-            Some(Status::Former) => {
+            Some(ServerStatus::FormerPrimary) => {
                 tracing::error!(
                     server,
                     "this server is a former primary, and is not used: make it a standby of the new one. If it is a \
                      restored backup that is meant to serve, restart the dealers instead"
                 );
             }
-            Some(Status::Left) => tracing::error!(
+            Some(ServerStatus::OldCluster) => tracing::error!(
                 server,
                 "this server is not used: the database has moved from it to another cluster, so its data may be out of \
                  date. Stop it. To go back to it, stop the other cluster and restart the dealers"
             ),
-            Some(Status::Rival) => {
-                tracing::error!(server, "this server is not used: another server also claims to be the primary")
+            Some(ServerStatus::RivalPrimary) => {
+                tracing::error!(server, "this server is not used: another server also claims to be the primary");
             }
-            Some(Status::Unfit(Unfit::Standby)) => tracing::info!(server, "this database server is a standby"),
-            Some(Status::Unfit(why)) => tracing::warn!(server, %why, "this database server cannot be used"),
+            Some(ServerStatus::Unusable(UnusableServer::Standby)) => {
+                tracing::info!(server, "this database server is a standby");
+            }
+            Some(ServerStatus::Unusable(why)) => tracing::warn!(server, %why, "this database server cannot be used"),
             None => {}
         }
     }
@@ -350,6 +359,6 @@ impl Servers {
 
 /// Returns the delay before the next check for abandoned sessions. It is short while commits are fast, so that a lost
 /// connection's permit is released quickly.
-fn check_interval(activity: Option<Activity>) -> Duration {
+fn check_interval(activity: Option<WriteActivity>) -> Duration {
     activity.map_or(RETRY_INTERVAL, |activity| activity.oldest_write.clamp(MIN_CHECK_INTERVAL, RETRY_INTERVAL))
 }

@@ -18,10 +18,10 @@ const NOTICE_AFTER: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(200));
 
 /// Runs `work`, and logs `notice` as a warning if it takes longer than `NOTICE_AFTER`.
-pub(crate) async fn with_notice<T>(notice: &str, work: impl Future<Output = T>) -> T {
+pub(crate) async fn warn_if_slow<T>(notice: &str, work: impl Future<Output = T>) -> T {
     let mut work = pin!(work);
-    if let Ok(done) = timeout(NOTICE_AFTER, &mut work).await {
-        return done;
+    if let Ok(result) = timeout(NOTICE_AFTER, &mut work).await {
+        return result;
     }
     tracing::warn!("{notice}");
     work.await
@@ -29,19 +29,19 @@ pub(crate) async fn with_notice<T>(notice: &str, work: impl Future<Output = T>) 
 
 /// Waits for all transactions that may currently be writing to the SQL table `table`. A statement locks its table
 /// before it takes its snapshot, so all later writers see what was committed before this call.
-pub(crate) async fn for_writers_of(pool: &Arc<Pool>, table: &'static str) -> Result<(), StoreError> {
-    let (waiting, mut pending, mut has_warned) = (Stopwatch::start(), writers(pool, table).await?, false);
-    while let Some((_, who)) = pending.first() {
+pub(crate) async fn wait_for_writers(pool: &Arc<Pool>, table: &'static str) -> Result<(), StoreError> {
+    let (waiting, mut pending, mut has_warned) = (Stopwatch::start(), current_writers(pool, table).await?, false);
+    while let Some((_, hint)) = pending.first() {
         if waiting.elapsed() > NOTICE_AFTER && !std::mem::replace(&mut has_warned, true) {
-            tracing::warn!("waiting for a transaction that writes to the table `{table}`: {who}");
+            tracing::warn!("waiting for a transaction that writes to the table `{table}`: {hint}");
         }
         sleep((waiting.elapsed() / 10).clamp(POLL_INTERVAL.0, POLL_INTERVAL.1)).await;
-        let now = writers(pool, table).await?;
+        let now = current_writers(pool, table).await?;
         pending.retain(|transaction| now.contains(transaction));
     }
     Ok(())
 }
 
-async fn writers(pool: &Arc<Pool>, table: &'static str) -> Result<BTreeSet<(String, String)>, StoreError> {
+async fn current_writers(pool: &Arc<Pool>, table: &'static str) -> Result<BTreeSet<(String, String)>, StoreError> {
     Ok(pool.read(|| sqlx::query_as(include_str!("sql/writers.sql")).bind(table)).await?.into_iter().collect())
 }

@@ -8,19 +8,19 @@ use sqlx::query_as;
 use sqlx::types::Uuid;
 
 use crate::ledger::{HandId, TableId};
-use crate::store::log::{bigint, leaves_of};
-use crate::store::log_audit::{ENDS_FROM, HandColumns, TableColumns, known_leaves};
+use crate::store::log::{decode_leaves, to_bigint};
+use crate::store::log_audit::{ENDS_FROM, HandColumns, TableColumns, decode_known_leaves};
 use crate::store::postgres::PostgresStore;
 use crate::store::postgres::read::audit;
 use crate::store::postgres::values::uuid;
 use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
 
-const BY_KEY: &str = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < $2 \
-                      ORDER BY razz_leaf_key(leaf) LIMIT $3";
+const LEAVES_BY_KEY: &str = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < \
+                      $2 ORDER BY razz_leaf_key(leaf) LIMIT $3";
 
-/// Like `BY_KEY`, but includes the queue, which is scanned in full because it has no index on keys. A leaf begins with
-/// its key, so sorting by leaf also sorts by key.
-const BY_KEY_WITH_QUEUE: &str = "(SELECT n, leaf FROM tlog_leaves \
+/// Like `LEAVES_BY_KEY`, but includes the queue, which is scanned in full because it has no index on keys. A leaf
+/// begins with its key, so sorting by leaf also sorts by key.
+const LEAVES_BY_KEY_WITH_QUEUE: &str = "(SELECT n, leaf FROM tlog_leaves \
                                      WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < $2 \
                                      ORDER BY razz_leaf_key(leaf) LIMIT $3) \
                                  UNION ALL SELECT NULL, leaf FROM tlog_queue WHERE leaf >= $1 AND leaf < $2 \
@@ -30,8 +30,8 @@ const BY_KEY_WITH_QUEUE: &str = "(SELECT n, leaf FROM tlog_leaves \
 impl LogAudit for PostgresStore {
     async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE n >= $1 AND n < $2 ORDER BY n LIMIT $3";
-        let query = || query_as(sql).bind(bigint(indexes.start)).bind(bigint(indexes.end)).bind(i64::from(limit));
-        leaves_of(self.office.lists.read(query).await?)
+        let query = || query_as(sql).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end)).bind(i64::from(limit));
+        decode_leaves(self.shares.lists.read(query).await?)
     }
 
     async fn leaves_by_key(
@@ -40,30 +40,30 @@ impl LogAudit for PostgresStore {
         with_queue: bool,
         limit: u32,
     ) -> Result<Vec<KnownLeaf>, StoreError> {
-        let sql = if with_queue { BY_KEY_WITH_QUEUE } else { BY_KEY };
+        let sql = if with_queue { LEAVES_BY_KEY_WITH_QUEUE } else { LEAVES_BY_KEY };
         let query = || query_as(sql).bind(keys.start.clone()).bind(keys.end.clone()).bind(i64::from(limit));
-        Ok(known_leaves(self.office.lists.read(query).await?))
+        Ok(decode_known_leaves(self.shares.lists.read(query).await?))
     }
 
     async fn queued(&self, after: i64, limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError> {
         let sql = "SELECT id, leaf FROM tlog_queue WHERE id > $1 ORDER BY id LIMIT $2";
-        self.office.lists.read(|| query_as(sql).bind(after).bind(i64::from(limit))).await
+        self.shares.lists.read(|| query_as(sql).bind(after).bind(i64::from(limit))).await
     }
 
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError> {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
         let deck = |(hand, key_id, sealed): (Uuid, _, _)| (HandId(hand.into_bytes()), SealedDeck { key_id, sealed });
-        Ok(self.office.lists.read(|| audit::decks_of(&ids)).await?.into_iter().map(deck).collect())
+        Ok(self.shares.lists.read(|| audit::decks_query(&ids)).await?.into_iter().map(deck).collect())
     }
 
     async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
         // This is a slow read because it scans all deposits and withdrawals.
-        let rows = self.office.lists.read_slowly(audit::totals()).await?;
-        rows.into_iter().map(|row| Ok((row.0.clone(), audit::total_of(row)?))).collect()
+        let rows = self.shares.lists.read_slowly(audit::totals_query()).await?;
+        rows.into_iter().map(|row| Ok((row.0.clone(), audit::decode_total(row)?))).collect()
     }
 
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
-        Ok(self.office.lists.read(|| audit::table_columns(table)).await?.pop())
+        Ok(self.shares.lists.read(|| audit::table_columns_query(table)).await?.pop())
     }
 
     async fn hand_columns(
@@ -72,10 +72,10 @@ impl LogAudit for PostgresStore {
         after: (i64, HandId),
         limit: u32,
     ) -> Result<Vec<HandColumns>, StoreError> {
-        self.office.lists.read(|| audit::hand_columns(table, after, limit)).await
+        self.shares.lists.read(|| audit::hand_columns_query(table, after, limit)).await
     }
 
     async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
-        self.office.lists.read(|| query_as(ENDS_FROM).bind(first).bind(i64::from(limit))).await
+        self.shares.lists.read(|| query_as(ENDS_FROM).bind(first).bind(i64::from(limit))).await
     }
 }

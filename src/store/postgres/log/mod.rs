@@ -8,10 +8,10 @@ use async_trait::async_trait;
 use sqlx::query_as;
 
 use super::PostgresStore;
-use super::link::pool::Rows;
+use super::link::pool::TypedQuery;
 use super::values::uuid;
 use crate::evidence::{Subject, Subtree};
-use crate::store::log::{LinkedRow, bigint, leaves_of, records_of, state_of, subtrees_of};
+use crate::store::log::{LinkedRow, decode_leaves, decode_linked_records, decode_state, decode_subtrees, to_bigint};
 use crate::store::reports::ReportStore;
 use crate::store::webhooks::WebhookStore;
 use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, Store, StoreError, StoredLeaf, StoredLog};
@@ -19,53 +19,55 @@ use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, Store, StoreError,
 #[async_trait]
 impl LogStore for PostgresStore {
     async fn state(&self) -> Result<StoredLog, StoreError> {
-        state_of(self.office.log.read(|| query_as(include_str!("state.sql"))).await?.pop())
+        decode_state(self.shares.log.read(|| query_as(include_str!("state.sql"))).await?.pop())
     }
 
     async fn append(&self, limit: u32) -> Result<u64, StoreError> {
         let query = query_as("SELECT razz_tlog_append($1::integer)").bind(i64::from(limit));
-        let moved: Option<(i64,)> = self.office.log.write(query).await?.pop();
+        let moved: Option<(i64,)> = self.shares.log.write(query).await?.pop();
         Ok(moved.map_or(0, |(moved,)| moved.unsigned_abs()))
     }
 
     async fn advance(&self, from: &StoredLog, to: &Advance) -> Result<bool, StoreError> {
         let subtrees = || to.subtrees.iter();
-        let query: Rows<(i64,)> = query_as(include_str!("advance.sql"))
+        let query: TypedQuery<(i64,)> = query_as(include_str!("advance.sql"))
             .bind(from.epoch.0)
-            .bind(bigint(from.head.size))
+            .bind(to_bigint(from.head.size))
             .bind(from.checkpoint.clone())
-            .bind(bigint(to.head.size))
+            .bind(to_bigint(to.head.size))
             .bind(to.head.root.0.to_vec())
             .bind(to.checkpoint.clone())
             .bind(subtrees().map(|subtree| i64::from(subtree.level)).collect::<Vec<_>>())
-            .bind(subtrees().map(|subtree| bigint(subtree.index)).collect::<Vec<_>>())
+            .bind(subtrees().map(|subtree| to_bigint(subtree.index)).collect::<Vec<_>>())
             .bind(subtrees().map(|subtree| subtree.hash.0.to_vec()).collect::<Vec<_>>());
-        Ok(!self.office.log.write(query).await?.is_empty())
+        Ok(!self.shares.log.write(query).await?.is_empty())
     }
 
     async fn reset(&self) -> Result<(), StoreError> {
-        self.office.log.write(query_as::<_, ()>(include_str!("reset.sql"))).await.map(drop)
+        self.shares.log.write(query_as::<_, ()>(include_str!("reset.sql"))).await.map(drop)
     }
 
     async fn leaves(&self, indexes: Range<u64>) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE n >= $1 AND n < $2 ORDER BY n";
-        leaves_of(self.office.log.read(|| query_as(sql).bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
+        decode_leaves(
+            self.shares.log.read(|| query_as(sql).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end))).await?,
+        )
     }
 
     async fn subtrees(&self, level: u32, indexes: Range<u64>) -> Result<Vec<Subtree>, StoreError> {
         let sql = "SELECT n, hash FROM tlog_hashes WHERE level = $1 AND n >= $2 AND n < $3 ORDER BY n";
-        let query = || query_as(sql).bind(i64::from(level)).bind(bigint(indexes.start)).bind(bigint(indexes.end));
-        subtrees_of(level, self.office.log.read(query).await?)
+        let query = || query_as(sql).bind(i64::from(level)).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end));
+        decode_subtrees(level, self.shares.log.read(query).await?)
     }
 
     async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
         // `n + 0` keeps the planner from scanning the whole log in primary key order.
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) = $1 ORDER BY n + 0";
-        leaves_of(self.office.log.read(|| query_as(sql).bind(subject.key())).await?)
+        decode_leaves(self.shares.log.read(|| query_as(sql).bind(subject.key())).await?)
     }
 
     async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
-        records_of(subjects.len(), self.office.log.read(|| records(subjects)).await?)
+        decode_linked_records(subjects.len(), self.shares.log.read(|| records(subjects)).await?)
     }
 
     fn audit(&self) -> Option<&dyn LogAudit> {
@@ -81,11 +83,11 @@ impl LogStore for PostgresStore {
     }
 }
 
-fn records(subjects: &[Subject]) -> Rows<LinkedRow> {
+fn records(subjects: &[Subject]) -> TypedQuery<LinkedRow> {
     let columns = |subject: &Subject| match subject {
         Subject::Hand { .. } => (None, None, 0),
-        Subject::Table { table, seq } => (Some(uuid(table.0)), None, bigint(seq.0)),
-        Subject::Wallet { player, seq } => (None, Some(player.as_str().to_owned()), bigint(seq.0)),
+        Subject::Table { table, seq } => (Some(uuid(table.0)), None, to_bigint(seq.0)),
+        Subject::Wallet { player, seq } => (None, Some(player.as_str().to_owned()), to_bigint(seq.0)),
     };
     let (tables, players, seqs): (Vec<_>, Vec<_>, Vec<_>) = subjects.iter().map(columns).collect();
     query_as(include_str!("records.sql")).bind(tables).bind(players).bind(seqs)

@@ -11,15 +11,15 @@ use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
 use super::error::Failure;
 use super::link::options::Workload;
-use super::link::pool::{Pool, Rows};
+use super::link::pool::{Pool, TypedQuery};
 use super::link::servers::Servers;
-use super::link::waits::with_notice;
+use super::link::waits::warn_if_slow;
 use super::settings::PostgresSettings;
 use crate::store::{StoreError, migrations};
-use repair::Repaired;
+use repair::Repairs;
 
 static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| {
-    let mut migrator = migrations::postgres();
+    let mut migrator = migrations::postgres_migrator();
     // Disable the sqlx migration lock. It is tied to a session, which a pooler does not preserve.
     migrator.set_locking(false);
     migrator
@@ -31,8 +31,8 @@ static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| {
 ///
 /// The search path is set because the schema's functions expect the tables in `public`. By default, a role that has a
 /// schema with its own name would create the tables in that schema.
-const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; DEALLOCATE ALL; SELECT pg_advisory_xact_lock(1918990970); \
-                     SET LOCAL search_path = public";
+const BEGIN_STEP: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; DEALLOCATE ALL; SELECT \
+                     pg_advisory_xact_lock(1918990970); SET LOCAL search_path = public";
 
 /// How many times a migration tries to take its locks. The pause between attempts lets dealers catch up.
 const LOCK_ATTEMPTS: u32 = 30;
@@ -60,36 +60,36 @@ pub async fn migrate(settings: &PostgresSettings) -> Result<Migrated, StoreError
 
 /// The result of a schema upgrade.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Upgraded {
+pub(crate) struct UpgradeOutcome {
     pub schema: Migrated,
     /// Whether older dealers are locked out, so that this build's rules and formats are in effect.
     pub is_finished: bool,
-    pub repaired: Repaired,
+    pub repaired: Repairs,
 }
 
 /// Like [`migrate`], but also locks out all dealers older than this build if `finish` is set or the database is new.
-pub(crate) async fn upgrade(settings: &PostgresSettings, finish: bool) -> Result<Upgraded, StoreError> {
+pub(crate) async fn upgrade(settings: &PostgresSettings, finish: bool) -> Result<UpgradeOutcome, StoreError> {
     // Pooler mode sets no session timeouts, which suits a migration that may take a long time.
     let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
     servers.find_primary().await?;
-    let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::of_read)?.conn;
-    let mut upgraded = step_when_unlocked(&mut conn, finish).await?;
+    let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::into_read_error)?.conn;
+    let mut upgraded = run_step_with_retry(&mut conn, finish).await?;
     let from = upgraded.schema.from;
-    while upgraded.schema.to < migrations::newest(&MIGRATIONS) {
-        upgraded = step_when_unlocked(&mut conn, finish).await?;
+    while upgraded.schema.to < migrations::newest_version(&MIGRATIONS) {
+        upgraded = run_step_with_retry(&mut conn, finish).await?;
     }
-    conn.close().await.map_err(failed)?;
-    Ok(Upgraded { schema: Migrated { from, ..upgraded.schema }, ..upgraded })
+    conn.close().await.map_err(migration_error)?;
+    Ok(UpgradeOutcome { schema: Migrated { from, ..upgraded.schema }, ..upgraded })
 }
 
 /// Runs a migration step, and retries while a table is locked. A migration waits only briefly for a lock, because
 /// dealers queue behind it.
-async fn step_when_unlocked(conn: &mut PgConnection, finish: bool) -> Result<Upgraded, StoreError> {
+async fn run_step_with_retry(conn: &mut PgConnection, finish: bool) -> Result<UpgradeOutcome, StoreError> {
     for attempt in 1..=LOCK_ATTEMPTS {
-        match step(conn, finish).await {
+        match run_step(conn, finish).await {
             // Ping, because a dropped transaction is rolled back and releases its locks only when the connection is
             // next used.
-            Err(StoreError::Busy) => conn.ping().await.map_err(failed)?,
+            Err(StoreError::Busy) => conn.ping().await.map_err(migration_error)?,
             done => return done,
         }
         if attempt == 2 {
@@ -103,106 +103,112 @@ async fn step_when_unlocked(conn: &mut PgConnection, finish: bool) -> Result<Upg
 
 /// Runs the next migration and commits it, so that its locks are released before the following one starts. A new
 /// database gets all migrations in one step.
-async fn step(conn: &mut PgConnection, finish: bool) -> Result<Upgraded, StoreError> {
-    let begin = with_notice("waiting for another `migrate` of this database", conn.begin_with(BEGIN));
-    let mut transaction = begin.await.map_err(failed)?;
+async fn run_step(conn: &mut PgConnection, finish: bool) -> Result<UpgradeOutcome, StoreError> {
+    let begin = warn_if_slow("waiting for another `migrate` of this database", conn.begin_with(BEGIN_STEP));
+    let mut transaction = begin.await.map_err(migration_error)?;
     let schema = run_migrations(&mut transaction).await?;
-    let (known, (oldest,)) =
-        (migrations::newest(&MIGRATIONS), oldest_dealer().fetch_one(&mut *transaction).await.map_err(failed)?);
+    let (known, (oldest,)) = (
+        migrations::newest_version(&MIGRATIONS),
+        oldest_dealer_query().fetch_one(&mut *transaction).await.map_err(migration_error)?,
+    );
     let finishes = oldest < known && schema.to >= known && (finish || schema.from == 0);
     if finishes {
         let sql = format!(
             "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql IMMUTABLE RETURN {known}"
         );
-        sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut *transaction).await.map_err(failed)?;
+        sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut *transaction).await.map_err(migration_error)?;
     }
-    let repaired = if schema.to == known { repair::run(&mut transaction).await? } else { Repaired::default() };
-    sqlx::raw_sql("DEALLOCATE ALL").execute(&mut *transaction).await.map_err(failed)?;
-    transaction.commit().await.map_err(failed)?;
-    Ok(Upgraded { schema, is_finished: finishes || oldest >= known, repaired })
+    let repaired =
+        if schema.to == known { repair::repair_database(&mut transaction).await? } else { Repairs::default() };
+    sqlx::raw_sql("DEALLOCATE ALL").execute(&mut *transaction).await.map_err(migration_error)?;
+    transaction.commit().await.map_err(migration_error)?;
+    Ok(UpgradeOutcome { schema, is_finished: finishes || oldest >= known, repaired })
 }
 
-fn failed(error: sqlx::Error) -> StoreError {
+fn migration_error(error: sqlx::Error) -> StoreError {
     match Failure::from(error) {
         Failure::Locked => StoreError::Busy,
-        failure => failure.of_read(),
+        failure => failure.into_read_error(),
     }
 }
 
 /// Converts an error from `prerequisites.sql`. Its own messages already contain advice, so they are used unchanged.
-fn missing_right(error: sqlx::Error) -> StoreError {
+fn prerequisite_error(error: sqlx::Error) -> StoreError {
     match error.as_database_error().filter(|error| error.code().as_deref() == Some("RZ002")) {
         Some(error) => StoreError::Unusable(error.message().to_owned()),
-        None => failed(error),
+        None => migration_error(error),
     }
 }
 
 async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError> {
-    let (has_versions,) = has_versions().fetch_one(&mut *conn).await.map_err(failed)?;
+    let (has_versions,) = has_migrations_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
     if has_versions {
-        migrations::check_released(&checksums().fetch_all(&mut *conn).await.map_err(failed)?)?;
+        migrations::check_released(&checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)?)?;
     }
-    let (from,) = if has_versions { version().fetch_one(&mut *conn).await.map_err(failed)? } else { (0,) };
-    let newest = migrations::newest(&MIGRATIONS);
+    let (from,) =
+        if has_versions { version_query().fetch_one(&mut *conn).await.map_err(migration_error)? } else { (0,) };
+    let newest = migrations::newest_version(&MIGRATIONS);
     if from > newest {
-        let (oldest,) = oldest_dealer().fetch_one(&mut *conn).await.map_err(failed)?;
-        return check_newer(from, oldest).map(|()| Migrated { from, to: from });
+        let (oldest,) = oldest_dealer_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
+        return check_newer_schema(from, oldest).map(|()| Migrated { from, to: from });
     }
-    sqlx::raw_sql(include_str!("prerequisites.sql")).execute(&mut *conn).await.map_err(missing_right)?;
+    sqlx::raw_sql(include_str!("prerequisites.sql")).execute(&mut *conn).await.map_err(prerequisite_error)?;
     let next = MIGRATIONS.iter().map(|migration| migration.version).find(|&version| from > 0 && version > from);
     let to = next.unwrap_or(newest);
     match MIGRATIONS.run_direct(Some(to), conn, false).await {
         Ok(()) => {}
-        Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => return Err(failed(error)),
+        Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => {
+            return Err(migration_error(error));
+        }
         Err(error) => return Err(StoreError::Corrupt(error.to_string())),
     }
     Ok(Migrated { from, to })
 }
 
 /// Builds a query for whether the migrations table exists.
-fn has_versions() -> Rows<(bool,)> {
+fn has_migrations_query() -> TypedQuery<(bool,)> {
     sqlx::query_as("SELECT to_regclass('_sqlx_migrations') IS NOT NULL")
 }
 
-fn checksums() -> Rows<(Vec<u8>,)> {
-    sqlx::query_as(migrations::CHECKSUMS)
+fn checksums_query() -> TypedQuery<(Vec<u8>,)> {
+    sqlx::query_as(migrations::SELECT_CHECKSUMS)
 }
 
 /// Builds a query for the current schema version.
-fn version() -> Rows<(i64,)> {
+fn version_query() -> TypedQuery<(i64,)> {
     sqlx::query_as("SELECT coalesce(max(version), 0) FROM _sqlx_migrations WHERE success")
 }
 
 /// Builds a query for the oldest schema version whose dealers may still use this database.
-pub(super) fn oldest_dealer() -> Rows<(i64,)> {
+pub(super) fn oldest_dealer_query() -> TypedQuery<(i64,)> {
     sqlx::query_as("SELECT razz_oldest_dealer()")
 }
 
 /// Checks that this build may use a newer schema.
-fn check_newer(found: i64, oldest: i64) -> Result<(), StoreError> {
-    let known = migrations::newest(&MIGRATIONS);
+fn check_newer_schema(found: i64, oldest: i64) -> Result<(), StoreError> {
+    let known = migrations::newest_version(&MIGRATIONS);
     if oldest > known { Err(StoreError::NewerFormat { found, known }) } else { Ok(()) }
 }
 
 /// Checks that this build may use the schema, whose version can change while the dealer is running.
 pub(super) async fn check_version(pool: &Arc<Pool>) -> Result<(), StoreError> {
-    let has_versions = pool.read(has_versions).await? == [(true,)];
-    let found = if has_versions { pool.read(version).await?.pop().map_or(0, |(version,)| version) } else { 0 };
-    let needed = migrations::newest(&MIGRATIONS);
+    let has_versions = pool.read(has_migrations_query).await? == [(true,)];
+    let found = if has_versions { pool.read(version_query).await?.pop().map_or(0, |(version,)| version) } else { 0 };
+    let needed = migrations::newest_version(&MIGRATIONS);
     if found < needed {
         return Err(StoreError::NotMigrated { found, needed });
     }
     if found > needed {
-        let oldest = pool.read(oldest_dealer).await?.pop().map_or(found, |(oldest,)| oldest);
-        return check_newer(found, oldest);
+        let oldest = pool.read(oldest_dealer_query).await?.pop().map_or(found, |(oldest,)| oldest);
+        return check_newer_schema(found, oldest);
     }
     Ok(())
 }
 
 /// Checks at startup that the schema and the server version are usable, and warns about unsafe settings and roles.
 pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
-    if pool.read(has_versions).await? == [(true,)] {
-        migrations::check_released(&pool.read(checksums).await?)?;
+    if pool.read(has_migrations_query).await? == [(true,)] {
+        migrations::check_released(&pool.read(checksums_query).await?)?;
     }
     check_version(pool).await?;
     let sql = include_str!("server.sql");
@@ -219,13 +225,18 @@ pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
         tracing::warn!("the database is read-only, or the role may not add records: only reads will work");
         return Ok(());
     }
-    if pool.read(oldest_dealer).await?.pop().is_some_and(|(oldest,)| oldest < migrations::newest(&MIGRATIONS)) {
+    if pool
+        .read(oldest_dealer_query)
+        .await?
+        .pop()
+        .is_some_and(|(oldest,)| oldest < migrations::newest_version(&MIGRATIONS))
+    {
         tracing::warn!("the upgrade is not finished: when all dealers are new, run `razz-dealer migrate --finish`");
     }
-    if pool.read(self::version).await? == [(migrations::newest(&MIGRATIONS),)] {
-        if let Some(why) = repair::incomplete(&pool.read(repair::missing_guards).await?) {
+    if pool.read(self::version_query).await? == [(migrations::newest_version(&MIGRATIONS),)] {
+        if let Some(why) = repair::incomplete_schema_message(&pool.read(repair::missing_guards_query).await?) {
             tracing::error!("{why}");
-        } else if let Some((needed,)) = pool.read(repair::missing_rights).await?.first() {
+        } else if let Some((needed,)) = pool.read(repair::missing_rights_query).await?.first() {
             tracing::warn!(needed, "the schema is missing privileges: run `razz-dealer migrate` as its owner");
         }
     }

@@ -15,18 +15,19 @@ use crate::store::postgres::settings::PostgresSettings;
 /// Waits until no old dealer has been connected for `seconds`. A single check would miss a dealer that is reconnecting,
 /// or that shares a pooler's sessions.
 pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u32) -> Result<(), StoreError> {
-    let failed = |error: sqlx::Error| Failure::from(error).of_read();
+    let store_error = |error: sqlx::Error| Failure::from(error).into_read_error();
     let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
     servers.find_primary().await?;
-    let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::of_read)?.conn;
+    let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::into_read_error)?.conn;
     let (mut remaining, mut reported) = (seconds, Vec::new());
     loop {
         // Use `raw_sql`, because a prepared statement would not work through a pooler.
-        let rows = sqlx::raw_sql(include_str!("old_dealers.sql")).fetch_all(&mut conn).await.map_err(failed)?;
-        let sessions: Vec<String> = rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>().map_err(failed)?;
+        let rows = sqlx::raw_sql(include_str!("old_dealers.sql")).fetch_all(&mut conn).await.map_err(store_error)?;
+        let sessions: Vec<String> =
+            rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>().map_err(store_error)?;
         if sessions.is_empty() {
             if remaining == 0 {
-                return conn.close().await.map_err(failed);
+                return conn.close().await.map_err(store_error);
             }
             remaining -= 1;
         } else {

@@ -2,29 +2,29 @@
 
 use sqlx::{AssertSqlSafe, PgConnection};
 
-use super::failed;
+use super::migration_error;
 use crate::store::StoreError;
-use crate::store::postgres::link::pool::Rows;
+use crate::store::postgres::link::pool::TypedQuery;
 
 /// The parts of a database that `migrate` had to repair.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Repaired {
+pub(crate) struct Repairs {
     pub rights: bool,
     pub sequences: bool,
 }
 
 /// Builds a query for the statements that would restore missing privileges. It is valid only for this build's schema.
-pub(super) fn missing_rights() -> Rows<(String,)> {
+pub(super) fn missing_rights_query() -> TypedQuery<(String,)> {
     sqlx::query_as(include_str!("missing_rights.sql"))
 }
 
 /// Builds a query for the triggers and unique keys of this build's schema that are missing or disabled.
-pub(super) fn missing_guards() -> Rows<(String,)> {
+pub(super) fn missing_guards_query() -> TypedQuery<(String,)> {
     sqlx::query_as(include_str!("missing_guards.sql"))
 }
 
-/// Formats the result of [`missing_guards`] as an error message. Returns `None` if nothing is missing.
-pub(super) fn incomplete(missing: &[(String,)]) -> Option<String> {
+/// Formats the result of [`missing_guards_query`] as an error message. Returns `None` if nothing is missing.
+pub(super) fn incomplete_schema_message(missing: &[(String,)]) -> Option<String> {
     let ((first,), count) = (missing.first()?, missing.len());
     Some(format!(
         "the schema is not complete: {first} is missing or disabled ({count} in all). If a restore failed, \
@@ -33,20 +33,22 @@ pub(super) fn incomplete(missing: &[(String,)]) -> Option<String> {
 }
 
 /// Restores missing privileges and sequence positions. An intact database is left unchanged.
-pub(super) async fn run(conn: &mut PgConnection) -> Result<Repaired, StoreError> {
+pub(super) async fn repair_database(conn: &mut PgConnection) -> Result<Repairs, StoreError> {
     // Check this before restoring the privileges, because their absence keeps dealers out of an incomplete database.
-    if let Some(why) = incomplete(&missing_guards().fetch_all(&mut *conn).await.map_err(failed)?) {
+    if let Some(why) =
+        incomplete_schema_message(&missing_guards_query().fetch_all(&mut *conn).await.map_err(migration_error)?)
+    {
         return Err(StoreError::Unusable(why));
     }
-    let missing = missing_rights().fetch_all(&mut *conn).await.map_err(failed)?;
+    let missing = missing_rights_query().fetch_all(&mut *conn).await.map_err(migration_error)?;
     for (statement,) in &missing {
-        sqlx::raw_sql(AssertSqlSafe(statement.as_str())).execute(&mut *conn).await.map_err(failed)?;
+        sqlx::raw_sql(AssertSqlSafe(statement.as_str())).execute(&mut *conn).await.map_err(migration_error)?;
     }
     // Check again, because Postgres only warns when a role other than the owner grants privileges.
-    if let Some((statement,)) = missing_rights().fetch_all(&mut *conn).await.map_err(failed)?.first() {
+    if let Some((statement,)) = missing_rights_query().fetch_all(&mut *conn).await.map_err(migration_error)?.first() {
         return Err(StoreError::Unusable(format!("`{statement}` is needed: run `migrate` as the owner of the schema")));
     }
     let sql = "SELECT razz_mend_sequence('hand_ends'), razz_mend_sequence('tlog_queue_id_seq')";
-    let (ends, queue): (bool, bool) = sqlx::query_as(sql).fetch_one(conn).await.map_err(failed)?;
-    Ok(Repaired { rights: !missing.is_empty(), sequences: ends || queue })
+    let (ends, queue): (bool, bool) = sqlx::query_as(sql).fetch_one(conn).await.map_err(migration_error)?;
+    Ok(Repairs { rights: !missing.is_empty(), sequences: ends || queue })
 }

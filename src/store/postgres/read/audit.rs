@@ -5,8 +5,10 @@ use sqlx::types::Uuid;
 use super::row;
 use crate::ledger::{HandId, PlayerResult, Seq, TableId};
 use crate::record::Micros;
-use crate::store::postgres::link::pool::Rows;
-use crate::store::postgres::values::{chips, from_i32, player, sealed, stored_seat, tip, to_i32, uuid, wallet_key};
+use crate::store::postgres::link::pool::TypedQuery;
+use crate::store::postgres::values::{
+    decode_chips, decode_player, decode_record, decode_seat, decode_tip, decode_wallet_key, from_i32, to_i32, uuid,
+};
 use crate::store::{
     AuditedHand, HandColumns, RequestKey, Row, StoreError, StoredRecord, StoredWallet, TableColumns, Total,
 };
@@ -14,19 +16,21 @@ use crate::store::{
 /// A table record's sequence number, hash, bytes, timestamp, actor and request ID.
 pub(crate) type TableRecordRow = (i32, Vec<u8>, Vec<u8>, i64, String, String);
 
-pub(crate) fn table_records(table: TableId, after: Seq, limit: u32) -> Rows<TableRecordRow> {
+pub(crate) fn table_records_query(table: TableId, after: Seq, limit: u32) -> TypedQuery<TableRecordRow> {
     let sql = "SELECT seq, hash, bytes, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint, \
                    actor, request_id \
                FROM table_records WHERE table_id = $1 AND seq > $2 ORDER BY seq LIMIT $3";
     sqlx::query_as(sql).bind(uuid(table.0)).bind(to_i32(after.0)).bind(i64::from(limit))
 }
 
-pub(crate) fn table_record((seq, hash, bytes, at, actor, id): TableRecordRow) -> Result<StoredRecord, StoreError> {
+pub(crate) fn decode_table_record(
+    (seq, hash, bytes, at, actor, id): TableRecordRow,
+) -> Result<StoredRecord, StoreError> {
     let request = Some(RequestKey { actor, id });
-    Ok(StoredRecord { record: sealed((seq, hash, bytes))?, stored_at: Micros(at), request })
+    Ok(StoredRecord { record: decode_record((seq, hash, bytes))?, stored_at: Micros(at), request })
 }
 
-pub(crate) fn hands_of(table: TableId, after: u64, limit: u32) -> Rows<(Uuid, i32)> {
+pub(crate) fn table_hands_query(table: TableId, after: u64, limit: u32) -> TypedQuery<(Uuid, i32)> {
     let sql = "SELECT hand, number FROM hands WHERE table_id = $1 AND number > $2 ORDER BY number, hand LIMIT $3";
     sqlx::query_as(sql).bind(uuid(table.0)).bind(to_i32(after)).bind(i64::from(limit))
 }
@@ -35,10 +39,10 @@ pub(crate) fn hands_of(table: TableId, after: u64, limit: u32) -> Rows<(Uuid, i3
 pub(crate) type HandRecordRow = (Uuid, i32, Vec<u8>, Vec<u8>);
 
 /// Builds a query for the records of `hands`. Their ID range is bound too, so that only their partitions are read.
-pub(crate) fn records_of_hands(hands: &[Uuid]) -> Rows<HandRecordRow> {
+pub(crate) fn hand_records_query(hands: &[Uuid]) -> TypedQuery<HandRecordRow> {
     let sql = "SELECT hand, seq, hash, bytes FROM unnest($1::uuid[]) AS asked (hand) JOIN hand_records USING (hand) \
                WHERE hand_records.hand BETWEEN $2 AND $3 ORDER BY hand, seq";
-    let (first, last) = range(hands);
+    let (first, last) = id_range(hands);
     sqlx::query_as(sql).bind(hands.to_vec()).bind(first).bind(last)
 }
 
@@ -58,45 +62,54 @@ row! {
     }
 }
 
-pub(crate) fn contents(hands: &[Uuid]) -> Rows<ContentRow> {
-    let (first, last) = range(hands);
+pub(crate) fn hand_contents_query(hands: &[Uuid]) -> TypedQuery<ContentRow> {
+    let (first, last) = id_range(hands);
     sqlx::query_as(include_str!("sql/contents.sql")).bind(hands.to_vec()).bind(first).bind(last)
 }
 
 /// Builds a query for the decks of `hands`. Each row has the hand ID, the key ID and the sealed deck.
-pub(crate) fn decks_of(hands: &[Uuid]) -> Rows<(Uuid, Vec<u8>, Vec<u8>)> {
+pub(crate) fn decks_query(hands: &[Uuid]) -> TypedQuery<(Uuid, Vec<u8>, Vec<u8>)> {
     let sql = "SELECT hand, key_id, sealed FROM unnest($1::uuid[]) AS asked (hand) JOIN hands USING (hand) \
                WHERE hands.hand BETWEEN $2 AND $3";
-    let (first, last) = range(hands);
+    let (first, last) = id_range(hands);
     sqlx::query_as(sql).bind(hands.to_vec()).bind(first).bind(last)
 }
 
-fn range(hands: &[Uuid]) -> (Uuid, Uuid) {
+fn id_range(hands: &[Uuid]) -> (Uuid, Uuid) {
     let (first, last) = (hands.iter().min(), hands.iter().max());
     (first.copied().unwrap_or_default(), last.copied().unwrap_or_default())
 }
 
 /// Combines each hand with its records and results.
-pub(crate) fn audited(hands: &[(Uuid, i32)], mut contents: Vec<ContentRow>) -> Result<Vec<AuditedHand>, StoreError> {
+pub(crate) fn decode_audited(
+    hands: &[(Uuid, i32)],
+    mut contents: Vec<ContentRow>,
+) -> Result<Vec<AuditedHand>, StoreError> {
     contents.sort_unstable_by_key(|content| content.position);
-    hands.iter().zip(contents).map(|(&(hand, number), content)| content.audited(hand, number)).collect()
+    hands.iter().zip(contents).map(|(&(hand, number), content)| content.decode_audited(hand, number)).collect()
 }
 
 /// The Postgres epoch (the start of the year 2000), in microseconds since 1970.
 const POSTGRES_EPOCH: i64 = 946_684_800_000_000;
 
 impl ContentRow {
-    fn audited(self, hand: Uuid, number: i32) -> Result<AuditedHand, StoreError> {
+    fn decode_audited(self, hand: Uuid, number: i32) -> Result<AuditedHand, StoreError> {
         let mut records = Vec::with_capacity(self.seqs.as_ref().map_or(0, Vec::len));
-        for ((seq, time), (hash, bytes)) in pairs(self.seqs, self.times).zip(pairs(self.hashes, self.bytes)) {
+        for ((seq, time), (hash, bytes)) in zip_arrays(self.seqs, self.times).zip(zip_arrays(self.hashes, self.bytes)) {
             let stored_at = Micros(i64::from_be_bytes(time).saturating_add(POSTGRES_EPOCH));
-            records.push(StoredRecord { record: sealed((seq, hash, bytes))?, stored_at, request: None });
+            records.push(StoredRecord { record: decode_record((seq, hash, bytes))?, stored_at, request: None });
         }
         let mut results = Vec::new();
-        let amounts = pairs(self.put_in, self.won).zip(self.rake.unwrap_or_default());
-        for ((seat, name), ((put_in, won), rake)) in pairs(self.seats, self.players).zip(amounts) {
-            let (player, seat) = (player(&name)?, stored_seat(seat)?);
-            results.push(PlayerResult { player, seat, put_in: chips(put_in)?, won: chips(won)?, rake: chips(rake)? });
+        let amounts = zip_arrays(self.put_in, self.won).zip(self.rake.unwrap_or_default());
+        for ((seat, name), ((put_in, won), rake)) in zip_arrays(self.seats, self.players).zip(amounts) {
+            let (player, seat) = (decode_player(&name)?, decode_seat(seat)?);
+            results.push(PlayerResult {
+                player,
+                seat,
+                put_in: decode_chips(put_in)?,
+                won: decode_chips(won)?,
+                rake: decode_chips(rake)?,
+            });
         }
         records.sort_unstable_by_key(|stored| stored.record.seq);
         results.sort_unstable_by_key(|result| result.seat);
@@ -104,31 +117,31 @@ impl ContentRow {
     }
 }
 
-fn pairs<A, B>(first: Option<Vec<A>>, second: Option<Vec<B>>) -> impl Iterator<Item = (A, B)> {
+fn zip_arrays<A, B>(first: Option<Vec<A>>, second: Option<Vec<B>>) -> impl Iterator<Item = (A, B)> {
     first.unwrap_or_default().into_iter().zip(second.unwrap_or_default())
 }
 
-pub(crate) fn wallets(after: Option<&str>, limit: u32) -> Rows<(String, i32, Vec<u8>, i64)> {
+pub(crate) fn wallets_query(after: Option<&str>, limit: u32) -> TypedQuery<(String, i32, Vec<u8>, i64)> {
     let sql = "SELECT player, seq, hash, balance FROM wallets \
                WHERE $1 IS NULL OR player > $1 ORDER BY player LIMIT $2";
     sqlx::query_as(sql).bind(after.map(str::to_owned)).bind(i64::from(limit))
 }
 
-pub(crate) fn wallet_row((name, seq, hash, balance): (String, i32, Vec<u8>, i64)) -> Row<String, StoredWallet> {
+pub(crate) fn decode_wallet_row((name, seq, hash, balance): (String, i32, Vec<u8>, i64)) -> Row<String, StoredWallet> {
     let wallet = || {
-        let tip = tip(seq, hash)?;
-        Ok(StoredWallet { player: wallet_key(&name)?, tip, balance })
+        let tip = decode_tip(seq, hash)?;
+        Ok(StoredWallet { player: decode_wallet_key(&name)?, tip, balance })
     };
     let row = wallet();
     Row { key: name, row }
 }
 
 /// How many hands one statement checks for orphaned rows.
-const STRAYS_PAGE: i64 = 10_000;
+const ORPHAN_PAGE_SIZE: i64 = 10_000;
 
 /// The checks for orphaned rows of hands. Each has the kind of row, the kind of its parent, and the query for one page
 /// of hands.
-pub(crate) const STRAYS: [(&str, &str, &str); 3] = [
+pub(crate) const HAND_ORPHAN_CHECKS: [(&str, &str, &str); 3] = [
     (
         "records",
         "hand",
@@ -151,7 +164,7 @@ pub(crate) const STRAYS: [(&str, &str, &str); 3] = [
 
 /// The checks for orphaned records of tables and wallets, which can exist because the owner can disable foreign keys.
 /// Each query returns at most `$1` IDs.
-pub(crate) const STRAY_RECORDS: [(&str, &str, &str); 4] = [
+pub(crate) const RECORD_ORPHAN_CHECKS: [(&str, &str, &str); 4] = [
     (
         "records of table",
         "table",
@@ -174,32 +187,32 @@ pub(crate) const STRAY_RECORDS: [(&str, &str, &str); 4] = [
 ];
 
 /// Builds a query for the next page of hand IDs, each with whether its parent row exists.
-pub(crate) fn strays(sql: &'static str, after: Uuid) -> Rows<(Uuid, bool)> {
-    sqlx::query_as(sql).bind(after).bind(STRAYS_PAGE)
+pub(crate) fn orphans_query(sql: &'static str, after: Uuid) -> TypedQuery<(Uuid, bool)> {
+    sqlx::query_as(sql).bind(after).bind(ORPHAN_PAGE_SIZE)
 }
 
 /// A currency, followed by its net deposits, its chips in wallets and its chips at tables.
 pub(crate) type TotalRow = (String, String, String, String);
 
-pub(crate) fn totals() -> Rows<TotalRow> {
+pub(crate) fn totals_query() -> TypedQuery<TotalRow> {
     sqlx::query_as(include_str!("sql/totals.sql"))
 }
 
 /// Builds a query for the totals of the default currency, which may return no row.
-pub(crate) fn total() -> Rows<TotalRow> {
+pub(crate) fn default_total_query() -> TypedQuery<TotalRow> {
     sqlx::query_as(concat!(include_str!("sql/totals.sql"), "HAVING currency = ''"))
 }
 
-pub(crate) fn total_of((_, deposited, in_wallets, at_tables): TotalRow) -> Result<Total, StoreError> {
+pub(crate) fn decode_total((_, deposited, in_wallets, at_tables): TotalRow) -> Result<Total, StoreError> {
     let sum = |text: String| text.parse().map_err(|_| StoreError::Corrupt(format!("a sum of chips is {text:?}")));
     Ok(Total { deposited: sum(deposited)?, in_wallets: sum(in_wallets)?, at_tables: sum(at_tables)? })
 }
 
-pub(crate) fn table_columns(table: TableId) -> Rows<TableColumns> {
+pub(crate) fn table_columns_query(table: TableId) -> TypedQuery<TableColumns> {
     sqlx::query_as(include_str!("sql/table_columns.sql")).bind(uuid(table.0))
 }
 
-pub(crate) fn hand_columns(table: TableId, (number, hand): (i64, HandId), limit: u32) -> Rows<HandColumns> {
+pub(crate) fn hand_columns_query(table: TableId, (number, hand): (i64, HandId), limit: u32) -> TypedQuery<HandColumns> {
     let query = sqlx::query_as(include_str!("sql/hand_columns.sql")).bind(uuid(table.0));
     query.bind(number).bind(uuid(hand.0)).bind(i64::from(limit))
 }

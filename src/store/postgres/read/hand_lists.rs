@@ -14,19 +14,19 @@ use jiff::{Timestamp, ToSpan};
 use sqlx::query_as;
 use sqlx::types::Uuid;
 
-use super::lists::time;
+use super::lists::clamp_time;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
-use crate::store::hand_search::{self, Facts, Found, HandIndexes, TableKey};
-use crate::store::log::bigint;
+use crate::store::hand_search::{self, HandAttributes, HandIndexes, ScanResult, TableKey};
+use crate::store::log::to_bigint;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::link::waits;
 use crate::store::postgres::values::uuid;
 use crate::store::{HandEnd, HandQuery, StoreError};
 
 /// How far back the first pass of a search reaches: about two months, in microseconds.
-const NEAR: i64 = 60 * 24 * 60 * 60 * 1_000_000;
+const RECENT_MICROS: i64 = 60 * 24 * 60 * 60 * 1_000_000;
 
 /// How long to wait for transactions that end hands. They usually take a few milliseconds.
 const END_TIMEOUT: Duration = Duration::from_secs(10);
@@ -39,15 +39,15 @@ pub(crate) async fn search(
     query: &HandQuery,
     after: Option<HandId>,
     limit: u32,
-) -> Found<HandId> {
+) -> ScanResult<HandId> {
     let (first, end) = query.ids(after);
     let newest = now.unwrap_or_default().min(end.began_at());
-    let middle = HandId::first_at(Micros(newest.0 - NEAR)).min(end).max(first);
+    let middle = HandId::first_at(Micros(newest.0 - RECENT_MICROS)).min(end).max(first);
     let mut found = Vec::new();
     for ids in [middle..end, first..middle.min(end)] {
         let missing = limit.saturating_sub(u32::try_from(found.len()).unwrap_or(u32::MAX));
         if missing > 0 && !ids.is_empty() {
-            found.extend(hand_search::newest(pool, query, ids, missing).await?);
+            found.extend(hand_search::find_newest_hands(pool, query, ids, missing).await?);
         }
     }
     // A full page does not depend on older hands, so their partitions need no check.
@@ -77,29 +77,29 @@ pub(crate) async fn last_end(pool: &Arc<Pool>) -> Result<u64, StoreError> {
     let sql = "SELECT ended FROM hand_players WHERE ended > 0 ORDER BY ended DESC LIMIT 1";
     let last = pool.read_in_order(|| query_as::<_, (i64,)>(sql)).await?.pop();
     // Lower numbers may belong to transactions that have not committed yet, so wait for them.
-    let committed = tokio::time::timeout(END_TIMEOUT, waits::for_writers_of(pool, "hand_players"));
+    let committed = tokio::time::timeout(END_TIMEOUT, waits::wait_for_writers(pool, "hand_players"));
     committed.await.map_err(|_| StoreError::Busy)??;
     Ok(last.map_or(0, |(last,)| last.unsigned_abs()))
 }
 
 /// Returns the first hand ID of the monthly partition that is `later` months after the one containing `hand`.
-fn month_of(hand: HandId, later: i32) -> Option<HandId> {
+fn first_id_of_month(hand: HandId, later: i32) -> Option<HandId> {
     let day = Offset::UTC.to_datetime(Timestamp::from_microsecond(hand.began_at().0).ok()?).date();
     let first = day.first_of_month().checked_add(later.months()).ok()?;
     Some(HandId::first_at(Micros(Offset::UTC.to_timestamp(first.into()).ok()?.as_microsecond())))
 }
 
-const fn hand(id: Uuid) -> HandId {
+const fn to_hand_id(id: Uuid) -> HandId {
     HandId(id.into_bytes())
 }
 
-const fn table(id: Uuid) -> TableId {
+const fn to_table_id(id: Uuid) -> TableId {
     TableId(id.into_bytes())
 }
 
 #[async_trait]
 impl HandIndexes for Arc<Pool> {
-    async fn by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> Found<HandId> {
+    async fn hands_by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> ScanResult<HandId> {
         let sql = if player.is_some() {
             "SELECT hand FROM hand_players WHERE player = ANY (ARRAY[$4]) AND hand >= $1 AND hand < $2 \
              ORDER BY player DESC, hand DESC LIMIT $3"
@@ -108,10 +108,15 @@ impl HandIndexes for Arc<Pool> {
         };
         let query = || query_as(sql).bind(uuid(ids.start.0)).bind(uuid(ids.end.0)).bind(i64::from(limit));
         let rows = self.read_in_order(|| query().bind(player.map(ToString::to_string))).await?;
-        Ok(rows.into_iter().map(|(id,)| hand(id)).collect())
+        Ok(rows.into_iter().map(|(id,)| to_hand_id(id)).collect())
     }
 
-    async fn at_tables(&self, tables: &[(TableId, HandId)], first: HandId, limit: u32) -> Found<(TableId, HandId)> {
+    async fn hands_at_tables(
+        &self,
+        tables: &[(TableId, HandId)],
+        first: HandId,
+        limit: u32,
+    ) -> ScanResult<(TableId, HandId)> {
         let sql = "SELECT id, hand FROM unnest($1, $2) AS asked (id, before), LATERAL ( \
                        SELECT hand FROM hands \
                        WHERE table_id = ANY (ARRAY[id]) AND hand < before AND hand >= $3 AND hand < $4 \
@@ -121,48 +126,62 @@ impl HandIndexes for Arc<Pool> {
         let query =
             || query_as(sql).bind(ids.clone()).bind(ends.clone()).bind(uuid(first.0)).bind(ends.iter().max().copied());
         let rows = self.read_in_order(|| query().bind(i64::from(limit))).await?;
-        Ok(rows.into_iter().map(|(at, id)| (table(at), hand(id))).collect())
+        Ok(rows.into_iter().map(|(at, id)| (to_table_id(at), to_hand_id(id))).collect())
     }
 
-    async fn by_end(&self, numbers: &RangeInclusive<u64>, ids: &Range<HandId>, limit: u32) -> Found<HandEnd> {
+    async fn hands_by_end(
+        &self,
+        numbers: &RangeInclusive<u64>,
+        ids: &Range<HandId>,
+        limit: u32,
+    ) -> ScanResult<HandEnd> {
         // Widen the ID range to whole months, because rows that a filter drops would not count towards the limit.
-        let (first, end) = (month_of(ids.start, 0).unwrap_or(ids.start), month_of(ids.end, 1).unwrap_or(ids.end));
+        let (first, end) =
+            (first_id_of_month(ids.start, 0).unwrap_or(ids.start), first_id_of_month(ids.end, 1).unwrap_or(ids.end));
         let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN $1 AND $2 AND hand >= $3 AND hand < $4 \
                    ORDER BY ended LIMIT $5";
-        let query = || query_as(sql).bind(bigint(*numbers.start())).bind(bigint(*numbers.end()));
+        let query = || query_as(sql).bind(to_bigint(*numbers.start())).bind(to_bigint(*numbers.end()));
         let rows: Vec<(i64, Uuid)> =
             self.read_in_order(|| query().bind(uuid(first.0)).bind(uuid(end.0)).bind(i64::from(limit))).await?;
-        Ok(rows.into_iter().map(|(number, id)| HandEnd { number: number.unsigned_abs(), hand: hand(id) }).collect())
+        Ok(rows
+            .into_iter()
+            .map(|(number, id)| HandEnd { number: number.unsigned_abs(), hand: to_hand_id(id) })
+            .collect())
     }
 
-    async fn tables_in(&self, currency: &Currency, before: Option<TableKey>, limit: u32) -> Found<TableKey> {
+    async fn tables_in_currency(
+        &self,
+        currency: &Currency,
+        before: Option<TableKey>,
+        limit: u32,
+    ) -> ScanResult<TableKey> {
         let sql = "SELECT (least(greatest(extract(epoch FROM created_at), -1), 1e12) * 1e6)::bigint, id FROM tables \
                    WHERE currency = ANY (ARRAY[$1]) \
                        AND ($2 IS NULL \
                            OR (created_at, id) < (timestamptz 'epoch' + $2 * interval '1 microsecond', $3)) \
                    ORDER BY currency DESC, created_at DESC, id DESC LIMIT $4";
-        let (at, id) = before.map(|(at, id)| (time(at), uuid(id.0))).unzip();
+        let (at, id) = before.map(|(at, id)| (clamp_time(at), uuid(id.0))).unzip();
         let query = || query_as(sql).bind(currency.as_str().to_owned()).bind(at).bind(id).bind(i64::from(limit));
-        Ok(self.read_in_order(query).await?.into_iter().map(|(at, id)| (Micros(at), table(id))).collect())
+        Ok(self.read_in_order(query).await?.into_iter().map(|(at, id)| (Micros(at), to_table_id(id))).collect())
     }
 
-    async fn tables_of(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> Found<TableId> {
+    async fn tables_of_wallet(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> ScanResult<TableId> {
         let sql = "SELECT table_id FROM wallet_records \
                    WHERE player = ANY (ARRAY[$1]) AND table_id IS NOT NULL AND ($2 IS NULL OR table_id < $2) \
                    ORDER BY player DESC, table_id DESC LIMIT $3";
         let query =
             || query_as(sql).bind(wallet.as_str().to_owned()).bind(before.map(|id| uuid(id.0))).bind(i64::from(limit));
-        Ok(self.read_in_order(query).await?.into_iter().map(|(id,)| table(id)).collect())
+        Ok(self.read_in_order(query).await?.into_iter().map(|(id,)| to_table_id(id)).collect())
     }
 
-    async fn open_hands_of(&self, player: &PlayerId) -> Found<HandId> {
+    async fn open_hands_of(&self, player: &PlayerId) -> ScanResult<HandId> {
         let sql = "SELECT hand FROM tables WHERE hand_open AND hand IS NOT NULL \
                    AND array_remove(ARRAY[p1, p2, p3, p4, p5, p6, p7, p8], NULL) @> ARRAY[$1]";
         let rows = self.read(|| query_as(sql).bind(player.as_str().to_owned())).await?;
-        Ok(rows.into_iter().map(|(id,)| hand(id)).collect())
+        Ok(rows.into_iter().map(|(id,)| to_hand_id(id)).collect())
     }
 
-    async fn facts(&self, hands: &[HandId], player: Option<&PlayerId>) -> Found<Facts> {
+    async fn hand_attributes(&self, hands: &[HandId], player: Option<&PlayerId>) -> ScanResult<HandAttributes> {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
         let query = || {
             query_as(include_str!("sql/hand_facts.sql"))
@@ -173,7 +192,12 @@ impl HandIndexes for Arc<Pool> {
         let rows: Vec<(_, Option<Uuid>, _, _)> = self.read(|| query().bind(player.map(ToString::to_string))).await?;
         let rows = rows.into_iter();
         Ok(rows
-            .map(|(id, at, currency, ended)| Facts { hand: hand(id), table: at.map(table), currency, ended })
+            .map(|(id, at, currency, ended)| HandAttributes {
+                hand: to_hand_id(id),
+                table: at.map(to_table_id),
+                currency,
+                ended,
+            })
             .collect())
     }
 }

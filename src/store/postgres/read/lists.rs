@@ -4,22 +4,24 @@ use sqlx::AssertSqlSafe;
 use sqlx::types::Uuid;
 
 use super::row;
-use super::state::last_record;
+use super::state::decode_last_record;
 use crate::engine::Chips;
 use crate::ledger::{Seq, TableId, Transfer, TransferKind};
 use crate::record::Micros;
-use crate::store::postgres::link::pool::Rows;
-use crate::store::postgres::values::{chips, from_i32, sealed, stored_seat, to_i32, uuid, wallet_key};
+use crate::store::postgres::link::pool::TypedQuery;
+use crate::store::postgres::values::{
+    decode_chips, decode_record, decode_seat, decode_wallet_key, from_i32, to_i32, uuid,
+};
 use crate::store::{
     ListedTable, LobbyFilter, RequestKey, Row, StoreError, StoredRecord, StoredTransfer, TransferQuery, TransfersOf,
 };
 
 /// The start of the year 10000, in microseconds since 1970. Postgres rejects some later timestamps.
-const END_OF_TIME: i64 = 253_402_300_800_000_000;
+const MAX_TIMESTAMP: i64 = 253_402_300_800_000_000;
 
 /// Clamps a timestamp for use in a comparison. All stored times are between 1970 and the year 10000.
-pub(crate) fn time(at: Micros) -> i64 {
-    at.0.clamp(0, END_OF_TIME)
+pub(crate) fn clamp_time(at: Micros) -> i64 {
+    at.0.clamp(0, MAX_TIMESTAMP)
 }
 
 row! {
@@ -34,8 +36,8 @@ row! {
     }
 }
 
-pub(crate) fn lobby(filter: &LobbyFilter, before: Option<(Micros, TableId)>, limit: u32) -> Rows<LobbyRow> {
-    let (created, id) = before.map(|(at, id)| (time(at), uuid(id.0))).unzip();
+pub(crate) fn lobby_query(filter: &LobbyFilter, before: Option<(Micros, TableId)>, limit: u32) -> TypedQuery<LobbyRow> {
+    let (created, id) = before.map(|(at, id)| (clamp_time(at), uuid(id.0))).unzip();
     sqlx::query_as(include_str!("sql/lobby.sql"))
         .bind(created)
         .bind(id)
@@ -51,9 +53,9 @@ pub(crate) fn lobby(filter: &LobbyFilter, before: Option<(Micros, TableId)>, lim
 
 impl LobbyRow {
     /// Decodes the table, keyed by its creation time and ID. The key is available even if the table cannot be decoded.
-    pub fn row(self) -> Row<(Micros, TableId), ListedTable> {
+    pub fn into_keyed_row(self) -> Row<(Micros, TableId), ListedTable> {
         let (created_at, id) = (Micros(self.created), TableId(self.id.into_bytes()));
-        let last = last_record(self.id, self.seq, self.hash, self.bytes, self.previous);
+        let last = decode_last_record(self.id, self.seq, self.hash, self.bytes, self.previous);
         let row = last.map(|(previous, record)| ListedTable { created_at, previous, record });
         Row { key: (created_at, id), row }
     }
@@ -78,7 +80,7 @@ row! {
 
 /// Builds a query for a page of transfers. The sort order is part of the SQL text, because an index scan has a fixed
 /// direction.
-pub(crate) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<TransferRow> {
+pub(crate) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: u32) -> TypedQuery<TransferRow> {
     let (player, table, position) = match &query.of {
         TransfersOf::Wallet { player, table } => (Some(player.as_str().to_owned()), *table, "seq"),
         TransfersOf::Table(table) => (None, Some(*table), "table_seq"),
@@ -89,21 +91,21 @@ pub(crate) fn transfers(query: &TransferQuery, after: Option<Seq>, limit: u32) -
     sqlx::query_as(AssertSqlSafe(sql))
         .bind(player)
         .bind(table.map(|table| uuid(table.0)))
-        .bind(query.from.map(time))
-        .bind(query.until.map(time))
+        .bind(query.from.map(clamp_time))
+        .bind(query.until.map(clamp_time))
         .bind(after.map_or(start, |after| to_i32(after.0)))
         .bind(i64::from(limit))
 }
 
 impl TransferRow {
-    pub fn stored(self) -> Result<StoredTransfer, StoreError> {
-        let transfer = self.transfer()?;
-        let record = sealed((self.seq, self.hash, self.bytes))?;
+    pub fn decode(self) -> Result<StoredTransfer, StoreError> {
+        let transfer = self.decode_transfer()?;
+        let record = decode_record((self.seq, self.hash, self.bytes))?;
         let request = Some(RequestKey { actor: self.actor, id: self.request_id });
         Ok(StoredTransfer { stored: StoredRecord { record, stored_at: Micros(self.at), request }, transfer })
     }
 
-    fn transfer(&self) -> Result<Transfer, StoreError> {
+    fn decode_transfer(&self) -> Result<Transfer, StoreError> {
         let gains = self.amount > 0;
         let at_table = self.table_id.zip(self.table_seq).zip(self.seat);
         let kind = match at_table {
@@ -113,11 +115,11 @@ impl TransferRow {
                 let (table, seq) = (TableId(table.into_bytes()), Seq(from_i32(seq)?));
                 match (seat, gains) {
                     (0, _) => TransferKind::Rake { table, seq },
-                    (seat, true) => TransferKind::CashOut { table, seq, seat: stored_seat(seat)? },
-                    (seat, false) => TransferKind::BuyIn { table, seq, seat: stored_seat(seat)? },
+                    (seat, true) => TransferKind::CashOut { table, seq, seat: decode_seat(seat)? },
+                    (seat, false) => TransferKind::BuyIn { table, seq, seat: decode_seat(seat)? },
                 }
             }
         };
-        Ok(Transfer::of_wallet(&wallet_key(&self.player)?, chips(self.amount.abs())?, kind))
+        Ok(Transfer::of_wallet(&decode_wallet_key(&self.player)?, decode_chips(self.amount.abs())?, kind))
     }
 }

@@ -8,8 +8,10 @@ use super::row;
 use crate::engine::{PerSeat, PlayerId, TableChips};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{Hash, Sealed, Tip};
-use crate::store::postgres::link::pool::Rows;
-use crate::store::postgres::values::{RecordRow, chips, from_i32, hash, player, tip, to_i32, uuid};
+use crate::store::postgres::link::pool::TypedQuery;
+use crate::store::postgres::values::{
+    RecordRow, decode_chips, decode_hash, decode_player, decode_tip, from_i32, to_i32, uuid,
+};
 use crate::store::{
     Epoch, LatestHand, OpenHand, Position, Progress, Row, SeenTable, StoreError, StoredHand, StoredTable,
 };
@@ -34,41 +36,41 @@ row! {
     }
 }
 
-pub(crate) fn table(table: TableId) -> Rows<TableRow> {
+pub(crate) fn table_query(table: TableId) -> TypedQuery<TableRow> {
     sqlx::query_as(concat!(include_str!("sql/table.sql"), "WHERE id = $1")).bind(uuid(table.0))
 }
 
-pub(crate) fn tables(after: Option<TableId>, limit: u32) -> Rows<TableRow> {
+pub(crate) fn tables_query(after: Option<TableId>, limit: u32) -> TypedQuery<TableRow> {
     let sql = concat!(include_str!("sql/table.sql"), "WHERE $1 IS NULL OR id > $1 ORDER BY id LIMIT $2");
     sqlx::query_as(sql).bind(after.map(|table| uuid(table.0))).bind(i64::from(limit))
 }
 
 impl TableRow {
     /// Decodes the table, keyed by its ID. The key is available even if the table cannot be decoded.
-    pub fn row(self) -> Row<TableId, StoredTable> {
-        Row { key: TableId(self.id.into_bytes()), row: self.stored() }
+    pub fn into_keyed_row(self) -> Row<TableId, StoredTable> {
+        Row { key: TableId(self.id.into_bytes()), row: self.decode() }
     }
 
-    pub fn stored(self) -> Result<StoredTable, StoreError> {
-        let (previous, record) = last_record(self.id, self.seq, self.hash, self.bytes, self.previous)?;
+    pub fn decode(self) -> Result<StoredTable, StoreError> {
+        let (previous, record) = decode_last_record(self.id, self.seq, self.hash, self.bytes, self.previous)?;
         let latest = self.hand.map(|id| LatestHand { id: HandId(id.into_bytes()), is_open: self.hand_open });
         Ok(StoredTable {
             id: TableId(self.id.into_bytes()),
             epoch: Epoch(self.epoch),
             previous,
             record,
-            players: per_seat(self.players, |name| name.map(|name| player(&name)).transpose())?,
-            chips: TableChips { seats: per_seat(self.stacks, chips)?, rake: chips(self.rake)? },
+            players: decode_per_seat(self.players, |name| name.map(|name| decode_player(&name)).transpose())?,
+            chips: TableChips { seats: decode_per_seat(self.stacks, decode_chips)?, rake: decode_chips(self.rake)? },
             bank: self.bank,
             hands: from_i32(self.hands)?,
             latest,
-            last_hand: self.last_hash.map_or(Ok(Hash::default()), hash)?,
+            last_hand: self.last_hash.map_or(Ok(Hash::default()), decode_hash)?,
         })
     }
 }
 
 /// Decodes a table's last record, and returns it after the tip of the chain that precedes it.
-pub(super) fn last_record(
+pub(super) fn decode_last_record(
     table: Uuid,
     seq: i32,
     last: Vec<u8>,
@@ -77,26 +79,26 @@ pub(super) fn last_record(
 ) -> Result<(Tip, Sealed), StoreError> {
     let seq = from_i32(seq)?;
     let missing = || StoreError::Corrupt(format!("record {seq} of table {table} is missing"));
-    let record = Sealed { seq: Seq(seq), hash: hash(last)?, bytes: bytes.ok_or_else(missing)? };
-    let previous = Tip { seq: Seq(seq.saturating_sub(1)), hash: previous.map_or(Ok(Hash::default()), hash)? };
+    let record = Sealed { seq: Seq(seq), hash: decode_hash(last)?, bytes: bytes.ok_or_else(missing)? };
+    let previous = Tip { seq: Seq(seq.saturating_sub(1)), hash: previous.map_or(Ok(Hash::default()), decode_hash)? };
     Ok((previous, record))
 }
 
 /// A table's position: the epoch, its last record, its latest hand, and the last record of the requested hand.
 pub(crate) type PositionRow = (i64, i32, Vec<u8>, Option<Uuid>, bool, Option<i32>, Option<Vec<u8>>);
 
-pub(crate) fn position(table: TableId, latest: Option<HandId>) -> Rows<PositionRow> {
+pub(crate) fn position_query(table: TableId, latest: Option<HandId>) -> TypedQuery<PositionRow> {
     let sql = include_str!("sql/position.sql");
     sqlx::query_as(sql).bind(uuid(table.0)).bind(latest.map(|hand| uuid(hand.0)))
 }
 
-pub(crate) fn position_of(row: PositionRow) -> Result<Position, StoreError> {
+pub(crate) fn decode_position(row: PositionRow) -> Result<Position, StoreError> {
     let (epoch, seq, table_hash, hand, hand_open, hand_seq, hand_hash) = row;
     Ok(Position {
         epoch: Epoch(epoch),
-        table: tip(seq, table_hash)?,
+        table: decode_tip(seq, table_hash)?,
         latest: hand.map(|id| LatestHand { id: HandId(id.into_bytes()), is_open: hand_open }),
-        hand: hand_seq.zip(hand_hash).map_or(Ok(Tip::default()), |(seq, hash)| tip(seq, hash))?,
+        hand: hand_seq.zip(hand_hash).map_or(Ok(Tip::default()), |(seq, hash)| decode_tip(seq, hash))?,
     })
 }
 
@@ -105,25 +107,25 @@ pub(crate) fn position_of(row: PositionRow) -> Result<Position, StoreError> {
 pub(crate) type ProgressRow =
     (i64, i32, Vec<u8>, Option<Uuid>, bool, Option<i32>, Option<Vec<u8>>, Option<Vec<u8>>, i64);
 
-pub(crate) fn progress(table: TableId, hand: HandId, seen: Seq) -> Rows<ProgressRow> {
+pub(crate) fn progress_query(table: TableId, hand: HandId, seen: Seq) -> TypedQuery<ProgressRow> {
     sqlx::query_as(include_str!("sql/progress.sql")).bind(uuid(table.0)).bind(uuid(hand.0)).bind(to_i32(seen.0))
 }
 
-pub(crate) fn progress_of(mut rows: Vec<ProgressRow>) -> Result<Option<Progress>, StoreError> {
+pub(crate) fn decode_progress(mut rows: Vec<ProgressRow>) -> Result<Option<Progress>, StoreError> {
     rows.sort_unstable_by_key(|(.., hand_seq, _, _, _)| *hand_seq);
     let (mut last, mut added) = (None, StoredHand::default());
     for (epoch, seq, hash, hand, hand_open, hand_seq, hand_hash, bytes, age) in rows {
-        let position = position_of((epoch, seq, hash, hand, hand_open, hand_seq, hand_hash))?;
+        let position = decode_position((epoch, seq, hash, hand, hand_open, hand_seq, hand_hash))?;
         if let Some(bytes) = bytes {
             added.records.push(Sealed { seq: position.hand.seq, hash: position.hand.hash, bytes });
-            added.idle = duration(age);
+            added.idle = decode_age(age);
         }
         last = Some(position);
     }
     Ok(last.map(|position| Progress { position, added }))
 }
 
-pub(crate) fn moved(seen: &[SeenTable]) -> Rows<(Uuid,)> {
+pub(crate) fn changed_tables_query(seen: &[SeenTable]) -> TypedQuery<(Uuid,)> {
     sqlx::query_as(include_str!("sql/moved.sql"))
         .bind(seen.iter().map(|one| uuid(one.table.0)).collect::<Vec<_>>())
         .bind(seen.iter().map(|one| to_i32(one.seq.0)).collect::<Vec<_>>())
@@ -132,82 +134,82 @@ pub(crate) fn moved(seen: &[SeenTable]) -> Rows<(Uuid,)> {
 }
 
 /// Builds a query for a hand's records, each with its age in microseconds.
-pub(crate) fn hand(hand: HandId) -> Rows<(i32, Vec<u8>, Vec<u8>, i64)> {
+pub(crate) fn hand_query(hand: HandId) -> TypedQuery<(i32, Vec<u8>, Vec<u8>, i64)> {
     let sql = "SELECT seq, hash, bytes, \
         (extract(epoch FROM clock_timestamp() - least(greatest(stored_at, 'epoch'), '9999-01-01')) * 1e6)::bigint \
         FROM hand_records WHERE hand = $1 ORDER BY seq";
     sqlx::query_as(sql).bind(uuid(hand.0))
 }
 
-pub(crate) fn hand_id(table: TableId, number: u64) -> Rows<(Uuid,)> {
+pub(crate) fn hand_id_query(table: TableId, number: u64) -> TypedQuery<(Uuid,)> {
     sqlx::query_as("SELECT hand FROM hands WHERE table_id = $1 AND number = $2")
         .bind(uuid(table.0))
         .bind(to_i32(number))
 }
 
-pub(crate) fn deck(hand: HandId) -> Rows<(Vec<u8>, Vec<u8>)> {
+pub(crate) fn deck_query(hand: HandId) -> TypedQuery<(Vec<u8>, Vec<u8>)> {
     sqlx::query_as("SELECT key_id, sealed FROM hands WHERE hand = $1").bind(uuid(hand.0))
 }
 
 /// The epoch, followed by the wallet's last sequence number, hash and balance if the wallet exists.
 pub(crate) type WalletRow = (i64, Option<i32>, Option<Vec<u8>>, Option<i64>);
 
-pub(crate) fn wallet(player: &PlayerId) -> Rows<WalletRow> {
+pub(crate) fn wallet_query(player: &PlayerId) -> TypedQuery<WalletRow> {
     let sql = "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint, seq, hash, balance \
                FROM (SELECT) AS always LEFT JOIN wallets ON player = $1";
     sqlx::query_as(sql).bind(player.as_str().to_owned())
 }
 
-pub(crate) fn table_request(table: TableId, actor: &str, id: &str) -> Rows<RecordRow> {
+pub(crate) fn table_request_query(table: TableId, actor: &str, id: &str) -> TypedQuery<RecordRow> {
     let sql = "SELECT seq, hash, bytes FROM table_records WHERE table_id = $1 AND actor = $2 AND request_id = $3";
     sqlx::query_as(sql).bind(uuid(table.0)).bind(actor.to_owned()).bind(id.to_owned())
 }
 
-pub(crate) fn wallet_request(player: &PlayerId, actor: &str, id: &str) -> Rows<RecordRow> {
+pub(crate) fn wallet_request_query(player: &PlayerId, actor: &str, id: &str) -> TypedQuery<RecordRow> {
     let sql = "SELECT seq, hash, bytes FROM wallet_records \
                WHERE player = $1 AND actor = $2 AND request_id = $3 AND table_id IS NULL";
     sqlx::query_as(sql).bind(player.as_str().to_owned()).bind(actor.to_owned()).bind(id.to_owned())
 }
 
 /// An open hand's table, ID and number, and the sequence number and age in microseconds of its last record.
-pub(crate) type OpenRow = (Uuid, Uuid, i32, Option<i32>, Option<i64>);
+pub(crate) type OpenHandRow = (Uuid, Uuid, i32, Option<i32>, Option<i64>);
 
-pub(crate) fn open_hands(after: Option<TableId>, limit: u32) -> Rows<OpenRow> {
+pub(crate) fn open_hands_query(after: Option<TableId>, limit: u32) -> TypedQuery<OpenHandRow> {
     sqlx::query_as(include_str!("sql/open_hands.sql")).bind(after.map(|table| uuid(table.0))).bind(i64::from(limit))
 }
 
-pub(crate) fn overdue_hands(after: Option<TableId>, limit: u32) -> Rows<OpenRow> {
+pub(crate) fn overdue_hands_query(after: Option<TableId>, limit: u32) -> TypedQuery<OpenHandRow> {
     sqlx::query_as(include_str!("sql/overdue_hands.sql")).bind(after.map(|table| uuid(table.0))).bind(i64::from(limit))
 }
 
-pub(crate) fn idle_tables(after: Option<TableId>, limit: u32) -> Rows<(Uuid,)> {
+pub(crate) fn idle_tables_query(after: Option<TableId>, limit: u32) -> TypedQuery<(Uuid,)> {
     sqlx::query_as(include_str!("sql/idle_tables.sql")).bind(after.map(|table| uuid(table.0))).bind(i64::from(limit))
 }
 
-pub(crate) fn open_hand((table, hand, number, seq, age): OpenRow) -> Result<OpenHand, StoreError> {
+pub(crate) fn decode_open_hand((table, hand, number, seq, age): OpenHandRow) -> Result<OpenHand, StoreError> {
     Ok(OpenHand {
         table: TableId(table.into_bytes()),
         hand: HandId(hand.into_bytes()),
         number: from_i32(number)?,
         seq: Seq(from_i32(seq.unwrap_or(0))?),
-        idle: duration(seq.and(age).unwrap_or(0)),
+        idle: decode_age(seq.and(age).unwrap_or(0)),
     })
 }
 
 /// Converts a record's age to a `Duration`. A negative age means that the clock was set back, so the real age is
 /// unknown and is treated as very long.
-pub(crate) fn duration(micros: i64) -> Duration {
+pub(crate) fn decode_age(micros: i64) -> Duration {
     u64::try_from(micros).map_or(Duration::MAX, Duration::from_micros)
 }
 
-pub(crate) fn in_play() -> Rows<(i64, i64)> {
+pub(crate) fn in_play_query() -> TypedQuery<(i64, i64)> {
     sqlx::query_as(
         "SELECT count(*), coalesce(sum(s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8) FILTER (WHERE currency = ''), 0)::bigint \
          FROM tables WHERE hand_open AND NOT closed",
     )
 }
 
-fn per_seat<T, U: Default>(
+fn decode_per_seat<T, U: Default>(
     values: Vec<T>,
     read: impl Fn(T) -> Result<U, StoreError>,
 ) -> Result<PerSeat<U>, StoreError> {

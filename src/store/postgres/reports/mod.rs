@@ -9,35 +9,36 @@ use sqlx::query_as;
 use sqlx::types::Uuid;
 
 use super::PostgresStore;
-use super::link::pool::Rows;
+use super::link::pool::TypedQuery;
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::TableId;
 use crate::store::StoreError;
-use crate::store::log::bigint;
+use crate::store::log::to_bigint;
 use crate::store::reports::{
-    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Stretch, Sums, rows, saturate,
+    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, rows,
+    saturating_i64,
 };
 
 #[async_trait]
 impl ReportStore for PostgresStore {
     async fn report_cursor(&self) -> Result<Cursor, StoreError> {
-        rows::cursor(self.office.reports.read(|| query_as(rows::CURSOR)).await?)
+        rows::decode_cursor(self.shares.reports.read(|| query_as(rows::CURSOR)).await?)
     }
 
     async fn add_batch(&self, from: &Cursor, to: Head, batch: &Batch) -> Result<bool, StoreError> {
-        Ok(!self.office.reports.write(add(from, to, batch)).await?.is_empty())
+        Ok(!self.shares.reports.write(add_batch_query(from, to, batch)).await?.is_empty())
     }
 
     async fn clear_reports(&self, generation: i64, version: i64) -> Result<(), StoreError> {
         let query = query_as::<_, ()>("SELECT razz_clear_reports($1, $2)").bind(version).bind(generation);
-        self.office.reports.write(query).await.map(drop)
+        self.shares.reports.write(query).await.map(drop)
     }
 
     async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError> {
         let query = query_as(rows::SUMS).bind(currency.to_string()).bind(scope as i64);
-        Ok(rows::sums(
-            self.office.reports.read_slowly(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?,
+        Ok(rows::decode_sums(
+            self.shares.reports.read_slowly(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?,
         ))
     }
 
@@ -48,18 +49,20 @@ impl ReportStore for PostgresStore {
         end: Micros,
         limit: u32,
     ) -> Result<Vec<HandRow>, StoreError> {
-        let query = || query_as(rows::HANDS_BY_TIME).bind(currency.to_string()).bind(at.0).bind(bigint(index));
-        rows::hands(self.office.reports.read(|| query().bind(end.0).bind(i64::from(limit))).await?)
+        let query = || query_as(rows::HANDS_BY_TIME).bind(currency.to_string()).bind(at.0).bind(to_bigint(index));
+        rows::decode_hands(self.shares.reports.read(|| query().bind(end.0).bind(i64::from(limit))).await?)
     }
 
     async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError> {
         let query = || query_as(rows::HANDS_BY_INDEX).bind(currency.to_string());
-        rows::hands(self.office.reports.read(|| query().bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
+        rows::decode_hands(
+            self.shares.reports.read(|| query().bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end))).await?,
+        )
     }
 
-    async fn hands_by_stretch(
+    async fn hands_by_table_range(
         &self,
-        stretches: &[Stretch],
+        stretches: &[TableRange],
         period: &Range<Micros>,
     ) -> Result<Vec<HandRow>, StoreError> {
         // `at + 0` keeps the planner from using the time index.
@@ -70,80 +73,80 @@ impl ReportStore for PostgresStore {
         let query = || {
             query_as(sql)
                 .bind(column(stretches, |(table, _)| table.0.to_vec()))
-                .bind(column(stretches, |(_, seqs)| bigint(seqs.start.0)))
-                .bind(column(stretches, |(_, seqs)| bigint(seqs.end.0)))
+                .bind(column(stretches, |(_, seqs)| to_bigint(seqs.start.0)))
+                .bind(column(stretches, |(_, seqs)| to_bigint(seqs.end.0)))
                 .bind(period.start.0)
                 .bind(period.end.0)
         };
-        rows::hands(self.office.reports.read(query).await?)
+        rows::decode_hands(self.shares.reports.read(query).await?)
     }
 
     async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError> {
-        rows::seats(
-            self.office
+        rows::decode_seats(
+            self.shares
                 .reports
                 .read(|| query_as(rows::SEATS).bind(currency.to_string()).bind(player.to_string()))
                 .await?,
         )
     }
 
-    async fn slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
+    async fn read_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
         let Selection { currency, period, entries, has_places, .. } = selection;
-        let query = || query_as(selection.next_sql()).bind(currency.to_string()).bind(selection.table_bytes());
+        let query = || query_as(selection.next_key_sql()).bind(currency.to_string()).bind(selection.table_bytes());
         let next: Vec<(Option<i64>,)> =
-            self.office.reports.read_in_order(|| query().bind(first).bind(selection.end())).await?;
+            self.shares.reports.read_in_order(|| query().bind(first).bind(selection.end_key())).await?;
         let next = next.first().and_then(|row| row.0);
         let query = || {
             query_as(selection.slice_sql("bytea"))
                 .bind(currency.to_string())
                 .bind(selection.table_bytes())
                 .bind(first)
-                .bind(next.unwrap_or(selection.end()))
+                .bind(next.unwrap_or(selection.end_key()))
                 .bind(period.start.0)
                 .bind(period.end.0)
-                .bind(bigint(*entries))
+                .bind(to_bigint(*entries))
                 .bind(*has_places)
         };
-        Slice::new(self.office.reports.read(query).await?, next)
+        Slice::new(self.shares.reports.read(query).await?, next)
     }
 
-    async fn seatings(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError> {
+    async fn seat_taken_records(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError> {
         let query = || {
             query_as(include_str!("seatings.sql"))
                 .bind(column(players, ToString::to_string))
                 .bind(selection.currency.to_string())
-                .bind(bigint(selection.entries))
+                .bind(to_bigint(selection.entries))
                 .bind(selection.period.end.0)
                 .bind(selection.table_bytes())
         };
-        let records: Vec<(Vec<u8>,)> = self.office.reports.read_in_order(query).await?;
+        let records: Vec<(Vec<u8>,)> = self.shares.reports.read_in_order(query).await?;
         Ok(records.into_iter().map(|(bytes,)| bytes).collect())
     }
 
-    async fn uncollected(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {
+    async fn uncollected_rake(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {
         let tables: Vec<(Uuid, i64)> =
-            self.office.reports.read(|| query_as(rows::UNCOLLECTED).bind(currency.to_string())).await?;
+            self.shares.reports.read(|| query_as(rows::UNCOLLECTED).bind(currency.to_string())).await?;
         Ok(tables.into_iter().map(|(id, rake)| (TableId(id.into_bytes()), rake)).collect())
     }
 
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
         let query = query_as(include_str!("books.sql")).bind(currency.to_string());
-        Ok(rows::books(&self.office.reports.read_slowly(query).await?))
+        Ok(rows::decode_books(&self.shares.reports.read_slowly(query).await?))
     }
 }
 
-fn add(from: &Cursor, to: Head, batch: &Batch) -> Rows<(i64,)> {
+fn add_batch_query(from: &Cursor, to: Head, batch: &Batch) -> TypedQuery<(i64,)> {
     let Batch { hands, seats, sums, unreadable } = batch;
     let query = query_as(include_str!("add.sql"))
         .bind(from.generation)
-        .bind(bigint(from.head.size))
-        .bind(bigint(to.size))
+        .bind(to_bigint(from.head.size))
+        .bind(to_bigint(to.size))
         .bind(to.root.0.to_vec())
-        .bind(bigint(*unreadable));
+        .bind(to_bigint(*unreadable));
     let query = bind_stamps(query, &column(hands, |(_, row)| row.stamp))
         .bind(column(hands, |(currency, _)| currency.to_string()))
         .bind(column(hands, |(_, row)| row.hand.0.to_vec()))
-        .bind(column(hands, |(_, row)| bigint(row.number)))
+        .bind(column(hands, |(_, row)| to_bigint(row.number)))
         .bind(column(hands, |(_, row)| row.facts.clone()));
     bind_stamps(query, &column(seats, |(.., row)| row.stamp))
         .bind(column(seats, |(currency, ..)| currency.to_string()))
@@ -155,16 +158,16 @@ fn add(from: &Cursor, to: Head, batch: &Batch) -> Rows<(i64,)> {
         .bind(column(sums.keys(), |key| key.is_day))
         .bind(column(sums.keys(), |key| key.start.0))
         .bind(column(sums.keys(), |key| key.name.clone()))
-        .bind(column(sums.values(), |sum| saturate(sum.rake)))
+        .bind(column(sums.values(), |sum| saturating_i64(sum.rake)))
         .bind(column(sums.values(), |sum| sum.hands))
 }
 
-fn bind_stamps(query: Rows<(i64,)>, stamps: &[Stamp]) -> Rows<(i64,)> {
+fn bind_stamps(query: TypedQuery<(i64,)>, stamps: &[Stamp]) -> TypedQuery<(i64,)> {
     query
-        .bind(column(stamps, |stamp| bigint(stamp.index)))
+        .bind(column(stamps, |stamp| to_bigint(stamp.index)))
         .bind(column(stamps, |stamp| stamp.at.0))
         .bind(column(stamps, |stamp| stamp.table.0.to_vec()))
-        .bind(column(stamps, |stamp| bigint(stamp.table_seq.0)))
+        .bind(column(stamps, |stamp| to_bigint(stamp.table_seq.0)))
 }
 
 fn column<R, T>(rows: impl IntoIterator<Item = R>, value: impl Fn(R) -> T) -> Vec<T> {

@@ -14,17 +14,17 @@ use parking_lot::RwLock;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinHandle;
 
-use crate::store::batch::{Outcome, QUEUE, Waiting, submit};
-use crate::store::postgres::link::connection::Connection;
+use crate::store::batch::{CommitResult, PendingCommit, QUEUE_CAPACITY, submit};
+use crate::store::postgres::link::connection::WriterConnection;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::link::servers::Servers;
 use crate::store::{Commit, Epoch, StoreError};
-use writer::Kind;
+use writer::WriterKind;
 
 struct Queues {
-    acts: mpsc::Sender<Waiting>,
-    deals: mpsc::Sender<Waiting>,
-    ends: mpsc::Sender<Waiting>,
+    acts: mpsc::Sender<PendingCommit>,
+    deals: mpsc::Sender<PendingCommit>,
+    ends: mpsc::Sender<PendingCommit>,
 }
 
 /// The batch writers and their queues.
@@ -39,26 +39,26 @@ pub(super) struct Writers {
 impl Writers {
     pub fn start(servers: &Arc<Servers>) -> Writers {
         let (mut tasks, lost) = (Vec::new(), Arc::default());
-        let mut start = |kind: Kind, count: u32| {
-            let (queue, received) = mpsc::channel(QUEUE);
+        let mut start = |kind: WriterKind, count: u32| {
+            let (queue, received) = mpsc::channel(QUEUE_CAPACITY);
             let received = Arc::new(Mutex::new(received));
             for _ in 0..count.max(1) {
-                let connection = Connection::new(Arc::clone(servers), Arc::clone(&lost));
-                tasks.push(tokio::spawn(writer::run(kind, connection, Arc::clone(&received))));
+                let connection = WriterConnection::new(Arc::clone(servers), Arc::clone(&lost));
+                tasks.push(tokio::spawn(writer::run_writer(kind, connection, Arc::clone(&received))));
             }
             queue
         };
-        let acts = start(Kind::Acts, servers.settings.writers);
-        let queues = Queues { acts, deals: start(Kind::Deals, 1), ends: start(Kind::Ends, 1) };
+        let acts = start(WriterKind::Acts, servers.settings.writers);
+        let queues = Queues { acts, deals: start(WriterKind::Deals, 1), ends: start(WriterKind::Ends, 1) };
         Writers { queues: RwLock::new(Some(queues)), tasks: Mutex::new(tasks), has_failed: AtomicBool::default() }
     }
 
     /// Commits a command, either in a batch or in its own transaction on a pooled connection.
-    pub async fn commit(&self, pool: &Pool, epoch: Epoch, commit: Commit) -> Outcome {
-        let outcome = match self.queue(&commit)?.filter(|_| pool.servers.settings.batches) {
+    pub async fn commit(&self, pool: &Pool, epoch: Epoch, commit: Commit) -> CommitResult {
+        let outcome = match self.queue_for(&commit)?.filter(|_| pool.servers.settings.batches) {
             Some(queue) => submit(&queue, epoch, commit).await,
             // Box this future, or its size would be added to the future of every action.
-            None => Box::pin(transaction::run(pool, epoch, &commit)).await,
+            None => Box::pin(transaction::commit_in_transaction(pool, epoch, &commit)).await,
         };
         if outcome.as_ref().is_err_and(StoreError::is_outage) {
             self.has_failed.store(true, Ordering::Relaxed);
@@ -69,15 +69,15 @@ impl Writers {
     /// Checks that the database accepts writes. See [`crate::store::Writable`].
     pub async fn check_writable(&self, pool: &Arc<Pool>) -> Result<(), StoreError> {
         if !self.has_failed.load(Ordering::Relaxed) {
-            return trial::check_state(pool).await;
+            return trial::check_server_state(pool).await;
         }
-        trial::write(pool).await?;
+        trial::try_write(pool).await?;
         self.has_failed.store(false, Ordering::Relaxed);
         Ok(())
     }
 
     /// Returns the queue for a command, or `None` if the command cannot be batched.
-    fn queue(&self, commit: &Commit) -> Result<Option<mpsc::Sender<Waiting>>, StoreError> {
+    fn queue_for(&self, commit: &Commit) -> Result<Option<mpsc::Sender<PendingCommit>>, StoreError> {
         let queues = self.queues.read();
         let queues = queues.as_ref().ok_or_else(|| StoreError::Unreachable("the store is closed".to_owned()))?;
         Ok(match commit {

@@ -6,21 +6,25 @@ use sqlx::{PgConnection, query, query_as};
 
 use crate::store::Commit;
 use crate::store::staff::ADD_PENDING;
-use crate::store::suspension::{Guarded, STANDING, Verdict};
+use crate::store::suspension::{SELECT_SUSPENSION_STATE, SuspensionCheck, SuspensionVerdict};
 
-const SHARE_PLAYER: &str = "SELECT pg_advisory_xact_lock_shared(hashtext('razz_player'), hashtext($1))";
+const LOCK_PLAYER_SHARED: &str = "SELECT pg_advisory_xact_lock_shared(hashtext('razz_player'), hashtext($1))";
 pub(crate) const LOCK_PLAYER: &str = "SELECT pg_advisory_xact_lock(hashtext('razz_player'), hashtext($1))";
 
 /// Returns whether the player's suspension status allows this commit, which must follow in the same transaction.
-pub(super) async fn admit(conn: &mut PgConnection, commit: &Commit, prepared: bool) -> Result<bool, sqlx::Error> {
-    let Some(guarded) = Guarded::of(commit) else { return Ok(true) };
+pub(super) async fn is_commit_allowed(
+    conn: &mut PgConnection,
+    commit: &Commit,
+    prepared: bool,
+) -> Result<bool, sqlx::Error> {
+    let Some(guarded) = SuspensionCheck::for_commit(commit) else { return Ok(true) };
     let player = guarded.player.as_str();
-    query(SHARE_PLAYER).bind(player).persistent(prepared).execute(&mut *conn).await?;
+    query(LOCK_PLAYER_SHARED).bind(player).persistent(prepared).execute(&mut *conn).await?;
     // This must be a separate statement, because the one above took its snapshot before it waited for the lock.
-    let standing = query_as(STANDING).bind(player).bind(guarded.wallet.as_str()).persistent(prepared);
+    let standing = query_as(SELECT_SUSPENSION_STATE).bind(player).bind(guarded.wallet.as_str()).persistent(prepared);
     let verdict = guarded.verdict(standing.fetch_all(&mut *conn).await?.pop());
-    if verdict == Verdict::Moved {
+    if verdict == SuspensionVerdict::TournamentMove {
         query(ADD_PENDING).bind(player).persistent(prepared).execute(conn).await?;
     }
-    Ok(verdict != Verdict::Forbidden)
+    Ok(verdict != SuspensionVerdict::Forbidden)
 }

@@ -5,36 +5,36 @@ use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
 use super::{statements, suspension};
 use crate::engine::PlayerId;
-use crate::store::batch::Outcome;
+use crate::store::batch::CommitResult;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::options::begin;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::values::{to_i32, uuid};
 use crate::store::postgres::warnings::with_warning;
-use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, guests_column};
+use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, encode_guests};
 use crate::telemetry::{Batch, Step};
 
 /// The maximum number of attempts for a transaction that keeps losing races with other sessions.
-const ATTEMPTS: u32 = 8;
+const MAX_ATTEMPTS: u32 = 8;
 
 /// Commits one command in its own transaction, and retries if it loses a race.
-pub(super) async fn run(pool: &Pool, epoch: Epoch, commit: &Commit) -> Outcome {
+pub(super) async fn commit_in_transaction(pool: &Pool, epoch: Epoch, commit: &Commit) -> CommitResult {
     let mut step = Step::commit();
-    for _ in 0..ATTEMPTS {
+    for _ in 0..MAX_ATTEMPTS {
         let measured = Batch::begin(std::iter::once(&mut step));
-        let done = attempt(pool, epoch, commit).await;
+        let done = try_commit(pool, epoch, commit).await;
         drop(measured);
         match done {
             Ok(outcome) => return outcome,
             Err(Failure::Raced) => {}
-            Err(failure) => return Err(failure.of_commit()),
+            Err(failure) => return Err(failure.into_commit_error()),
         }
     }
     Err(StoreError::Conflict)
 }
 
 /// Makes one attempt to commit. `Conflict` means that the stored state has changed since the command was decided.
-async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Outcome, Failure> {
+async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<CommitResult, Failure> {
     let (servers, settings) = (&pool.servers, &pool.servers.settings);
     let mut borrowed = pool.borrow_checked().await?;
     let prepared = !settings.pooler;
@@ -42,16 +42,20 @@ async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Outcome, 
     let done = with_warning(async {
         let begin = format!("{}; SET LOCAL lock_timeout = {}", begin(settings), settings.lock_timeout().as_millis());
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
-        if !suspension::admit(&mut transaction, commit, prepared).await? {
+        if !suspension::is_commit_allowed(&mut transaction, commit, prepared).await? {
             transaction.rollback().await?;
             return Ok(Err(StoreError::Suspended));
         }
         let done = match commit {
-            Commit::Table(change) => table(&mut transaction, epoch, change, prepared).await?,
-            Commit::Transfer(moved) => transfer(&mut transaction, epoch, moved, prepared).await?,
-            Commit::Deal(deal) => deal_and_end(&mut transaction, epoch, deal, prepared).await?,
-            Commit::Act(_) => !statements::acts(&mut transaction, &[(epoch, commit)], prepared).await?.is_empty(),
-            Commit::End(_) => !statements::ends(&mut transaction, &[(epoch, commit)], prepared).await?.is_empty(),
+            Commit::Table(change) => write_table_change(&mut transaction, epoch, change, prepared).await?,
+            Commit::Transfer(new_transfer) => write_transfer(&mut transaction, epoch, new_transfer, prepared).await?,
+            Commit::Deal(deal) => write_deal_and_end(&mut transaction, epoch, deal, prepared).await?,
+            Commit::Act(_) => {
+                !statements::write_actions(&mut transaction, &[(epoch, commit)], prepared).await?.is_empty()
+            }
+            Commit::End(_) => {
+                !statements::write_hand_ends(&mut transaction, &[(epoch, commit)], prepared).await?.is_empty()
+            }
         };
         if done {
             transaction.commit().await?;
@@ -67,26 +71,31 @@ async fn attempt(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Outcome, 
 }
 
 /// Writes a deal, and also the hand's end if no player can act in it.
-async fn deal_and_end(conn: &mut PgConnection, epoch: Epoch, deal: &Deal, prepared: bool) -> Result<bool, sqlx::Error> {
-    let begins = Commit::Deal(Box::new(deal.clone()));
-    if statements::deals(conn, &[(epoch, &begins)], prepared).await?.is_empty() {
+async fn write_deal_and_end(
+    conn: &mut PgConnection,
+    epoch: Epoch,
+    deal: &Deal,
+    prepared: bool,
+) -> Result<bool, sqlx::Error> {
+    let deal_commit = Commit::Deal(Box::new(deal.clone()));
+    if statements::write_deals(conn, &[(epoch, &deal_commit)], prepared).await?.is_empty() {
         return Ok(false);
     }
     let Some(end) = &deal.end else { return Ok(true) };
-    let ends = Commit::End(Box::new(end.clone()));
-    Ok(!statements::ends(conn, &[(epoch, &ends)], prepared).await?.is_empty())
+    let end_commit = Commit::End(Box::new(end.clone()));
+    Ok(!statements::write_hand_ends(conn, &[(epoch, &end_commit)], prepared).await?.is_empty())
 }
 
 /// Creates or changes a table. Chips move only while the player holds the seat, so a buy-in is written after the change
 /// and a cash-out before it.
-async fn table(
+async fn write_table_change(
     conn: &mut PgConnection,
     epoch: Epoch,
     change: &TableChange,
     prepared: bool,
 ) -> Result<bool, sqlx::Error> {
     let (is_new, seat_count) = (change.record.seq.0 == 1, i16::from(change.seat_count));
-    let guests = change.guests.as_deref().map(guests_column);
+    let guests = change.guests.as_deref().map(encode_guests);
     let (lock, update) = if is_new {
         (include_str!("sql/new_table.sql"), None)
     } else {
@@ -104,9 +113,9 @@ async fn table(
     if query.persistent(prepared).fetch_all(&mut *conn).await?.is_empty() {
         return Ok(false);
     }
-    let leaves = change.transfer.as_ref().filter(|moved| moved.transfer.kind.is_gain());
-    if let Some(moved) = leaves
-        && !transfer(conn, epoch, moved, prepared).await?
+    let outgoing = change.transfer.as_ref().filter(|new_transfer| new_transfer.transfer.kind.is_gain());
+    if let Some(new_transfer) = outgoing
+        && !write_transfer(conn, epoch, new_transfer, prepared).await?
     {
         return Ok(false);
     }
@@ -128,33 +137,33 @@ async fn table(
         .bind(&change.record.bytes[..]);
     query.persistent(prepared).execute(&mut *conn).await?;
     match &change.transfer {
-        Some(moved) if leaves.is_none() => transfer(conn, epoch, moved, prepared).await,
+        Some(new_transfer) if outgoing.is_none() => write_transfer(conn, epoch, new_transfer, prepared).await,
         _ => Ok(true),
     }
 }
 
 /// Inserts a transfer's wallet record. A trigger then moves the chips.
-async fn transfer(
+async fn write_transfer(
     conn: &mut PgConnection,
     epoch: Epoch,
-    moved: &NewTransfer,
+    new_transfer: &NewTransfer,
     prepared: bool,
 ) -> Result<bool, sqlx::Error> {
-    let (wallet, kind) = (moved.transfer.wallet(), moved.transfer.kind);
+    let (wallet, kind) = (new_transfer.transfer.wallet(), new_transfer.transfer.kind);
     let (table, seq) = kind.table().unzip();
     let seat = table.map(|_| kind.seat().map_or(0, |seat| i16::from(seat.number())));
     let query = sqlx::query(include_str!("sql/transfer.sql"))
         .bind(epoch.0)
-        .bind(&moved.previous.0[..])
+        .bind(&new_transfer.previous.0[..])
         .bind(wallet.as_str())
-        .bind(to_i32(moved.record.seq.0))
-        .bind(&moved.request.actor)
-        .bind(&moved.request.id)
-        .bind(moved.transfer.gain())
+        .bind(to_i32(new_transfer.record.seq.0))
+        .bind(&new_transfer.request.actor)
+        .bind(&new_transfer.request.id)
+        .bind(new_transfer.transfer.gain())
         .bind(table.map(|table| uuid(table.0)))
         .bind(seq.map(|seq| to_i32(seq.0)))
         .bind(seat)
-        .bind(&moved.record.hash.0[..])
-        .bind(&moved.record.bytes[..]);
+        .bind(&new_transfer.record.hash.0[..])
+        .bind(&new_transfer.record.bytes[..]);
     Ok(query.persistent(prepared).execute(conn).await?.rows_affected() == 1)
 }

@@ -7,10 +7,10 @@ use std::time::Duration;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use tokio::sync::{Mutex, mpsc};
 
-use super::statements::{self, Done};
-use crate::store::batch::{Outcome, Waiting, fill, next_batch};
+use super::statements::{self, WrittenHands};
+use crate::store::batch::{CommitResult, PendingCommit, drain_queue, next_batch};
 use crate::store::postgres::error::Failure;
-use crate::store::postgres::link::connection::Connection;
+use crate::store::postgres::link::connection::WriterConnection;
 use crate::store::postgres::link::options::begin;
 use crate::store::postgres::warnings::with_warning;
 use crate::store::{Commit, Epoch, StoreError};
@@ -18,14 +18,14 @@ use crate::telemetry::Batch;
 
 /// How long a connection may be idle before it is pinged. Finding a broken connection while it is idle avoids a commit
 /// with an unknown outcome.
-const IDLE: Duration = Duration::from_secs(1);
+const PING_AFTER_IDLE: Duration = Duration::from_secs(1);
 
 /// The delay before a retry, when other sessions have locked the tables of all commands in a batch.
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The kind of command that a writer handles. Actions have their own writers, because they are frequent and cheap.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Kind {
+pub(super) enum WriterKind {
     /// Players' actions.
     Acts,
     /// Deals, which start new hands.
@@ -35,19 +35,23 @@ pub(super) enum Kind {
 }
 
 /// The outcome of each command in a batch. `None` means that its table was locked by another session.
-type Outcomes = Vec<Option<Outcome>>;
+type Outcomes = Vec<Option<CommitResult>>;
 
 /// Writes batches from the queue until the store is closed. Several writers can share a queue.
-pub(super) async fn run(kind: Kind, mut connection: Connection, queue: Arc<Mutex<mpsc::Receiver<Waiting>>>) {
+pub(super) async fn run_writer(
+    kind: WriterKind,
+    mut connection: WriterConnection,
+    queue: Arc<Mutex<mpsc::Receiver<PendingCommit>>>,
+) {
     let mut waiting = VecDeque::new();
     loop {
         if waiting.is_empty() {
-            let next = tokio::time::timeout(IDLE, async { queue.lock().await.recv().await }).await;
+            let next = tokio::time::timeout(PING_AFTER_IDLE, async { queue.lock().await.recv().await }).await;
             match next {
                 Ok(Some(next)) => waiting.push_back(next),
                 Ok(None) => break,
                 Err(_) => {
-                    connection.check().await;
+                    connection.drop_if_broken().await;
                     continue;
                 }
             }
@@ -55,20 +59,20 @@ pub(super) async fn run(kind: Kind, mut connection: Connection, queue: Arc<Mutex
             tokio::task::yield_now().await;
         }
         if let Ok(mut queue) = queue.try_lock() {
-            fill(&mut waiting, &mut queue);
+            drain_queue(&mut waiting, &mut queue);
         }
         let mut batch = next_batch(&mut waiting);
         if batch.is_empty() {
             continue;
         }
         let measured = Batch::begin(batch.iter_mut().map(|member| &mut member.step));
-        let outcomes = write(kind, &mut connection, &batch).await;
+        let outcomes = write_batch(kind, &mut connection, &batch).await;
         drop(measured);
         let all_locked = outcomes.iter().all(Option::is_none);
         // Requeue at the front in reverse order, so that retried commands keep their order.
         for (member, outcome) in batch.into_iter().zip(outcomes).rev() {
             match outcome {
-                Some(outcome) => member.answer(outcome),
+                Some(outcome) => member.respond(outcome),
                 None => waiting.push_front(member),
             }
         }
@@ -80,19 +84,19 @@ pub(super) async fn run(kind: Kind, mut connection: Connection, queue: Arc<Mutex
 }
 
 /// Writes a batch. If the database rejects it because of one command, the commands are written one by one.
-async fn write(kind: Kind, connection: &mut Connection, batch: &[Waiting]) -> Outcomes {
-    let all: Vec<(Epoch, &Commit)> = batch.iter().map(|member| (member.epoch, &member.commit)).collect();
-    match attempt(kind, connection, &all).await {
+async fn write_batch(kind: WriterKind, connection: &mut WriterConnection, batch: &[PendingCommit]) -> Outcomes {
+    let commits: Vec<(Epoch, &Commit)> = batch.iter().map(|member| (member.epoch, &member.commit)).collect();
+    match try_write(kind, connection, &commits).await {
         Ok(outcomes) => return outcomes,
-        Err(Failure::Refused(error)) if all.len() == 1 => return vec![Some(Err(error))],
-        Err(Failure::Refused(_)) => {}
-        Err(failure) => return vec![outcome_of(connection, failure); all.len()],
+        Err(Failure::Rejected(error)) if commits.len() == 1 => return vec![Some(Err(error))],
+        Err(Failure::Rejected(_)) => {}
+        Err(failure) => return vec![handle_failure(connection, failure); commits.len()],
     }
-    let mut outcomes = Vec::with_capacity(all.len());
-    for one in &all {
-        outcomes.push(match attempt(kind, connection, std::slice::from_ref(one)).await {
+    let mut outcomes = Vec::with_capacity(commits.len());
+    for commit in &commits {
+        outcomes.push(match try_write(kind, connection, std::slice::from_ref(commit)).await {
             Ok(mut outcomes) => outcomes.pop().flatten(),
-            Err(failure) => outcome_of(connection, failure),
+            Err(failure) => handle_failure(connection, failure),
         });
     }
     outcomes
@@ -100,46 +104,51 @@ async fn write(kind: Kind, connection: &mut Connection, batch: &[Waiting]) -> Ou
 
 /// Converts a batch's failure to the outcome of each of its commands, and drops the connection if it is suspect. `None`
 /// means that the commands should be retried.
-fn outcome_of(connection: &mut Connection, failure: Failure) -> Option<Outcome> {
+fn handle_failure(connection: &mut WriterConnection, failure: Failure) -> Option<CommitResult> {
     match &failure {
-        Failure::Refused(_) => {}
+        Failure::Rejected(_) => {}
         Failure::Raced | Failure::Locked => return None,
         // Reconnect, because the problem may be specific to this session. For example, it may be read-only.
-        Failure::NotDone(_) => connection.discard(),
+        Failure::NotExecuted(_) => connection.discard(),
         Failure::Lost(_) => connection.report_lost(),
     }
-    Some(Err(failure.of_commit()))
+    Some(Err(failure.into_commit_error()))
 }
 
 /// Writes the commands with one statement. A second query finds out why any were skipped, because another session may
 /// merely have locked their table.
-async fn attempt(kind: Kind, connection: &mut Connection, all: &[(Epoch, &Commit)]) -> Result<Outcomes, Failure> {
+async fn try_write(
+    kind: WriterKind,
+    connection: &mut WriterConnection,
+    commits: &[(Epoch, &Commit)],
+) -> Result<Outcomes, Failure> {
     let servers = Arc::clone(&connection.servers);
     let settings = &servers.settings;
-    let session = connection.get().await?;
+    let session = connection.session().await?;
     let (server, conn) = (session.server, &mut session.conn);
     let done = with_warning(Box::pin(async {
         if !settings.pooler {
-            return statement(kind, conn, all, true).await;
+            return run_statement(kind, conn, commits, true).await;
         }
         let mut transaction = conn.begin_with(AssertSqlSafe(begin(settings))).await?;
-        let done = statement(kind, &mut transaction, all, false).await?;
+        let done = run_statement(kind, &mut transaction, commits, false).await?;
         transaction.commit().await?;
         Ok(done)
     }));
     let done = servers.with_timeout(server, settings.statement_timeout, done).await;
     let done = servers.confirm_if_warned(session, done).await?;
-    let missed: Vec<(Epoch, &Commit)> = all.iter().filter(|(_, one)| !one.is_among(&done)).copied().collect();
-    let why = if missed.is_empty() {
+    let skipped: Vec<(Epoch, &Commit)> =
+        commits.iter().filter(|(_, commit)| !commit.is_among(&done)).copied().collect();
+    let why = if skipped.is_empty() {
         Ok(BTreeMap::new())
     } else {
         let conn = &mut session.conn;
         let why = async {
             if !settings.pooler {
-                return statements::why_missed(conn, &missed, true).await;
+                return statements::find_skip_reasons(conn, &skipped, true).await;
             }
             let mut transaction = conn.begin_with(AssertSqlSafe(begin(settings))).await?;
-            let why = statements::why_missed(&mut transaction, &missed, false).await?;
+            let why = statements::find_skip_reasons(&mut transaction, &skipped, false).await?;
             transaction.rollback().await?;
             Ok(why)
         };
@@ -149,23 +158,24 @@ async fn attempt(kind: Kind, connection: &mut Connection, all: &[(Epoch, &Commit
     if why.is_err() {
         connection.discard();
     }
-    let reason = |one: &Commit| match (&why, one.hand()) {
+    let reason = |commit: &Commit| match (&why, commit.hand()) {
         (Ok(why), Some(hand)) => why.get(&hand).cloned().unwrap_or(Some(StoreError::Conflict)),
         _ => None,
     };
-    let outcome = |(_, one): &(Epoch, &Commit)| if one.is_among(&done) { Some(Ok(())) } else { reason(one).map(Err) };
-    Ok(all.iter().map(outcome).collect())
+    let outcome =
+        |(_, commit): &(Epoch, &Commit)| if commit.is_among(&done) { Some(Ok(())) } else { reason(commit).map(Err) };
+    Ok(commits.iter().map(outcome).collect())
 }
 
-async fn statement(
-    kind: Kind,
+async fn run_statement(
+    kind: WriterKind,
     conn: &mut PgConnection,
-    all: &[(Epoch, &Commit)],
+    commits: &[(Epoch, &Commit)],
     prepared: bool,
-) -> Result<Done, sqlx::Error> {
+) -> Result<WrittenHands, sqlx::Error> {
     match kind {
-        Kind::Acts => statements::acts(conn, all, prepared).await,
-        Kind::Deals => statements::deals(conn, all, prepared).await,
-        Kind::Ends => statements::ends(conn, all, prepared).await,
+        WriterKind::Acts => statements::write_actions(conn, commits, prepared).await,
+        WriterKind::Deals => statements::write_deals(conn, commits, prepared).await,
+        WriterKind::Ends => statements::write_hand_ends(conn, commits, prepared).await,
     }
 }

@@ -10,14 +10,15 @@ use sqlx::{SqliteConnection, query, query_as, raw_sql};
 
 use super::SqliteStore;
 use super::connection::begin_write;
-use super::error::meaning;
+use super::error::store_error;
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::TableId;
 use crate::store::StoreError;
-use crate::store::log::bigint;
+use crate::store::log::to_bigint;
 use crate::store::reports::{
-    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Stretch, Sums, rows, saturate,
+    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, rows,
+    saturating_i64,
 };
 
 const ADD_HANDS: &str = "INSERT INTO report_hands (n, at, table_id, table_seq, currency, hand, number, facts) \
@@ -35,13 +36,14 @@ const ADD_SUMS: &str = "INSERT INTO report_rake (currency, kind, is_day, start, 
 #[async_trait]
 impl ReportStore for SqliteStore {
     async fn report_cursor(&self) -> Result<Cursor, StoreError> {
-        rows::cursor(self.read_aside(query_as(rows::CURSOR)).await?)
+        rows::decode_cursor(self.read_slow(query_as(rows::CURSOR)).await?)
     }
 
     async fn add_batch(&self, from: &Cursor, to: Head, batch: &Batch) -> Result<bool, StoreError> {
-        let inserts = inserts(batch);
+        let inserts = build_inserts(batch);
         let mut connection = self.connection.lock().await;
-        let added = add(connection.get().await?, from, to, batch.unreadable, inserts).await.map_err(meaning);
+        let added =
+            insert_batch(connection.get().await?, from, to, batch.unreadable, inserts).await.map_err(store_error);
         if added.as_ref().is_err_and(StoreError::is_outage) {
             connection.disconnect().await;
         }
@@ -50,7 +52,7 @@ impl ReportStore for SqliteStore {
 
     async fn clear_reports(&self, generation: i64, version: i64) -> Result<(), StoreError> {
         let mut connection = self.connection.lock().await;
-        let cleared = clear(connection.get().await?, generation, version).await.map_err(meaning);
+        let cleared = delete_reports(connection.get().await?, generation, version).await.map_err(store_error);
         if cleared.as_ref().is_err_and(StoreError::is_outage) {
             connection.disconnect().await;
         }
@@ -59,7 +61,7 @@ impl ReportStore for SqliteStore {
 
     async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError> {
         let query = query_as(rows::SUMS).bind(currency.as_str()).bind(scope as i64);
-        Ok(rows::sums(self.read_aside(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?))
+        Ok(rows::decode_sums(self.read_slow(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?))
     }
 
     async fn hands_by_time(
@@ -69,73 +71,74 @@ impl ReportStore for SqliteStore {
         end: Micros,
         limit: u32,
     ) -> Result<Vec<HandRow>, StoreError> {
-        let query = query_as(rows::HANDS_BY_TIME).bind(currency.as_str()).bind(at).bind(bigint(index));
-        rows::hands(self.read_aside(query.bind(end).bind(limit)).await?)
+        let query = query_as(rows::HANDS_BY_TIME).bind(currency.as_str()).bind(at).bind(to_bigint(index));
+        rows::decode_hands(self.read_slow(query.bind(end).bind(limit)).await?)
     }
 
     async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError> {
         let query = query_as(rows::HANDS_BY_INDEX).bind(currency.as_str());
-        rows::hands(self.read_aside(query.bind(bigint(indexes.start)).bind(bigint(indexes.end))).await?)
+        rows::decode_hands(self.read_slow(query.bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end))).await?)
     }
 
-    async fn hands_by_stretch(
+    async fn hands_by_table_range(
         &self,
-        stretches: &[Stretch],
+        stretches: &[TableRange],
         period: &Range<Micros>,
     ) -> Result<Vec<HandRow>, StoreError> {
         let sql = "SELECT n, at, table_id, table_seq, hand, number, facts FROM json_each(?) CROSS JOIN report_hands \
                    WHERE table_id = unhex(value->>0) AND table_seq >= value->>1 AND table_seq < value->>2 \
                        AND at >= ? AND at < ?";
-        let stretch = |(table, seqs): &Stretch| json!([hex::encode(table.0), bigint(seqs.start.0), bigint(seqs.end.0)]);
-        let query = query_as(sql).bind(array(stretches.iter().map(stretch)));
-        rows::hands(self.read_aside(query.bind(period.start).bind(period.end)).await?)
+        let stretch =
+            |(table, seqs): &TableRange| json!([hex::encode(table.0), to_bigint(seqs.start.0), to_bigint(seqs.end.0)]);
+        let query = query_as(sql).bind(json_array(stretches.iter().map(stretch)));
+        rows::decode_hands(self.read_slow(query.bind(period.start).bind(period.end)).await?)
     }
 
     async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError> {
-        rows::seats(self.read_aside(query_as(rows::SEATS).bind(currency.as_str()).bind(player.as_str())).await?)
+        rows::decode_seats(self.read_slow(query_as(rows::SEATS).bind(currency.as_str()).bind(player.as_str())).await?)
     }
 
-    async fn slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
+    async fn read_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
         let Selection { currency, period, entries, has_places, .. } = selection;
-        let query = query_as(selection.next_sql()).bind(currency.to_string()).bind(selection.table_bytes());
-        let next: Vec<(Option<i64>,)> = self.read_aside(query.bind(first).bind(selection.end())).await?;
+        let query = query_as(selection.next_key_sql()).bind(currency.to_string()).bind(selection.table_bytes());
+        let next: Vec<(Option<i64>,)> = self.read_slow(query.bind(first).bind(selection.end_key())).await?;
         let next = next.first().and_then(|row| row.0);
         let query = query_as(selection.slice_sql("BLOB"))
             .bind(currency.to_string())
             .bind(selection.table_bytes())
             .bind(first)
-            .bind(next.unwrap_or(selection.end()))
+            .bind(next.unwrap_or(selection.end_key()))
             .bind(period.start.0)
             .bind(period.end.0)
-            .bind(bigint(*entries))
+            .bind(to_bigint(*entries))
             .bind(*has_places);
-        Slice::new(self.read_aside(query).await?, next)
+        Slice::new(self.read_slow(query).await?, next)
     }
 
-    async fn seatings(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError> {
+    async fn seat_taken_records(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError> {
         let query = query_as(include_str!("seatings.sql"))
             .bind(json!(players).to_string())
             .bind(selection.currency.to_string())
-            .bind(bigint(selection.entries))
+            .bind(to_bigint(selection.entries))
             .bind(selection.period.end.0)
             .bind(selection.table_bytes());
-        let records: Vec<(Vec<u8>,)> = self.read_aside(query).await?;
+        let records: Vec<(Vec<u8>,)> = self.read_slow(query).await?;
         Ok(records.into_iter().map(|(bytes,)| bytes).collect())
     }
 
-    async fn uncollected(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {
-        self.read_aside(query_as(rows::UNCOLLECTED).bind(currency.as_str())).await
+    async fn uncollected_rake(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {
+        self.read_slow(query_as(rows::UNCOLLECTED).bind(currency.as_str())).await
     }
 
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
-        Ok(rows::books(&self.read_aside(query_as(include_str!("books.sql")).bind(currency.as_str())).await?))
+        Ok(rows::decode_books(&self.read_slow(query_as(include_str!("books.sql")).bind(currency.as_str())).await?))
     }
 }
 
 /// The insert statements for a batch, each with its rows as JSON.
 type Inserts = [(&'static str, String); 3];
 
-fn inserts(batch: &Batch) -> Inserts {
+fn build_inserts(batch: &Batch) -> Inserts {
     let hands = batch.hands.iter().map(|(currency, row)| {
         let Stamp { index, at, table, table_seq } = row.stamp;
         let [table, hand, facts] = [&table.0[..], &row.hand.0, &row.facts].map(hex::encode);
@@ -147,17 +150,17 @@ fn inserts(batch: &Batch) -> Inserts {
         json!([index, at.0, table, table_seq.0, currency.as_str(), player.as_str(), row.change as i64, row.chips])
     });
     let sums = batch.sums.iter().map(|(key, sum)| {
-        let (scope, rake) = (key.scope as i64, saturate(sum.rake));
+        let (scope, rake) = (key.scope as i64, saturating_i64(sum.rake));
         json!([key.currency.as_str(), scope, key.is_day, key.start.0, key.name, rake, sum.hands])
     });
-    [(ADD_HANDS, array(hands)), (ADD_SEATS, array(seats)), (ADD_SUMS, array(sums))]
+    [(ADD_HANDS, json_array(hands)), (ADD_SEATS, json_array(seats)), (ADD_SUMS, json_array(sums))]
 }
 
-fn array(rows: impl Iterator<Item = Value>) -> String {
+fn json_array(rows: impl Iterator<Item = Value>) -> String {
     rows.collect::<Value>().to_string()
 }
 
-async fn add(
+async fn insert_batch(
     conn: &mut SqliteConnection,
     from: &Cursor,
     to: Head,
@@ -167,8 +170,8 @@ async fn add(
     let mut transaction = begin_write(conn).await?;
     let sql = "UPDATE report_cursor SET size = ?, root = ?, unreadable = unreadable + ? \
                WHERE generation = ? AND size = ?";
-    let update = query(sql).bind(bigint(to.size)).bind(&to.root.0[..]).bind(bigint(unreadable));
-    let update = update.bind(from.generation).bind(bigint(from.head.size));
+    let update = query(sql).bind(to_bigint(to.size)).bind(&to.root.0[..]).bind(to_bigint(unreadable));
+    let update = update.bind(from.generation).bind(to_bigint(from.head.size));
     if update.execute(&mut *transaction).await?.rows_affected() == 0 {
         return transaction.rollback().await.map(|()| false);
     }
@@ -178,7 +181,7 @@ async fn add(
     transaction.commit().await.map(|()| true)
 }
 
-async fn clear(conn: &mut SqliteConnection, generation: i64, version: i64) -> Result<(), sqlx::Error> {
+async fn delete_reports(conn: &mut SqliteConnection, generation: i64, version: i64) -> Result<(), sqlx::Error> {
     let mut transaction = begin_write(conn).await?;
     let sql = "UPDATE report_cursor SET version = ?, generation = generation + 1, size = 0, root = x'', unreadable = 0 \
                WHERE generation = ?";

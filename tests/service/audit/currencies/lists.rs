@@ -4,12 +4,12 @@ use razz_dealer::client::Client;
 use razz_dealer::history::csv::HEADER;
 use razz_dealer::pb;
 use support::command::run;
-use support::house::Ground;
 use support::requests::player;
-use support::wait::InTime;
+use support::test_dealer::TestDb;
+use support::wait::WithTimeout;
 use tonic::{Code, Status};
 
-use super::{CURRENCIES, fill, table_id};
+use super::{CURRENCIES, populate_tables, table_id};
 
 /// Each case has the filter's `currency`, `all_currencies` and table, followed by the tables that should match.
 const CASES: [(&str, bool, Option<usize>, &[usize]); 10] = [
@@ -26,7 +26,7 @@ const CASES: [(&str, bool, Option<usize>, &[usize]); 10] = [
 ];
 
 /// Returns the sorted IDs of the matching tables, reading one table per page.
-async fn tables(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<String>, Status> {
+async fn list_table_ids(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<String>, Status> {
     let pb::HandFilter { player_id, currency, all_currencies, .. } = filter.clone();
     let mut list = pb::ListTablesRequest { player_id, currency, all_currencies, page_size: 1, ..Default::default() };
     let mut ids = Vec::new();
@@ -42,7 +42,7 @@ async fn tables(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<Stri
 }
 
 /// Returns the table ID and currency of each matching hand, sorted.
-async fn hands(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<(String, String)>, Status> {
+async fn list_hand_currencies(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<(String, String)>, Status> {
     let mut list = pb::ListHandsRequest { filter: Some(filter.clone()), page_size: 3, page_token: String::new() };
     let mut hands = Vec::new();
     loop {
@@ -61,7 +61,7 @@ async fn hands(client: &mut Client, filter: &pb::HandFilter) -> Result<Vec<(Stri
 }
 
 /// Exports CSV starting at the resume token `token`. Returns the text and the last resume token.
-async fn export(client: &mut Client, filter: &pb::HandFilter, token: &str) -> Result<(String, String), Status> {
+async fn export_csv(client: &mut Client, filter: &pb::HandFilter, token: &str) -> Result<(String, String), Status> {
     let request = pb::ExportHandsRequest {
         format: pb::ExportFormat::Csv.into(),
         filter: Some(filter.clone()),
@@ -70,7 +70,7 @@ async fn export(client: &mut Client, filter: &pb::HandFilter, token: &str) -> Re
     };
     let mut parts = client.histories.export_hands(request).await?.into_inner();
     let (mut text, mut token) = (String::new(), String::new());
-    while let Some(part) = parts.message().in_time("a message").await? {
+    while let Some(part) = parts.message().with_timeout("a message").await? {
         assert_eq!(part.currency, filter.currency);
         text.push_str(&part.text);
         token = part.resume_token;
@@ -93,23 +93,24 @@ async fn check_filters(client: &mut Client) {
     for (currency, all_currencies, table, expected) in CASES {
         // `player` is only a prefix of the real player IDs, so it must match nothing.
         for (player_id, expected) in [(String::new(), expected), (player(1), expected), ("player".to_owned(), &[])] {
-            let (currency, asked) = (currency.to_owned(), table.map(table_id).unwrap_or_default());
-            let filter = pb::HandFilter { player_id, table_id: asked, currency, all_currencies, ..Default::default() };
+            let (currency, table_filter) = (currency.to_owned(), table.map(table_id).unwrap_or_default());
+            let filter =
+                pb::HandFilter { player_id, table_id: table_filter, currency, all_currencies, ..Default::default() };
             if table.is_none() {
                 let ids: Vec<String> = expected.iter().copied().map(table_id).collect();
-                assert_eq!(tables(client, &filter).await.expect("tables"), ids, "{filter:?}");
+                assert_eq!(list_table_ids(client, &filter).await.expect("tables"), ids, "{filter:?}");
             }
             let hand = |&index: &usize| (table_id(index), CURRENCIES[index].to_owned());
             let both: Vec<_> = expected.iter().flat_map(|index| [hand(index), hand(index)]).collect();
-            assert_eq!(hands(client, &filter).await.expect("hands"), both, "{filter:?}");
-            let (text, token) = export(client, &filter, "").await.expect("an export");
+            assert_eq!(list_hand_currencies(client, &filter).await.expect("hands"), both, "{filter:?}");
+            let (text, token) = export_csv(client, &filter, "").await.expect("an export");
             check_csv(&text, all_currencies, expected);
-            assert_eq!(export(client, &filter, &token).await.expect("the rest").0, "", "{filter:?}");
+            assert_eq!(export_csv(client, &filter, &token).await.expect("the rest").0, "", "{filter:?}");
         }
     }
 }
 
-async fn check_refusals(client: &mut Client) {
+async fn check_invalid_filters(client: &mut Client) {
     let filter = |currency: &str, all_currencies| pb::HandFilter {
         currency: currency.into(),
         all_currencies,
@@ -117,24 +118,24 @@ async fn check_refusals(client: &mut Client) {
     };
     for (wrong, words) in [(filter("play", true), "all_currencies"), (filter("Play money", false), "currency")] {
         let refusals = [
-            tables(client, &wrong).await.err(),
-            hands(client, &wrong).await.err(),
-            export(client, &wrong, "").await.err(),
+            list_table_ids(client, &wrong).await.err(),
+            list_hand_currencies(client, &wrong).await.err(),
+            export_csv(client, &wrong, "").await.err(),
         ];
         for status in refusals.map(|status| status.expect("a refusal")) {
             assert!(status.code() == Code::InvalidArgument && status.message().contains(words), "{status}");
         }
     }
-    let (_, token) = export(client, &filter("", false), "").await.expect("an export");
-    export(client, &filter("play", false), &token).await.expect_err("the token is of another currency");
+    let (_, token) = export_csv(client, &filter("", false), "").await.expect("an export");
+    export_csv(client, &filter("play", false), &token).await.expect_err("the token is of another currency");
 }
 
-async fn a_list_has_one_currency(ground: &Ground) {
-    let serve = ground.serve();
+async fn lists_and_exports_filter_by_currency(db: &TestDb) {
+    let serve = db.serve();
     let mut client = serve.client().await;
-    fill(&mut client).await;
+    populate_tables(&mut client).await;
     check_filters(&mut client).await;
-    check_refusals(&mut client).await;
+    check_invalid_filters(&mut client).await;
 
     let csv = |source: [&str; 2], more: &[&str]| {
         run(&[&["export", "--format", "csv", "--out", "-"], &source[..], more].concat())
@@ -145,11 +146,11 @@ async fn a_list_has_one_currency(ground: &Ground) {
         check_csv(&csv(source, &["--all-currencies"]).out, true, &[0, 1, 2, 3]);
         assert_eq!(csv(source, &["--currency", "play", "--all-currencies"]).code, Some(2));
     };
-    let (address, url) = (serve.addr().to_string(), ground.dealer_url());
+    let (address, url) = (serve.addr().to_string(), db.dealer_url());
     check_command(["--connect", &address]);
     drop(client);
     assert_eq!(serve.terminate(), Some(0));
     check_command(["--database", &url]);
 }
 
-support::on_both!(a_list_has_one_currency: slow);
+support::on_both_stores!(lists_and_exports_filter_by_currency: slow);

@@ -16,7 +16,7 @@ fn table_id(index: usize) -> String {
 
 /// Creates the tables. At each table, players 1 and 2 deposit 500 and buy in for 200. The first hand is voided, and the
 /// second stays open.
-async fn fill(client: &mut Client) {
+async fn populate_tables(client: &mut Client) {
     for (index, currency) in CURRENCIES.map(str::to_owned).into_iter().enumerate() {
         let table_id = table_id(index);
         let settings = pb::TableSettings { currency: currency.clone(), ..settings(pb::RulesPreset::Pokerstars) };

@@ -4,9 +4,9 @@ use razz_dealer::store::Total;
 use serde_json::{Value, json};
 use support::command::run;
 use support::database::{self, Database, tamper};
-use support::house::Ground;
+use support::test_dealer::TestDb;
 
-use super::{fill, table_id};
+use super::{populate_tables, table_id};
 
 /// Each case has SQL that damages the database, SQL that repairs it, and the substrings expected in each finding,
 /// separated by ` & `.
@@ -40,11 +40,11 @@ const DAMAGE: [(&str, &str, &[&str]); 3] = [
 ];
 
 /// Runs `sql` with the triggers that would reject it disabled.
-async fn change(ground: &Ground, sql: &str) {
-    match ground {
-        Ground::File(folder) => tamper(&folder.path().join("x.db"), sql).await,
-        Ground::Server(fleet) => {
-            let superuser = database::url(&Database::server(), None, fleet.database.name());
+async fn run_without_triggers(db: &TestDb, sql: &str) {
+    match db {
+        TestDb::Sqlite(folder) => tamper(&folder.path().join("x.db"), sql).await,
+        TestDb::Postgres(fleet) => {
+            let superuser = database::url(&Database::server_url(), None, fleet.database.name());
             database::run(&superuser, &format!("SET session_replication_role = replica; {sql}")).await;
         }
     }
@@ -64,27 +64,27 @@ fn check_summaries(source: [&str; 2]) {
     assert_eq!((&summary["chips"], &summary["currencies"]), (&json!(1000), &json!({"cup": 1000, "play": 2000})));
 }
 
-async fn each_currency_adds_up(ground: &Ground) {
-    let serve = ground.serve();
-    fill(&mut serve.client().await).await;
+async fn reconcile_totals_each_currency_separately(db: &TestDb) {
+    let serve = db.serve();
+    populate_tables(&mut serve.client().await).await;
     check_summaries(["--connect", &serve.addr().to_string()]);
     assert_eq!(serve.terminate(), Some(0));
-    let url = ground.dealer_url();
+    let url = db.dealer_url();
     check_summaries(["--database", &url]);
 
-    let store = ground.store().await;
+    let store = db.store().await;
     assert_eq!(store.total().await, Ok(Total { deposited: 1000, in_wallets: 600, at_tables: 400 }));
     store.close().await;
 
     for (damage, repair, expected) in DAMAGE {
-        change(ground, damage).await;
+        run_without_triggers(db, damage).await;
         let ended = run(&["reconcile", "--database", &url, "--json"]);
         assert_eq!((ended.code, ended.out.lines().count()), (Some(1), expected.len() + 1), "{}", ended.out);
         for (line, parts) in ended.out.lines().zip(expected) {
             assert!(parts.split(" & ").all(|part| line.contains(part)), "{parts} in {line}");
         }
-        change(ground, repair).await;
+        run_without_triggers(db, repair).await;
     }
 }
 
-support::on_both!(each_currency_adds_up: slow);
+support::on_both_stores!(reconcile_totals_each_currency_separately: slow);

@@ -3,24 +3,24 @@
 use std::path::Path;
 
 use razz_dealer::evidence::Checkpoint;
-use support::books::{Step, What};
-use support::command::{Ended, run};
+use support::command::{RunOutput, run};
+use support::forged_db::{Operation, Step};
 use support::model::player;
 
-use super::asked::ends;
-use super::owner::{Owner, history, signer};
+use super::command_and_rpc::assert_exit;
+use super::owner::{DbOwner, history, signer};
 
 /// Writes a file, and returns its path.
-pub fn file(folder: &Path, name: &str, content: &str) -> String {
+pub fn write_file(folder: &Path, name: &str, content: &str) -> String {
     std::fs::write(folder.join(name), content).expect("a file");
     folder.join(name).display().to_string()
 }
 
-fn reconcile(owner: &Owner, more: &[&str]) -> Ended {
+fn reconcile(owner: &DbOwner, more: &[&str]) -> RunOutput {
     run(&[&["reconcile", "--database", &owner.url()], more].concat())
 }
 
-fn against(owner: &Owner, checkpoint: &str, more: &[&str]) -> Ended {
+fn reconcile_against(owner: &DbOwner, checkpoint: &str, more: &[&str]) -> RunOutput {
     reconcile(
         owner,
         &[&["--checkpoint", checkpoint, "--verifier-key", &signer(1).verifier().to_string()], more].concat(),
@@ -29,67 +29,94 @@ fn against(owner: &Owner, checkpoint: &str, more: &[&str]) -> Ended {
 
 /// Applies `forgery` and checks that it is detected. If the log is untouched, the finding identifies the record. If the
 /// log is rehashed too, only a saved checkpoint reveals the forgery.
-async fn is_found(forgery: impl FnOnce(&mut Vec<Step>), name: &str, finding: &str) {
-    let (mut owner, mut steps, folder) = (Owner::of_file().await, history(), tempfile::tempdir().expect("a folder"));
+async fn assert_forgery_detected(forgery: impl FnOnce(&mut Vec<Step>), name: &str, finding: &str) {
+    let (mut owner, mut steps, folder) = (DbOwner::sqlite().await, history(), tempfile::tempdir().expect("a folder"));
     let honest = owner.books(&steps);
-    let kept = file(folder.path(), "kept", &owner.sign(&honest).await);
-    ends(&against(&owner, &kept, &[]), 0, &["checked: 1 checkpoint from outside, confirming 21 of 21 leaves\n"]);
+    let checkpoint = write_file(folder.path(), "kept", &owner.write_and_sign(&honest).await);
+    assert_exit(
+        &reconcile_against(&owner, &checkpoint, &[]),
+        0,
+        &["checked: 1 checkpoint from outside, confirming 21 of 21 leaves\n"],
+    );
     forgery(&mut steps);
     let forged = owner.books(&steps);
 
-    owner.run(&forged.write_records(owner.dialect())).await;
-    ends(&reconcile(&owner, &[]), 1, &[name, finding, ": 1 finding\n"]);
+    owner.run(&forged.records_sql(owner.dialect())).await;
+    assert_exit(&reconcile(&owner, &[]), 1, &[name, finding, ": 1 finding\n"]);
 
     owner.write(&forged, &forged, &forged).await;
-    ends(&reconcile(&owner, &[]), 0, &["no --checkpoint from outside was given\n", ": 0 findings\n"]);
-    ends(&against(&owner, &kept, &[]), 1, &["log: the checkpoint ", "confirming 0 of ", ": 1 finding\n"]);
+    assert_exit(&reconcile(&owner, &[]), 0, &["no --checkpoint from outside was given\n", ": 0 findings\n"]);
+    assert_exit(
+        &reconcile_against(&owner, &checkpoint, &[]),
+        1,
+        &["log: the checkpoint ", "confirming 0 of ", ": 1 finding\n"],
+    );
 }
 
 #[tokio::test]
-async fn erase_the_last_hand_of_a_table() {
-    is_found(|steps| drop(steps.remove(11)), "-020202020202 hand 1 (", "it is missing, but it is in leaf 16").await;
+async fn erased_last_hand_of_table_is_detected() {
+    assert_forgery_detected(
+        |steps| drop(steps.remove(11)),
+        "-020202020202 hand 1 (",
+        "it is missing, but it is in leaf 16",
+    )
+    .await;
 }
 
 #[tokio::test]
-async fn erase_a_deposit() {
-    is_found(|steps| drop(steps.remove(15)), "wallet of ann, record 5: ", "it is missing, but it is in leaf 20").await;
+async fn erased_deposit_is_detected() {
+    assert_forgery_detected(
+        |steps| drop(steps.remove(15)),
+        "wallet of ann, record 5: ",
+        "it is missing, but it is in leaf 20",
+    )
+    .await;
 }
 
 #[tokio::test]
-async fn erase_who_opened_a_deck() {
-    is_found(|steps| drop(steps.remove(14)), "-010101010101, record 5: ", "it is missing, but it is in leaf 19").await;
+async fn erased_deck_opening_record_is_detected() {
+    assert_forgery_detected(
+        |steps| drop(steps.remove(14)),
+        "-010101010101, record 5: ",
+        "it is missing, but it is in leaf 19",
+    )
+    .await;
 }
 
 #[tokio::test]
-async fn change_a_record_and_hash_it_again() {
-    let more = |steps: &mut Vec<Step>| steps[7].what = What::Deposit(player("cy"), 3_000);
-    is_found(more, "wallet of cy, record 1: ", "it differs from leaf 9 of the log").await;
+async fn changed_and_rehashed_record_is_detected() {
+    let more = |steps: &mut Vec<Step>| steps[7].operation = Operation::Deposit(player("cy"), 3_000);
+    assert_forgery_detected(more, "wallet of cy, record 1: ", "it differs from leaf 9 of the log").await;
 }
 
 #[tokio::test]
-async fn a_folder_says_between_which_checkpoints_the_log_was_changed() {
-    let (mut owner, mut steps, folder) = (Owner::of_file().await, history(), tempfile::tempdir().expect("a folder"));
+async fn checkpoint_folder_narrows_down_where_log_changed() {
+    let (mut owner, mut steps, folder) = (DbOwner::sqlite().await, history(), tempfile::tempdir().expect("a folder"));
     let (honest, path) = (owner.books(&steps), folder.path().display().to_string());
     for size in [0, 8, 11, 14, 18] {
         let note = Checkpoint::sign(honest.head(size), &[signer(1)]).expect("a note");
-        file(folder.path(), &format!("{size}.checkpoint"), &note);
+        write_file(folder.path(), &format!("{size}.checkpoint"), &note);
     }
-    file(folder.path(), "notes.txt", "Other files do not matter.");
+    write_file(folder.path(), "notes.txt", "Other files do not matter.");
     owner.write(&honest, &honest, &honest).await;
     let words =
         ["5 checkpoints from outside, confirming 18 of 21 leaves\n", "not checked: 3 leaves that no checkpoint"];
-    ends(&against(&owner, &path, &[]), 0, &words);
+    assert_exit(&reconcile_against(&owner, &path, &[]), 0, &words);
 
-    steps[7].what = What::Deposit(player("thief"), 300);
+    steps[7].operation = Operation::Deposit(player("thief"), 300);
     let forged = owner.books(&steps);
     owner.write(&forged, &forged, &forged).await;
     let words =
         ["The checkpoint of size 8 matches. The first change is in leaves 8 to 10, ", "wallet of thief, record 1"];
-    ends(&against(&owner, &path, &[]), 1, &words);
+    assert_exit(&reconcile_against(&owner, &path, &[]), 1, &words);
     // The root hash covers all tables, so `--table` reports the same finding.
-    ends(&against(&owner, &path, &["--table", &support::books::table_id(1).to_string()]), 1, &words);
-    let told = against(&owner, &path, &["--json"]).out;
-    let lines: Vec<serde_json::Value> = told.lines().map(|line| line.parse().expect("JSON")).collect();
+    assert_exit(
+        &reconcile_against(&owner, &path, &["--table", &support::forged_db::table_id(1).to_string()]),
+        1,
+        &words,
+    );
+    let output = reconcile_against(&owner, &path, &["--json"]).out;
+    let lines: Vec<serde_json::Value> = output.lines().map(|line| line.parse().expect("JSON")).collect();
     let [finding, summary] = lines.as_slice() else { panic!("{lines:?}") };
     assert_eq!(finding["type"], "checkpoint");
     assert_eq!((&summary["leaves_covered"], &summary["leaves_not_covered"]), (&8.into(), &13.into()));
@@ -97,12 +124,20 @@ async fn a_folder_says_between_which_checkpoints_the_log_was_changed() {
 }
 
 #[tokio::test]
-async fn a_checkpoint_that_does_not_verify_is_wrong_input() {
-    let (mut owner, folder) = (Owner::of_file().await, tempfile::tempdir().expect("a folder"));
+async fn unverifiable_checkpoint_is_an_input_error() {
+    let (mut owner, folder) = (DbOwner::sqlite().await, tempfile::tempdir().expect("a folder"));
     let books = owner.books(&history());
-    let note = owner.sign(&books).await;
-    ends(&against(&owner, &folder.path().display().to_string(), &[]), 2, &["expected files named *.checkpoint"]);
-    ends(&against(&owner, "missing.checkpoint", &[]), 2, &["checkpoint missing.checkpoint: No such file"]);
+    let note = owner.write_and_sign(&books).await;
+    assert_exit(
+        &reconcile_against(&owner, &folder.path().display().to_string(), &[]),
+        2,
+        &["expected files named *.checkpoint"],
+    );
+    assert_exit(
+        &reconcile_against(&owner, "missing.checkpoint", &[]),
+        2,
+        &["checkpoint missing.checkpoint: No such file"],
+    );
     let cases = [
         (Checkpoint::sign(books.head(21), &[signer(2)]).expect("a note"), 2, "it is not signed with this key"),
         (note.replace("\n21\n", "\n20\n"), 2, "its signature is false"),
@@ -111,7 +146,11 @@ async fn a_checkpoint_that_does_not_verify_is_wrong_input() {
         (note.trim_end().to_owned(), 0, "confirming 21 of 21"),
     ];
     for (content, code, words) in cases {
-        ends(&against(&owner, &file(folder.path(), "kept", &content), &[]), code, &[words]);
+        assert_exit(&reconcile_against(&owner, &write_file(folder.path(), "kept", &content), &[]), code, &[words]);
     }
-    ends(&reconcile(&owner, &["--checkpoint", &file(folder.path(), "kept", &note)]), 2, &["needs --verifier-key"]);
+    assert_exit(
+        &reconcile(&owner, &["--checkpoint", &write_file(folder.path(), "kept", &note)]),
+        2,
+        &["needs --verifier-key"],
+    );
 }

@@ -3,16 +3,16 @@
 
 use std::collections::BTreeSet;
 
-use support::books::Dialect;
-use support::house::Ground;
-use support::on_both;
+use support::forged_db::Dialect;
+use support::on_both_stores;
+use support::test_dealer::TestDb;
 
-use super::filled::{Column, Filled};
-use super::played::{TABLE, are_expected};
+use super::played_db::{TABLE, findings_match};
+use super::populated_db::{Column, PopulatedDb};
 
-on_both!(plausible_values_and_added_rows_are_named: slow);
+on_both_stores!(plausible_changes_and_extra_rows_are_reported: slow);
 
-const KEYS: &str = "No record says which keys were replaced.";
+const KEY_ROTATION_REASON: &str = "No record says which keys were replaced.";
 
 /// The columns that no audit checks. Each entry has the SQL table, the column names and the reason.
 const UNCHECKED: &[(&str, &str, &str)] = &[
@@ -23,8 +23,8 @@ const UNCHECKED: &[(&str, &str, &str)] = &[
         "Only the receiver knows what it has got.",
     ),
     ("pending_suspensions", "id player", "They are work in progress, and dealers delete them."),
-    ("deck_keys", "key_id retired", KEYS),
-    ("old_keys", "key_id retired_at", KEYS),
+    ("deck_keys", "key_id retired", KEY_ROTATION_REASON),
+    ("old_keys", "key_id retired_at", KEY_ROTATION_REASON),
     (
         "tournament_clocks",
         "currency start_time version pause_time paused_for alive_at copied",
@@ -41,8 +41,8 @@ const UNCHECKED: &[(&str, &str, &str)] = &[
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn every_column_is_checked_or_listed() {
-    let (file, server) = (Ground::file(), Ground::server().await);
+async fn every_column_is_audited_or_documented_as_unchecked() {
+    let (file, server) = (TestDb::sqlite(), TestDb::postgres().await);
     let (in_file, in_server) = tokio::join!(change_each_column(&file), change_each_column(&server));
     let listed =
         UNCHECKED.iter().flat_map(|(table, names, _)| names.split(' ').map(move |name| format!("{table}.{name}")));
@@ -59,17 +59,22 @@ async fn every_column_is_checked_or_listed() {
 }
 
 /// Changes each column in the first row of its table, and then deletes that row. Returns the names of all columns.
-async fn change_each_column(ground: &Ground) -> BTreeSet<String> {
-    let mut filled = Filled::new(ground).await;
+async fn change_each_column(db: &TestDb) -> BTreeSet<String> {
+    let mut filled = PopulatedDb::new(db).await;
     let (all, mut wrong) = (filled.columns().await, Vec::new());
     for columns in all.chunk_by(|one, next| one.table == next.table) {
         let table = &columns[0].table;
         let key: Vec<&str> = columns.iter().filter(|column| column.is_key).map(|column| &*column.name).collect();
         let first_row = format!("({key}) IN (SELECT {key} FROM {table} ORDER BY {key} LIMIT 1)", key = key.join(", "));
-        let updates = columns
-            .iter()
-            .map(|column| (format!("UPDATE {table} SET {} = {}", column.name, other_value(column)), is_listed(column)));
-        for (change, is_listed) in updates.chain([(format!("DELETE FROM {table}"), columns.iter().all(is_listed))]) {
+        let updates = columns.iter().map(|column| {
+            (
+                format!("UPDATE {table} SET {} = {}", column.name, altered_value_sql(column)),
+                is_listed_as_unchecked(column),
+            )
+        });
+        for (change, is_listed) in
+            updates.chain([(format!("DELETE FROM {table}"), columns.iter().all(is_listed_as_unchecked))])
+        {
             let findings = filled.findings_after(table, &format!("{change} WHERE {first_row}"), None).await;
             match (findings.first(), is_listed) {
                 (None, false) => wrong.push(format!("{change}: neither found nor listed")),
@@ -83,12 +88,12 @@ async fn change_each_column(ground: &Ground) -> BTreeSet<String> {
     all.iter().map(|column| format!("{}.{}", column.table, column.name)).collect()
 }
 
-fn is_listed(column: &Column) -> bool {
+fn is_listed_as_unchecked(column: &Column) -> bool {
     UNCHECKED.iter().any(|(table, names, _)| *table == column.table && names.split(' ').any(|name| name == column.name))
 }
 
 /// Returns an SQL expression that differs from the column's value. Times shift by more than the audit's tolerance.
-fn other_value(Column { name, kind, .. }: &Column) -> String {
+fn altered_value_sql(Column { name, kind, .. }: &Column) -> String {
     let value = match kind.as_str() {
         // Just after midnight, the row for the whole day has the same `start`, so shift it to keep the key unique.
         "boolean" if name == "is_day" => "NOT @, start = start + (start % 86400000000 = 0)::integer",
@@ -111,7 +116,7 @@ fn other_value(Column { name, kind, .. }: &Column) -> String {
 type Case = (&'static str, &'static str, &'static str);
 
 /// Changes that are also detected when only table `T` is audited.
-const AT_THE_TABLE: &[Case] = &[
+const SINGLE_TABLE_CASES: &[Case] = &[
     (
         "hand_players",
         "UPDATE hand_players SET ended = 0 WHERE hand = :H1",
@@ -136,7 +141,7 @@ const AT_THE_TABLE: &[Case] = &[
     ),
 ];
 
-const ELSEWHERE: &[Case] = &[
+const WHOLE_DATABASE_CASES: &[Case] = &[
     ("hand_players", "UPDATE hand_players SET ended = 2 WHERE ended = 4", "record: database: `ended` is 2 for both"),
     ("tables", "UPDATE tables SET closed = true WHERE hand IS NULL", "record: table 0002*: `closed` in its row"),
     ("tables", "UPDATE tables SET hand_open = true WHERE hand IS NULL", "record: table 0002*: `hand_open` or"),
@@ -160,9 +165,9 @@ const ELSEWHERE: &[Case] = &[
     ),
 ];
 
-async fn plausible_values_and_added_rows_are_named(ground: &Ground) {
-    let mut filled = Filled::new(ground).await;
-    let of_store: &[Case] = match filled.dialect {
+async fn plausible_changes_and_extra_rows_are_reported(db: &TestDb) {
+    let mut filled = PopulatedDb::new(db).await;
+    let dialect_cases: &[Case] = match filled.dialect {
         Dialect::Sqlite => &[
             ("hands", "UPDATE hands SET wake_after = 0 WHERE hand = :H4", "record: hand H4: its `wake_after` is 0,"),
             (
@@ -185,11 +190,11 @@ async fn plausible_values_and_added_rows_are_named(ground: &Ground) {
             ),
         ],
     };
-    let at_the_table = [AT_THE_TABLE, of_store].concat();
-    for (cases, only) in [(ELSEWHERE, None), (&at_the_table, None), (&at_the_table, Some(TABLE))] {
+    let table_cases = [SINGLE_TABLE_CASES, dialect_cases].concat();
+    for (cases, only) in [(WHOLE_DATABASE_CASES, None), (&table_cases, None), (&table_cases, Some(TABLE))] {
         for (table, change, expected) in cases {
             let findings = filled.findings_after(table, change, only).await;
-            assert!(are_expected(&findings, &[expected]), "{change}\nleads to {findings:#?}\nand not to {expected}");
+            assert!(findings_match(&findings, &[expected]), "{change}\nleads to {findings:#?}\nand not to {expected}");
         }
     }
     filled.close().await;

@@ -5,7 +5,7 @@ use razz_dealer::audit::reconcile;
 use razz_dealer::store::sqlite::SqliteStore;
 use sqlx::{Connection, Executor, SqliteConnection};
 
-use super::played::{EMPTY, Played, TABLE, are_expected, audited};
+use super::played_db::{EMPTY_TABLE, PlayedDb, TABLE, audit_file, findings_match};
 
 /// An SQL statement, and the prefix of each expected finding. `T` is the table, and `H1` to `H4` are its hands.
 type Case = (&'static str, &'static [&'static str]);
@@ -255,22 +255,22 @@ const HANDS: &[Case] = &[
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn every_damage_is_named_and_nothing_else_is() {
-    let played = Played::new().await;
-    for only in [None, Some(TABLE), Some(EMPTY)] {
-        assert_eq!(audited(&played.copy(), only).await.findings, []);
+async fn each_kind_of_damage_gives_exactly_its_findings() {
+    let played = PlayedDb::new().await;
+    for only in [None, Some(TABLE), Some(EMPTY_TABLE)] {
+        assert_eq!(audit_file(&played.copy(), only).await.findings, []);
     }
     for (change, expected) in [TABLES, TABLE_RECORDS, WALLETS, HANDS].concat() {
-        let path = played.damaged(change).await;
-        let findings = played.names.in_words(&audited(&path, None).await.findings);
-        assert!(are_expected(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
+        let path = played.damaged_copy(change).await;
+        let findings = played.names.describe(&audit_file(&path, None).await.findings);
+        assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
     }
 }
 
 /// Damages two hands, their table, another table and two wallets, all at once.
 #[tokio::test(flavor = "multi_thread")]
-async fn no_damage_hides_another() {
-    let played = Played::new().await;
+async fn damage_in_several_places_is_all_reported() {
+    let played = PlayedDb::new().await;
     let changes = "UPDATE hand_records SET bytes = x'' WHERE hand = :H1 AND seq = 1; \
                    UPDATE hand_records SET hash = zeroblob(32) WHERE hand = :H2 AND seq = 9; \
                    UPDATE table_records SET request_id = 'other' WHERE seq = 6; \
@@ -278,8 +278,8 @@ async fn no_damage_hides_another() {
                    UPDATE tables SET player1 = '' WHERE id <> :T; \
                    UPDATE wallets SET hash = x'00' WHERE player = 'house'; \
                    UPDATE wallets SET balance = balance + 1 WHERE player = 'p1-of-2'";
-    let path = played.damaged(changes).await;
-    let findings = played.names.in_words(&audited(&path, None).await.findings);
+    let path = played.damaged_copy(changes).await;
+    let findings = played.names.describe(&audit_file(&path, None).await.findings);
     let expected = [
         "record: hand H1, record 1: ",
         "record: hand H2, record 9: ",
@@ -291,23 +291,23 @@ async fn no_damage_hides_another() {
         "balance: wallet of p1-of-2: ",
         "total: ",
     ];
-    assert!(are_expected(&findings, &expected), "{findings:#?}");
+    assert!(findings_match(&findings, &expected), "{findings:#?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_table_is_checked_alone() {
-    let played = Played::new().await;
-    let path = played.damaged("UPDATE tables SET bank = 7 WHERE id = :T").await;
-    assert_eq!(audited(&path, Some(EMPTY)).await.findings, []);
-    let findings = played.names.in_words(&audited(&path, Some(TABLE)).await.findings);
-    assert!(are_expected(&findings, &["balance: table T: the bank is 7"]), "{findings:?}");
+async fn single_table_audit_ignores_damage_at_other_tables() {
+    let played = PlayedDb::new().await;
+    let path = played.damaged_copy("UPDATE tables SET bank = 7 WHERE id = :T").await;
+    assert_eq!(audit_file(&path, Some(EMPTY_TABLE)).await.findings, []);
+    let findings = played.names.describe(&audit_file(&path, Some(TABLE)).await.findings);
+    assert!(findings_match(&findings, &["balance: table T: the bank is 7"]), "{findings:?}");
 }
 
 /// A query fails partway through the audit. The error must include the findings up to that point.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_early_end_keeps_the_findings() {
-    let played = Played::new().await;
-    let path = played.damaged("UPDATE tables SET player1 = 'thief' WHERE id = :T").await;
+async fn aborted_audit_keeps_earlier_findings() {
+    let played = PlayedDb::new().await;
+    let path = played.damaged_copy("UPDATE tables SET player1 = 'thief' WHERE id = :T").await;
     let mut connection = SqliteConnection::connect(&format!("sqlite:{}", path.display())).await.expect("the file");
     connection.execute("ALTER TABLE wallets RENAME TO purses").await.expect("renamed");
     connection.close().await.expect("closed");

@@ -13,9 +13,9 @@ use support::command::run;
 use support::database::tamper;
 use support::model::{chips, player, seat};
 
-use super::asked::ends;
-use super::played::{Played, TABLE, are_expected, audited};
-use super::service::key_file;
+use super::command_and_rpc::assert_exit;
+use super::played_db::{PlayedDb, TABLE, audit_file, findings_match};
+use super::service::write_key_file;
 
 /// A record to be forged. A hand record includes the number of its hand.
 enum Record<'a> {
@@ -26,7 +26,7 @@ enum Record<'a> {
 
 type Forgery = fn(Record<'_>);
 
-fn hex(bytes: &[u8]) -> String {
+fn blob_literal(bytes: &[u8]) -> String {
     format!("x'{}'", bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat())
 }
 
@@ -43,11 +43,11 @@ async fn forge(path: &Path, forgery: Forgery) {
     let mut write = |stream: &Stream, tip: &mut Tip, bytes: Vec<u8>| {
         let record = Sealed::next(stream, *tip, bytes);
         let (table, row) = match stream {
-            Stream::Table(table) => ("table_records", format!("table_id = {}", hex(&table.0))),
-            Stream::Hand(hand) => ("hand_records", format!("hand = {}", hex(&hand.0))),
+            Stream::Table(table) => ("table_records", format!("table_id = {}", blob_literal(&table.0))),
+            Stream::Hand(hand) => ("hand_records", format!("hand = {}", blob_literal(&hand.0))),
             Stream::Wallet(player) => ("wallet_records", format!("player = '{player}'")),
         };
-        let (bytes, hash, seq) = (hex(&record.bytes), hex(&record.hash.0), record.seq.0);
+        let (bytes, hash, seq) = (blob_literal(&record.bytes), blob_literal(&record.hash.0), record.seq.0);
         sql.push(format!("UPDATE {table} SET bytes = {bytes}, hash = {hash} WHERE {row} AND seq = {seq}"));
         *tip = record.tip();
     };
@@ -73,39 +73,40 @@ async fn forge(path: &Path, forgery: Forgery) {
         last_hand = tip.hash;
         last_hash = if hand.results.is_empty() { last_hash } else { tip.hash };
     }
-    let mut purse = Tip::default();
+    let mut wallet_tip = Tip::default();
     for transfer in transfers {
         let mut record = WalletRecord::decode(&transfer.stored.record.bytes).expect("a record");
         forgery(Record::Wallet(&mut record));
-        write(&Stream::Wallet(wallet.clone()), &mut purse, record.encode());
+        write(&Stream::Wallet(wallet.clone()), &mut wallet_tip, record.encode());
     }
-    let (hash, last_hash, purse) = (hex(&tip.hash.0), hex(&last_hash.0), hex(&purse.hash.0));
-    sql.push(format!("UPDATE tables SET hash = {hash}, last_hash = {last_hash} WHERE id = {}", hex(&TABLE.0)));
-    sql.push(format!("UPDATE wallets SET hash = {purse} WHERE player = '{wallet}'"));
+    let (hash, last_hash, wallet_tip) =
+        (blob_literal(&tip.hash.0), blob_literal(&last_hash.0), blob_literal(&wallet_tip.hash.0));
+    sql.push(format!("UPDATE tables SET hash = {hash}, last_hash = {last_hash} WHERE id = {}", blob_literal(&TABLE.0)));
+    sql.push(format!("UPDATE wallets SET hash = {wallet_tip} WHERE player = '{wallet}'"));
     tamper(path, &sql.join("; ")).await;
 }
 
 /// Returns the `Opening` in `record`, if it is the first record of a hand.
-fn opening(record: &mut HandRecord) -> Option<&mut Opening> {
+fn opening_mut(record: &mut HandRecord) -> Option<&mut Opening> {
     match record.events.first_mut() {
         Some(Event::HandOpened(opening)) => Some(Arc::make_mut(opening)),
         _ => None,
     }
 }
 
-fn settles(record: &HandRecord) -> bool {
+fn is_settlement(record: &HandRecord) -> bool {
     record.events.iter().any(|event| matches!(event, Event::HandSettled { .. }))
 }
 
 /// Forges `record` as if the table had always had `open_decks` set, and the second hand had revealed `seed`.
-fn open_deck(record: Record<'_>, seed: u8) {
+fn forge_open_deck(record: Record<'_>, seed: u8) {
     match record {
         Record::Table(record) => record.state.settings.hand.open_decks = true,
         Record::Hand(number, record) => {
-            if let Some(opening) = opening(record) {
+            if let Some(opening) = opening_mut(record) {
                 opening.settings.open_decks = true;
             }
-            if number == 2 && settles(record) {
+            if number == 2 && is_settlement(record) {
                 record.proof.deck = Some(OpenDeck::Seed([seed; 32]));
             }
         }
@@ -114,7 +115,7 @@ fn open_deck(record: Record<'_>, seed: u8) {
 }
 
 /// Applies `change` if `record` belongs to hand `number`.
-fn of_hand(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandRecord)) {
+fn edit_hand(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandRecord)) {
     match record {
         Record::Hand(found, record) if found == number => change(record),
         _ => {}
@@ -122,17 +123,17 @@ fn of_hand(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandRecord)
 }
 
 /// Applies `change` to the `Opening` of hand `number`.
-fn of_opening(number: u64, record: Record<'_>, change: impl FnOnce(&mut Opening)) {
-    of_hand(number, record, |record| {
-        if let Some(opening) = opening(record) {
+fn edit_opening(number: u64, record: Record<'_>, change: impl FnOnce(&mut Opening)) {
+    edit_hand(number, record, |record| {
+        if let Some(opening) = opening_mut(record) {
             change(opening);
         }
     });
 }
 
 /// Applies `change` to the `HandStart` that links hand `number` to its table and to the previous hand.
-fn of_start(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandStart)) {
-    of_hand(number, record, |record| {
+fn edit_start(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandStart)) {
+    edit_hand(number, record, |record| {
         if let Some(start) = &mut record.start {
             change(start);
         }
@@ -140,8 +141,8 @@ fn of_start(number: u64, record: Record<'_>, change: impl FnOnce(&mut HandStart)
 }
 
 /// Applies `change` to the nodes of the card proof that ends play in the first hand.
-fn of_proof(record: Record<'_>, change: impl FnOnce(&mut Vec<[u8; 32]>)) {
-    of_hand(1, record, |record| {
+fn edit_proof(record: Record<'_>, change: impl FnOnce(&mut Vec<[u8; 32]>)) {
+    edit_hand(1, record, |record| {
         if !record.proof.nodes.is_empty() {
             change(&mut record.proof.nodes);
         }
@@ -149,7 +150,7 @@ fn of_proof(record: Record<'_>, change: impl FnOnce(&mut Vec<[u8; 32]>)) {
 }
 
 /// Applies `change` if `record` is the table record with the request ID `request`.
-fn of_table(request: &str, record: Record<'_>, change: impl FnOnce(&mut TableRecord)) {
+fn edit_table(request: &str, record: Record<'_>, change: impl FnOnce(&mut TableRecord)) {
     match record {
         Record::Table(record) if record.origin.request_id == request => change(record),
         _ => {}
@@ -157,7 +158,7 @@ fn of_table(request: &str, record: Record<'_>, change: impl FnOnce(&mut TableRec
 }
 
 /// Applies `change` if `record` is the wallet record with the request ID `request`.
-fn of_wallet(request: &str, record: Record<'_>, change: impl FnOnce(&mut WalletRecord)) {
+fn edit_wallet(request: &str, record: Record<'_>, change: impl FnOnce(&mut WalletRecord)) {
     match record {
         Record::Wallet(record) if record.origin.request_id == request => change(record),
         _ => {}
@@ -169,24 +170,24 @@ type Case = (&'static str, Forgery, &'static [&'static str]);
 
 const WRONG_PROOF: &[&str] = &["replay: hand H1, record *: the proof of the cards does not hold: *"];
 
-const CARDS: &[Case] = &[
+const CARD_FORGERIES: &[Case] = &[
     ("nothing", |_| {}, &[]),
-    ("the commitment", |record| of_opening(1, record, |opening| opening.bond.root[5] ^= 1), WRONG_PROOF),
+    ("the commitment", |record| edit_opening(1, record, |opening| opening.bond.root[5] ^= 1), WRONG_PROOF),
     (
         "salts",
-        |record| of_hand(1, record, |record| record.proof.salts.iter_mut().for_each(|salt| salt[0] ^= 1)),
+        |record| edit_hand(1, record, |record| record.proof.salts.iter_mut().for_each(|salt| salt[0] ^= 1)),
         WRONG_PROOF,
     ),
-    ("a node of the proof", |record| of_proof(record, |nodes| nodes[0][0] ^= 1), WRONG_PROOF),
-    ("a shorter proof", |record| of_proof(record, |nodes| nodes.truncate(1)), WRONG_PROOF),
+    ("a node of the proof", |record| edit_proof(record, |nodes| nodes[0][0] ^= 1), WRONG_PROOF),
+    ("a shorter proof", |record| edit_proof(record, |nodes| nodes.truncate(1)), WRONG_PROOF),
     (
         "no proof",
-        |record| of_proof(record, Vec::clear),
+        |record| edit_proof(record, Vec::clear),
         &["replay: hand H1, record *: the play ends without the proof*"],
     ),
     (
         "a proof of an open hand",
-        |record| of_hand(4, record, |record| record.proof.nodes.push([1; 32])),
+        |record| edit_hand(4, record, |record| record.proof.nodes.push([1; 32])),
         &[
             "replay: hand H4, record 1: it has a proof of the cards, but it does not end the play",
             "replay: hand H4, record 2: it has a proof of the cards, but it does not end the play",
@@ -194,25 +195,25 @@ const CARDS: &[Case] = &[
     ),
     (
         "a deck that the settings do not open",
-        |record| of_hand(4, record, |record| record.proof.deck = Some(OpenDeck::Seed([4; 32]))),
+        |record| edit_hand(4, record, |record| record.proof.deck = Some(OpenDeck::Seed([4; 32]))),
         &[
             "replay: hand H4, record 1: it opens the deck, but the settings do not",
             "replay: hand H4, record 2: it opens the deck, but the settings do not",
         ],
     ),
-    ("an open deck", |record| open_deck(record, 2), &[]),
+    ("an open deck", |record| forge_open_deck(record, 2), &[]),
     (
         "an open deck of another seed",
-        |record| open_deck(record, 3),
+        |record| forge_open_deck(record, 3),
         &["replay: hand H2, record *: the proof of the cards does not hold: *"],
     ),
 ];
 
-const GAME: &[Case] = &[
+const GAME_FORGERIES: &[Case] = &[
     (
         "what a player won",
         |record| {
-            of_hand(1, record, |record| {
+            edit_hand(1, record, |record| {
                 if let Some(Event::HandSettled { stacks, .. }) = record.events.last_mut() {
                     stacks[0].1 += chips(1);
                 }
@@ -222,7 +223,7 @@ const GAME: &[Case] = &[
     ),
     (
         "the stack of a player",
-        |record| of_opening(3, record, |opening| opening.dealt_in[0].stack += chips(1)),
+        |record| edit_opening(3, record, |opening| opening.dealt_in[0].stack += chips(1)),
         // Replay continues with the forged stack, so the next hand does not match either.
         &[
             "replay: hand H3, record 1: HandOpened does not fit the seats of the table",
@@ -231,21 +232,21 @@ const GAME: &[Case] = &[
     ),
     (
         "the hand before",
-        |record| of_start(2, record, |start| start.previous_hand = Hash::default()),
+        |record| edit_start(2, record, |start| start.previous_hand = Hash::default()),
         &["record: hand H2, record 1: it does not continue the chain of the hand before"],
     ),
     (
         "the table of a hand",
-        |record| of_start(2, record, |start| start.table_tip.hash = Hash::default()),
+        |record| edit_start(2, record, |start| start.table_tip.hash = Hash::default()),
         &["replay: hand H2, record 1: it does not begin with the latest record of its table"],
     ),
 ];
 
-const CHIPS: &[Case] = &[
+const CHIP_FORGERIES: &[Case] = &[
     (
         "a buy-in",
         |record| {
-            of_table("add", record, |record| {
+            edit_table("add", record, |record| {
                 if let TableEvent::ChipsAdded { chips: added, .. } = &mut record.event {
                     *added += chips(1);
                 }
@@ -260,7 +261,7 @@ const CHIPS: &[Case] = &[
     (
         "the player of a seat",
         |record| {
-            of_table("add", record, |record| {
+            edit_table("add", record, |record| {
                 record.state.seats[seat(2)].as_mut().expect("somebody").player = player("thief");
             });
         },
@@ -271,7 +272,7 @@ const CHIPS: &[Case] = &[
     ),
     (
         "who asked",
-        |record| of_table("add", record, |record| record.origin.actor = "thief".into()),
+        |record| edit_table("add", record, |record| record.origin.actor = "thief".into()),
         &[
             "record: table T, record 7: the actor in its row is tester, replay gives thief",
             "replay: table T, record 7: the record of its transfer names another request",
@@ -279,83 +280,89 @@ const CHIPS: &[Case] = &[
     ),
     (
         "a balance",
-        |record| of_wallet("add", record, |record| record.balance += chips(1)),
+        |record| edit_wallet("add", record, |record| record.balance += chips(1)),
         &["replay: wallet of p1-of-1, record 4: balance is 41, replay gives 40"],
     ),
     (
         "a deposit",
-        |record| of_wallet("more", record, |record| record.transfer.chips += chips(1)),
+        |record| edit_wallet("more", record, |record| record.transfer.chips += chips(1)),
         &["replay: wallet of p1-of-1, record 3: balance is 100, replay gives 101"],
     ),
 ];
 
 /// Audits the file and returns only the findings about records. Findings about the log are ignored, because a careful
 /// forger would rehash the log too.
-async fn in_records(played: &Played, path: &Path, scope: &Scope) -> Vec<String> {
+async fn record_findings(played: &PlayedDb, path: &Path, scope: &Scope) -> Vec<String> {
     let store = SqliteStore::open(path).await.expect("a store");
     let (report, ended) = check(&store, scope, &mut |_| {}).await;
     store.close().await;
     ended.expect("a whole audit");
-    played.names.in_words(&report.records.findings)
+    played.names.describe(&report.records.findings)
 }
 
 /// Forges the fourth hand, because it is still open and so has no leaf in the log.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hand_that_admits_a_script_is_counted() {
-    let played = Played::new().await;
+async fn hand_marked_as_scripted_is_counted_in_summary() {
+    let played = PlayedDb::new().await;
     let path = played.copy();
-    forge(&path, |record| of_opening(4, record, |opening| opening.bond.origin = DeckOrigin::Scripted)).await;
-    let (url, keys) = (format!("sqlite:{}", path.display()), key_file(path.parent().expect("a folder")));
+    forge(&path, |record| edit_opening(4, record, |opening| opening.bond.origin = DeckOrigin::Scripted)).await;
+    let (url, keys) = (format!("sqlite:{}", path.display()), write_key_file(path.parent().expect("a folder")));
     let reconcile = |more: &[&str]| run(&[&["reconcile", "--database", &url], more].concat());
-    ends(&reconcile(&[]), 0, &["\nnot random: 1 hand with a scripted deck\n"]);
-    ends(&reconcile(&["--json"]), 0, &[r#""scripted_hands":1"#]);
-    ends(&reconcile(&["--key-file", &keys]), 1, &["it comes from a seed, but the first record calls it scripted"]);
+    assert_exit(&reconcile(&[]), 0, &["\nnot random: 1 hand with a scripted deck\n"]);
+    assert_exit(&reconcile(&["--json"]), 0, &[r#""scripted_hands":1"#]);
+    assert_exit(
+        &reconcile(&["--key-file", &keys]),
+        1,
+        &["it comes from a seed, but the first record calls it scripted"],
+    );
 }
 
 /// If the time in a hand's ID were wrong, the hand would be missing from the list of hands for its day.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_id_of_a_hand_has_its_time() {
-    let played = Played::new().await;
-    let path = played.damaged("UPDATE hand_records SET stored_at = stored_at + 86400000000 WHERE hand = :H4").await;
-    forge(&path, |record| of_hand(4, record, |record| record.origin.at.0 += 86_400_000_000)).await;
-    let findings = played.names.in_words(&audited(&path, None).await.findings);
-    assert!(are_expected(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
+async fn hand_time_that_differs_from_its_id_is_a_finding() {
+    let played = PlayedDb::new().await;
+    let path =
+        played.damaged_copy("UPDATE hand_records SET stored_at = stored_at + 86400000000 WHERE hand = :H4").await;
+    forge(&path, |record| edit_hand(4, record, |record| record.origin.at.0 += 86_400_000_000)).await;
+    let findings = played.names.describe(&audit_file(&path, None).await.findings);
+    assert!(findings_match(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
     // A first record that is older than the ID is a finding too, because no stall can explain it.
     let path = played.copy();
-    forge(&path, |record| of_hand(4, record, |record| record.origin.at.0 -= 86_400_000_000)).await;
-    let findings = played.names.in_words(&audited(&path, None).await.findings);
-    assert!(are_expected(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
+    forge(&path, |record| edit_hand(4, record, |record| record.origin.at.0 -= 86_400_000_000)).await;
+    let findings = played.names.describe(&audit_file(&path, None).await.findings);
+    assert!(findings_match(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_forged_history_is_found() {
-    let played = Played::new().await;
-    for (name, forgery, expected) in [CARDS, GAME, CHIPS].concat() {
+async fn forged_records_with_valid_hashes_are_detected() {
+    let played = PlayedDb::new().await;
+    for (name, forgery, expected) in [CARD_FORGERIES, GAME_FORGERIES, CHIP_FORGERIES].concat() {
         let path = played.copy();
         forge(&path, forgery).await;
-        let findings = in_records(&played, &path, &Scope::default()).await;
-        assert!(are_expected(&findings, expected), "{name}\nleads to {findings:#?}\nand not to {expected:#?}");
+        let findings = record_findings(&played, &path, &Scope::default()).await;
+        assert!(findings_match(&findings, expected), "{name}\nleads to {findings:#?}\nand not to {expected:#?}");
     }
 }
 
 /// The dealer calls for a player who has timed out. Each event is legal, but the engine would have folded.
 #[tokio::test(flavor = "multi_thread")]
-async fn with_the_keys_each_record_is_decided_again() {
-    let played = Played::new().await;
-    let (path, scope) = (played.copy(), Scope { keys: Some(support::house::key(1).into()), ..Scope::default() });
-    assert_eq!(in_records(&played, &path, &scope).await, [""; 0]);
+async fn audit_with_keys_detects_wrong_action_after_timeout() {
+    let played = PlayedDb::new().await;
+    let (path, scope) =
+        (played.copy(), Scope { keys: Some(support::test_dealer::sealing_key(1).into()), ..Scope::default() });
+    assert_eq!(record_findings(&played, &path, &scope).await, [""; 0]);
     let forgery: Forgery = |record| {
-        of_hand(2, record, |record| {
+        edit_hand(2, record, |record| {
             if let [Event::Called { seat, .. }] = record.events[..] {
                 record.events.insert(0, Event::TimedOut { seat, away: false });
             }
         });
     };
     forge(&path, forgery).await;
-    let findings = in_records(&played, &path, &scope).await;
+    let findings = record_findings(&played, &path, &scope).await;
     let expected = [
         "replay: hand H2, record *: after this time-out, the action must be fold",
         "replay: hand H2, record *: seat * calls *, but by the rules seat * folds",
     ];
-    assert!(are_expected(&findings, &expected), "{findings:#?}");
+    assert!(findings_match(&findings, &expected), "{findings:#?}");
 }

@@ -3,18 +3,18 @@
 
 use razz_dealer::audit::{Report, Scope};
 use razz_dealer::engine::TableCommand;
-use support::books::{Step, What, table_id};
+use support::forged_db::{Operation, Step, table_id};
 use support::model::{chips, player, seat};
 
-use super::owner::{Owner, history};
-use super::played::are_expected;
+use super::owner::{DbOwner, history};
+use super::played_db::findings_match;
 
 /// An SQL statement, and the prefix of each expected finding about the log.
 type Case = (&'static str, &'static [&'static str]);
 
 /// Cases for the log of [`history`], which has 21 leaves. Ann's wallet has leaves 0, 4, 13, 15 and 20, and Cy's has
 /// only leaf 9.
-const SHORT: &[Case] = &[
+const SHORT_LOG_CASES: &[Case] = &[
     ("SELECT 1", &[]),
     (
         "DELETE FROM tlog_leaves WHERE n = 4",
@@ -67,7 +67,7 @@ const SHORT: &[Case] = &[
     ),
 ];
 
-const ONLY_POSTGRES: &[Case] = &[
+const POSTGRES_CASES: &[Case] = &[
     // A leaf that is still queued for the next update of the log is not a finding.
     ("INSERT INTO tlog_queue (leaf) SELECT leaf FROM tlog_leaves WHERE n = 20; :FORGET_THE_LAST_LEAF", &[]),
     (
@@ -89,7 +89,7 @@ const FORGET_THE_LAST_LEAF: &str =
     "DELETE FROM tlog_leaves WHERE n = 20; UPDATE tlog_head SET size = 0, root = sha256(''), checkpoint = NULL";
 
 /// Cases for the log of [`long_history`], which has 768 leaves.
-const LONG: &[Case] = &[
+const LONG_LOG_CASES: &[Case] = &[
     ("SELECT 1", &[]),
     ("DELETE FROM tlog_hashes WHERE n = 1", &["log: the stored hash of leaves 256 to 511 is missing"]),
     (
@@ -107,63 +107,63 @@ const LONG: &[Case] = &[
 fn long_history() -> Vec<Step> {
     let sit =
         |number, name| TableCommand::TakeSeat { seat: Some(seat(number)), player: player(name), chips: chips(2_000) };
-    let deposits = std::iter::repeat_n(What::Deposit(player("ann"), 10), 552);
+    let deposits = std::iter::repeat_n(Operation::Deposit(player("ann"), 10), 552);
     let table = [
-        What::Deposit(player("bob"), 2_000),
-        What::Create(1),
-        What::Change(1, sit(1, "ann")),
-        What::Change(1, sit(2, "bob")),
+        Operation::Deposit(player("bob"), 2_000),
+        Operation::Create(1),
+        Operation::Change(1, sit(1, "ann")),
+        Operation::Change(1, sit(2, "bob")),
     ];
-    let hands = (0..210).map(|seed| What::Hand { table: 1, seed, calls: 1 });
-    (0..).zip(deposits.chain(table).chain(hands)).map(|(id, what)| Step { id, what }).collect()
+    let hands = (0..210).map(|seed| Operation::Hand { table: 1, seed, calls: 1 });
+    (0..).zip(deposits.chain(table).chain(hands)).map(|(id, operation)| Step { id, operation }).collect()
 }
 
-fn in_log(report: &Report) -> Vec<String> {
+fn log_findings(report: &Report) -> Vec<String> {
     report.log.iter().map(ToString::to_string).collect()
 }
 
-async fn check(owner: &mut Owner, history: &[Step], cases: &[Case]) {
+async fn check_cases(owner: &mut DbOwner, history: &[Step], cases: &[Case]) {
     let books = owner.books(history);
     for (change, expected) in cases {
-        owner.sign(&books).await;
+        owner.write_and_sign(&books).await;
         owner.run(&change.replace(":FORGET_THE_LAST_LEAF", FORGET_THE_LAST_LEAF)).await;
         let report = owner.audit(&Scope::default()).await;
-        let findings = in_log(&report);
-        assert!(are_expected(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
+        let findings = log_findings(&report);
+        assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
         assert!(!expected.is_empty() || report.records.findings.is_empty(), "{change}: {report:#?}");
     }
 }
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn damage_to_the_log_is_named_on_sqlite() {
-    let mut owner = Owner::of_file().await;
-    check(&mut owner, &long_history(), LONG).await;
-    check(&mut owner, &history(), SHORT).await;
+async fn log_damage_is_reported_on_sqlite() {
+    let mut owner = DbOwner::sqlite().await;
+    check_cases(&mut owner, &long_history(), LONG_LOG_CASES).await;
+    check_cases(&mut owner, &history(), SHORT_LOG_CASES).await;
 }
 
 #[tokio::test]
 #[ignore = "needs Postgres: tests/run"]
-async fn damage_to_the_log_is_named_on_postgres() {
-    let mut owner = Owner::of_server().await;
-    check(&mut owner, &long_history(), LONG).await;
-    check(&mut owner, &history(), &[SHORT, ONLY_POSTGRES].concat()).await;
+async fn log_damage_is_reported_on_postgres() {
+    let mut owner = DbOwner::postgres().await;
+    check_cases(&mut owner, &long_history(), LONG_LOG_CASES).await;
+    check_cases(&mut owner, &history(), &[SHORT_LOG_CASES, POSTGRES_CASES].concat()).await;
 }
 
 /// The dealer has no archive feature, so hands that the owner has moved elsewhere count as missing.
 #[tokio::test]
-async fn many_erased_hands_are_counted() {
-    let (mut owner, history) = (Owner::of_file().await, long_history());
+async fn erased_hands_beyond_first_100_are_only_counted() {
+    let (mut owner, history) = (DbOwner::sqlite().await, long_history());
     let (honest, forged) = (owner.books(&history), owner.books(&history[..history.len() - 150]));
-    owner.sign(&honest).await;
+    owner.write_and_sign(&honest).await;
     owner.write(&forged, &honest, &honest).await;
     for only in [None, Some(table_id(1))] {
-        let findings = in_log(&owner.audit(&Scope { only, ..Scope::default() }).await);
+        let findings = log_findings(&owner.audit(&Scope { only, ..Scope::default() }).await);
         let expected = [
             &["table 0101* hand 61 (*): it is missing, but it is in leaf 618 of the log"][..],
             &["table 0101* hand *: it is missing"; 99],
             &["table 0101*: further differences from the log, which are not listed: 50"],
         ];
-        assert!(are_expected(&findings, &expected.concat()), "{findings:#?}");
+        assert!(findings_match(&findings, &expected.concat()), "{findings:#?}");
     }
 }

@@ -2,19 +2,19 @@
 //! damage, and must not mistake concurrent play for damage.
 
 mod acknowledged;
-mod asked;
 mod checkpoints;
 mod columns;
+mod command_and_rpc;
+mod concurrent_play;
 mod damage;
 mod decks;
-mod filled;
 mod forged;
+mod incremental;
 mod late;
 mod log;
-mod moving;
-mod nights;
 mod owner;
-mod played;
+mod played_db;
+mod populated_db;
 mod postgres;
 mod service;
 mod state;

@@ -14,38 +14,38 @@ use razz_dealer::tlog::Log;
 use razz_dealer::world::World;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteSynchronous};
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
-use support::books::{Books, Dialect, Step, What};
 use support::database::{Database, url};
+use support::forged_db::{Dialect, ForgedDb, Operation, Step};
 use support::model::{chips, player, seat};
 use tempfile::TempDir;
 
 /// Returns a history with two tables and three players. Each kind of step is the last in at least one stream.
 pub fn history() -> Vec<Step> {
     let sit = |table, number, name| {
-        What::Change(
+        Operation::Change(
             table,
             TableCommand::TakeSeat { seat: Some(seat(number)), player: player(name), chips: chips(200) },
         )
     };
     let steps = [
-        What::Deposit(player("ann"), 1_000),
-        What::Deposit(player("bob"), 1_000),
-        What::Create(1),
+        Operation::Deposit(player("ann"), 1_000),
+        Operation::Deposit(player("bob"), 1_000),
+        Operation::Create(1),
         sit(1, 1, "ann"),
         sit(1, 2, "bob"),
-        What::Hand { table: 1, seed: 1, calls: 1 },
-        What::Create(2),
-        What::Deposit(player("cy"), 300),
+        Operation::Hand { table: 1, seed: 1, calls: 1 },
+        Operation::Create(2),
+        Operation::Deposit(player("cy"), 300),
         sit(2, 1, "bob"),
-        What::Change(1, add_chips("ann", 20)),
+        Operation::Change(1, add_chips("ann", 20)),
         sit(2, 2, "ann"),
-        What::Hand { table: 2, seed: 2, calls: 1 },
-        What::Deposit(player("bob"), -50),
-        What::Hand { table: 1, seed: 3, calls: 2 },
-        What::Change(1, open_deck("eve")),
-        What::Deposit(player("ann"), 70),
+        Operation::Hand { table: 2, seed: 2, calls: 1 },
+        Operation::Deposit(player("bob"), -50),
+        Operation::Hand { table: 1, seed: 3, calls: 2 },
+        Operation::Change(1, open_deck("eve")),
+        Operation::Deposit(player("ann"), 70),
     ];
-    (0..).zip(steps).map(|(id, what)| Step { id, what }).collect()
+    (0..).zip(steps).map(|(id, operation)| Step { id, operation }).collect()
 }
 
 pub fn add_chips(name: &str, amount: i64) -> TableCommand {
@@ -56,81 +56,81 @@ pub fn open_deck(auditor: &str) -> TableCommand {
     TableCommand::OpenDeck { hand: 1, auditor: auditor.into(), reason: "a complaint".into() }
 }
 
-pub struct Owner {
+pub struct DbOwner {
     /// The time at which the history begins.
     pub start: Micros,
-    database: Owned,
+    database: Backend,
 }
 
-enum Owned {
+enum Backend {
     File(TempDir),
     Server(Box<PgConnection>, Arc<PostgresStore>, Database),
 }
 
-impl Owner {
+impl DbOwner {
     /// Creates an SQLite database, in `/dev/shm` if that is available.
-    pub async fn of_file() -> Owner {
+    pub async fn sqlite() -> DbOwner {
         let folder = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).expect("a folder");
-        let path = file_in(&folder);
+        let path = database_path(&folder);
         SqliteStore::open(&path).await.expect("a store").close().await;
         let mut connection = connect(&path).await;
         let drops = "SELECT group_concat('DROP TRIGGER ' || name, ';') FROM sqlite_schema WHERE type = 'trigger'";
         let drops: String = sqlx::query_scalar(drops).fetch_one(&mut connection).await.expect("triggers");
         sqlx::raw_sql(AssertSqlSafe(drops)).execute(&mut connection).await.expect("dropped");
         connection.close().await.expect("closed");
-        Owner { start: Micros(World::system().now()), database: Owned::File(folder) }
+        DbOwner { start: Micros(World::system().now()), database: Backend::File(folder) }
     }
 
-    pub async fn of_server() -> Owner {
-        let database = Database::fresh().await;
-        let superuser = url(&Database::server(), None, database.name());
+    pub async fn postgres() -> DbOwner {
+        let database = Database::create().await;
+        let superuser = url(&Database::server_url(), None, database.name());
         let mut connection = PgConnection::connect(&superuser).await.expect("a connection");
         sqlx::raw_sql("SET session_replication_role = replica").execute(&mut connection).await.expect("no triggers");
-        let database = Owned::Server(Box::new(connection), database.store().await, database);
-        Owner { start: Micros(World::system().now()), database }
+        let database = Backend::Server(Box::new(connection), database.store().await, database);
+        DbOwner { start: Micros(World::system().now()), database }
     }
 
     pub const fn dialect(&self) -> Dialect {
         match self.database {
-            Owned::File(_) => Dialect::Sqlite,
-            Owned::Server(..) => Dialect::Postgres,
+            Backend::File(_) => Dialect::Sqlite,
+            Backend::Server(..) => Dialect::Postgres,
         }
     }
 
     /// Returns the URL to pass as `--database`.
     pub fn url(&self) -> String {
         match &self.database {
-            Owned::File(folder) => format!("sqlite:{}", file_in(folder).display()),
-            Owned::Server(.., database) => database.dealer(),
+            Backend::File(folder) => format!("sqlite:{}", database_path(folder).display()),
+            Backend::Server(.., database) => database.dealer_url(),
         }
     }
 
     /// Computes the records and leaves of `history`, which must be valid.
-    pub fn books(&self, history: &[Step]) -> Books {
-        Books::of(self.start, history).expect("a possible history")
+    pub fn books(&self, history: &[Step]) -> ForgedDb {
+        ForgedDb::from_history(self.start, history).expect("a possible history")
     }
 
     /// Overwrites the stored records, leaves and log head, taking each from the corresponding argument.
-    pub async fn write(&mut self, records: &Books, leaves: &Books, head: &Books) {
+    pub async fn write(&mut self, records: &ForgedDb, leaves: &ForgedDb, head: &ForgedDb) {
         let sql = self.dialect();
-        self.run(&[records.write_records(sql), leaves.write_leaves(sql), head.write_head(sql)].concat()).await;
+        self.run(&[records.records_sql(sql), leaves.leaves_sql(sql), head.head_sql(sql)].concat()).await;
     }
 
     pub async fn run(&mut self, statements: &str) {
         let statements = sqlx::raw_sql(AssertSqlSafe(format!("BEGIN; {statements}; COMMIT")));
         match &mut self.database {
-            Owned::File(folder) => {
-                let mut connection = connect(&file_in(folder)).await;
+            Backend::File(folder) => {
+                let mut connection = connect(&database_path(folder)).await;
                 statements.execute(&mut connection).await.expect("changed");
                 connection.close().await.expect("closed");
             }
-            Owned::Server(connection, ..) => drop(statements.execute(&mut **connection).await.expect("changed")),
+            Backend::Server(connection, ..) => drop(statements.execute(&mut **connection).await.expect("changed")),
         }
     }
 
     /// Overwrites the database with `books`, then hashes and signs the log as a dealer would. Returns the checkpoint.
-    pub async fn sign(&mut self, books: &Books) -> String {
-        self.write(books, books, &Books::default()).await;
+    pub async fn write_and_sign(&mut self, books: &ForgedDb) -> String {
+        self.write(books, books, &ForgedDb::default()).await;
         self.run("DELETE FROM tlog_hashes").await;
         if self.dialect() == Dialect::Postgres {
             self.run("DELETE FROM tlog_queue").await;
@@ -154,15 +154,15 @@ impl Owner {
 
     pub async fn audit_since(&self, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
         let store = self.open().await;
-        let result = super::nights::since(&*store, earlier, extent).await;
+        let result = super::incremental::audit_from_marks(&*store, earlier, extent).await;
         self.close(&*store).await;
         result
     }
 
     async fn open(&self) -> Arc<dyn Store> {
         match &self.database {
-            Owned::File(folder) => Arc::new(SqliteStore::open(&file_in(folder)).await.expect("a store")),
-            Owned::Server(_, store, _) => Arc::<PostgresStore>::clone(store),
+            Backend::File(folder) => Arc::new(SqliteStore::open(&database_path(folder)).await.expect("a store")),
+            Backend::Server(_, store, _) => Arc::<PostgresStore>::clone(store),
         }
     }
 
@@ -178,7 +178,7 @@ pub fn signer(seed: u8) -> Signer {
     Signer::new("house.example/log", &[seed; 32]).expect("a key")
 }
 
-fn file_in(folder: &TempDir) -> PathBuf {
+fn database_path(folder: &TempDir) -> PathBuf {
     folder.path().join("house.db")
 }
 

@@ -6,7 +6,7 @@ use razz_dealer::store::Store;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::{Database, url};
 
-use super::played::{are_expected, play};
+use super::played_db::{findings_match, play_history};
 
 /// Each case has an SQL statement, and the prefix of each expected finding. `T` is the table, and `H1` to `H4` are its
 /// hands.
@@ -51,25 +51,25 @@ const CASES: &[(&str, &[&str])] = &[
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn damage_in_postgres_is_named_too() {
-    let database = Database::fresh().await;
+async fn damaged_rows_are_reported_on_postgres() {
+    let database = Database::create().await;
     let names = {
         let store = database.store().await;
-        let names = play(&*store).await;
+        let names = play_history(&*store).await;
         store.close().await;
         names
     };
     for (change, expected) in CASES {
         let copy = database.copy().await;
-        let server = url(&Database::server(), None, copy.name());
+        let server = url(&Database::server_url(), None, copy.name());
         let mut connection = PgConnection::connect(&server).await.expect("a connection");
-        let change = names.in_sql(change, |id| format!("'{id}'"));
+        let change = names.expand_sql(change, |id| format!("'{id}'"));
         let sql = format!("SET session_replication_role = replica; {change}");
         sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut connection).await.expect("changed");
         connection.close().await.expect("closed");
         let store = copy.store().await;
-        let findings = names.in_words(&reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings);
-        assert!(are_expected(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
+        let findings = names.describe(&reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings);
+        assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
         store.close().await;
     }
 }

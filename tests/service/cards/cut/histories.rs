@@ -3,40 +3,46 @@
 use prost_types::Duration;
 use razz_dealer::pb::{self, GameEventType as Type, log_entry::Kind};
 use serde_json::Value;
-use support::house::Ground;
 use support::requests::{player, void};
+use support::test_dealer::TestDb;
 use support::wait::eventually;
 
-use super::{SEATS, asked, cut, due, finish, history, open_deck, output, says, seated, settings, whole_hand};
+use super::{
+    SEATS, assert_contains, assigned_cards, get_history, open_deck, play_to_end, play_whole_hand, run_against,
+    run_expecting, send_cuts, settings, start_with_players,
+};
 use crate::log::feed;
-use crate::reports::compare::counted;
+use crate::reports::compare::wait_for_reports;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn show_says_who_cut_and_where_each_card_was() {
-    let (ground, cut_time) = (Ground::file(), Some(Duration { seconds: 0, nanos: 100_000_000 }));
-    let mut s = seated(ground.store().await, pb::TableSettings { cut_time, ..settings() }).await;
+async fn show_prints_who_cut_and_card_positions() {
+    let (db, cut_time) = (TestDb::sqlite(), Some(Duration { seconds: 0, nanos: 100_000_000 }));
+    let mut s = start_with_players(db.store().await, pb::TableSettings { cut_time, ..settings() }).await;
     let hand = s.deal().await;
-    cut(&mut s, &hand, &[6, 2]).await;
-    let waiting = asked(&s, &format!("show {}", hand.hand_id));
+    send_cuts(&mut s, &hand, &[6, 2]).await;
+    let waiting = run_against(&s, &format!("show {}", hand.hand_id));
     assert!(waiting.ends_with("STILL IN PROGRESS\n  It waits for player-3's cut.\n"), "{waiting}");
-    says(&asked(&s, "hands"), "playing");
+    assert_contains(&run_against(&s, "hands"), "playing");
     let hand = eventually("the end of the wait", async || {
         s.dealer.do_due().await;
-        Some(s.latest().await).filter(|hand| hand.cut.is_none())
+        Some(s.latest_hand().await).filter(|hand| hand.cut.is_none())
     })
     .await;
-    let hand = finish(&mut s, hand).await;
-    let events = history(&mut s, &hand.hand_id, "").await.events;
+    let hand = play_to_end(&mut s, hand).await;
+    let events = get_history(&mut s, &hand.hand_id, "").await.events;
     assert!(events[..3].iter().map(pb::GameEvent::r#type).eq([Type::HandStarted, Type::DeckCut, Type::AntePaid]));
 
     let opened = open_deck(&mut s, &hand.hand_id).await;
-    let text = asked(&s, &format!("show {} --open --auditor ida --reason test", hand.hand_id));
-    says(&text, "The deck is cut by seats 2, 6; no cut came from seat 3  [by an unnamed caller, an unnamed caller]\n");
+    let text = run_against(&s, &format!("show {} --open --auditor ida --reason test", hand.hand_id));
+    assert_contains(
+        &text,
+        "The deck is cut by seats 2, 6; no cut came from seat 3  [by an unnamed caller, an unnamed caller]\n",
+    );
     assert!(!text.contains("FROM THE TOP") && !text.contains("??"), "{text}");
     let (_, rest) = text.split_once("THE POSITIONS THAT THE CUT GAVE\n").expect("the positions");
     let (by_seat, deck) = rest.split_once("THE DECK, BY POSITION\n").expect("the deck");
     for (index, player) in hand.players.iter().enumerate() {
-        let expected = due(&opened, index).map(|(position, card)| format!("{position}={card}"));
+        let expected = assigned_cards(&opened, index).map(|(position, card)| format!("{position}={card}"));
         let words: Vec<&str> = by_seat.lines().nth(index).expect("a line").split_whitespace().skip(2).collect();
         assert_eq!(words, expected[..player.cards.len()], "{text}");
     }
@@ -45,8 +51,8 @@ async fn show_says_who_cut_and_where_each_card_was() {
     let voided = s.deal().await.hand_id;
     s.client.dealer.void_hand(void(&voided, "a test")).await.expect("voided");
     for options in ["", " --as-player player-2", " --open --auditor ida --reason test"] {
-        let text = asked(&s, &format!("show {voided}{options}"));
-        says(&text, "so no card was dealt");
+        let text = run_against(&s, &format!("show {voided}{options}"));
+        assert_contains(&text, "so no card was dealt");
         assert!(!text.contains("STREET") && !text.contains("ALL CARDS"), "{text}");
     }
     s.stop().await;
@@ -54,44 +60,44 @@ async fn show_says_who_cut_and_where_each_card_was() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn exports_feed_and_reports_have_cut_hands_and_one_without_cards() {
-    let (ground, folder) = (Ground::file(), tempfile::tempdir().expect("a folder"));
-    let mut s = seated(ground.store().await, settings()).await;
-    let first = whole_hand(&mut s).await;
-    s.update(pb::TableSettings { open_decks: true, ..settings() }, &["open_decks"]).await;
-    let second = whole_hand(&mut s).await;
+async fn exports_feed_and_reports_handle_cut_and_voided_hands() {
+    let (db, folder) = (TestDb::sqlite(), tempfile::tempdir().expect("a folder"));
+    let mut s = start_with_players(db.store().await, settings()).await;
+    let first = play_whole_hand(&mut s).await;
+    s.update_table(pb::TableSettings { open_decks: true, ..settings() }, &["open_decks"]).await;
+    let second = play_whole_hand(&mut s).await;
     let voided = s.deal().await;
-    cut(&mut s, &voided, &[3]).await;
+    send_cuts(&mut s, &voided, &[3]).await;
     s.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
 
-    let export = |format: &str| asked(&s, &format!("export --out - --format {format}"));
+    let export = |format: &str| run_against(&s, &format!("export --out - --format {format}"));
     let path = folder.path().join("hands.phhs").display().to_string();
     for format in ["phh", "phh --as-player player-3"] {
         let text = export(format);
-        says(&text, &format!("d dh p2 {}'", second.players[1].cards[..3].concat()));
+        assert_contains(&text, &format!("d dh p2 {}'", second.players[1].cards[..3].concat()));
         std::fs::write(&path, text).expect("written");
-        says(&output(&["replay", &path], 0), "2 hands: 2 ok");
+        assert_contains(&run_expecting(&["replay", &path], 0), "2 hands: 2 ok");
     }
-    says(&output(&["replay", &path, "--service"], 0), "2 hands: 2 ok");
+    assert_contains(&run_expecting(&["replay", &path, "--service"], 0), "2 hands: 2 ok");
     let text = export("pokerstars --as-player player-6");
     assert_eq!(text.matches("*** SUMMARY ***").count(), 2);
-    says(&text, &format!("Dealt to player-6 [{}]", second.players[2].cards[..3].join(" ")));
+    assert_contains(&text, &format!("Dealt to player-6 [{}]", second.players[2].cards[..3].join(" ")));
     let shown = first.players.iter().find(|player| player.won > 0).expect("a winner");
-    says(&text, &format!("{}: shows [{}]", shown.player_id, shown.cards.join(" ")));
+    assert_contains(&text, &format!("{}: shows [{}]", shown.player_id, shown.cards.join(" ")));
     let csv = export("csv");
     assert!(csv.lines().count() == 10 && csv.ends_with(",voided,10,20,1,2,0,6,player-6,0,0,0,0\r\n"), "{csv}");
     let json: Vec<Value> = export("json").lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
     assert_eq!(json[0]["events"][1]["text"], "The deck is cut by seats 2, 3, 6");
     assert_eq!(json[2]["events"][1]["type"], "GAME_EVENT_TYPE_HAND_VOIDED");
     assert!(json[2]["hand"]["street"].is_null() && json[2]["hand"]["cut"].is_null(), "{}", json[2]);
-    says(&asked(&s, "hands --player player-2"), "voided");
-    says(&asked(&s, "tables --csv"), ",open,,10,7,");
+    assert_contains(&run_against(&s, "hands --player player-2"), "voided");
+    assert_contains(&run_against(&s, "tables --csv"), ",open,,10,7,");
 
     let (mut pledged, mut pots) = (Vec::new(), Vec::new());
-    for entry in feed::all(&s).await {
+    for entry in feed::all_entries(&s).await {
         match entry.kind.expect("a known kind") {
-            Kind::TableChange(it) if it.r#type() == pb::TableChangeType::CutPledged => {
-                pledged.push((it.seat, it.player_id));
+            Kind::TableChange(change) if change.r#type() == pb::TableChangeType::CutPledged => {
+                pledged.push((change.seat, change.player_id));
             }
             Kind::Hand(hand) => pots.push(hand.total_pot),
             other => assert!(!matches!(other, Kind::Unreadable(_)), "{other:?}"),
@@ -99,7 +105,7 @@ async fn exports_feed_and_reports_have_cut_hands_and_one_without_cards() {
     }
     assert_eq!(pledged, SEATS.map(|seat| (seat, player(seat))));
     assert_eq!(pots, [first.total_pot, second.total_pot, 0]);
-    let rake = counted(&mut s.client).await;
+    let rake = wait_for_reports(&mut s.client).await;
     assert_eq!((rake.hand_count, rake.coverage.expect("a coverage").unreadable_count), (2, 0));
     let pairs = s.client.reports.list_suspicious_pairs(pb::ListSuspiciousPairsRequest::default()).await;
     assert_eq!(pairs.expect("a list").get_ref().hand_count, 2);

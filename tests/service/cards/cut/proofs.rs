@@ -7,39 +7,45 @@ use std::path::Path;
 use razz_dealer::engine::Card;
 use razz_dealer::fairness::CardSecret;
 use razz_dealer::pb;
-use support::house::Ground;
 use support::requests::{TABLE, card_proofs, player, set_card_key, void};
-use support::scene::Scene;
-use support::search::{Secrets, hex};
+use support::secret_search::{Secrets, hex};
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::{SEATS, cut, due, finish, history, open_deck, output, says, seated, settings, step, whole_hand};
+use super::{
+    SEATS, assert_contains, assigned_cards, get_history, open_deck, play_one_action, play_to_end, play_whole_hand,
+    run_expecting, send_cuts, settings, start_with_players,
+};
 
-const DOWN: [usize; 3] = [0, 1, 6];
+const DOWN_CARDS: [usize; 3] = [0, 1, 6];
 
-async fn proofs(s: &mut Scene, hand_id: &str, as_player: &str) -> pb::GetCardProofsResponse {
+async fn get_proofs(s: &mut TestServer, hand_id: &str, as_player: &str) -> pb::GetCardProofsResponse {
     s.client.fairness.get_card_proofs(card_proofs(hand_id, as_player)).await.expect("proofs").into_inner()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn proofs_are_sorted_by_position_and_their_files_verify() {
-    let ground = Ground::file();
-    let mut s = seated(ground.store().await, pb::TableSettings { open_decks: true, ..settings() }).await;
-    let hand = whole_hand(&mut s).await;
-    let (opened, told) = (open_deck(&mut s, &hand.hand_id).await, proofs(&mut s, &hand.hand_id, "").await);
-    assert_eq!(told.commitment, opened.commitment, "open_decks shows seed and positions to everybody");
+async fn cut_hand_proofs_are_sorted_by_position_and_verify() {
+    let db = TestDb::sqlite();
+    let mut s = start_with_players(db.store().await, pb::TableSettings { open_decks: true, ..settings() }).await;
+    let hand = play_whole_hand(&mut s).await;
+    let (opened, response) = (open_deck(&mut s, &hand.hand_id).await, get_proofs(&mut s, &hand.hand_id, "").await);
+    assert_eq!(response.commitment, opened.commitment, "open_decks shows seed and positions to everybody");
     let mut expected = Vec::new();
     for (index, player) in hand.players.iter().enumerate() {
-        for ((position, card), held) in due(&opened, index).into_iter().zip(&player.cards) {
+        for ((position, card), held) in assigned_cards(&opened, index).into_iter().zip(&player.cards) {
             assert_eq!(card, held.as_str());
             expected.push((position, player.seat, card));
         }
     }
     expected.sort_unstable();
-    assert_eq!(told.cards.iter().map(|it| (it.position, it.seat, it.card.as_str())).collect::<Vec<_>>(), expected);
+    assert_eq!(
+        response.cards.iter().map(|proof| (proof.position, proof.seat, proof.card.as_str())).collect::<Vec<_>>(),
+        expected
+    );
 
     let voided = s.deal().await;
     s.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
-    let (address, url) = (s.address().to_string(), ground.url());
+    let (address, url) = (s.address().to_string(), db.url());
     let sources: [(&[&str], usize, i32); 3] = [
         (&["--connect", &address], expected.len(), 1),
         (&["--database", &url], 2, 1),
@@ -49,22 +55,22 @@ async fn proofs_are_sorted_by_position_and_their_files_verify() {
         let folder = tempfile::tempdir().expect("a folder");
         let write = |id: &str, code| {
             let out = folder.path().join(id).display().to_string();
-            output(&[&["proof", "--hand", id, "--out", &out][..], source].concat(), code)
+            run_expecting(&[&["proof", "--hand", id, "--out", &out][..], source].concat(), code)
         };
         let written = write(&hand.hand_id, 0);
         let files: Vec<&str> = written.lines().skip(1).collect();
         assert_eq!(files.len(), count, "{written}");
-        output(&[&["verify"][..], &files[..]].concat(), 0);
+        run_expecting(&[&["verify"][..], &files[..]].concat(), 0);
         let without = write(&voided.hand_id, code_without_cards);
-        says(&without, if code_without_cards == 0 { "deck.json" } else { "the hand has no cards" });
+        assert_contains(&without, if code_without_cards == 0 { "deck.json" } else { "the hand has no cards" });
     }
     s.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sealed_cards_keep_the_order_dealt() {
-    let (ground, folder) = (Ground::file(), tempfile::tempdir().expect("a folder"));
-    let mut s = seated(ground.store().await, settings()).await;
+async fn sealed_cards_stay_in_deal_order_after_cut() {
+    let (db, folder) = (TestDb::sqlite(), tempfile::tempdir().expect("a folder"));
+    let mut s = start_with_players(db.store().await, settings()).await;
     let (key, public) = (folder.path().join("key").display().to_string(), CardSecret::new([9; 32]).card_key());
     fs::write(&key, hex(&[9; 32])).expect("written");
     for seat in SEATS {
@@ -72,24 +78,26 @@ async fn sealed_cards_keep_the_order_dealt() {
     }
     let hand = s.deal().await;
     let id = hand.hand_id.clone();
-    let early = proofs(&mut s, &id, &player(SEATS[0])).await;
+    let early = get_proofs(&mut s, &id, &player(SEATS[0])).await;
     assert!(early.cards.is_empty() && early.sealed_cards.is_empty(), "{early:?}");
-    let mut hand = cut(&mut s, &hand, &SEATS).await;
+    let mut hand = send_cuts(&mut s, &hand, &SEATS).await;
     while hand.street() != pb::Street::Seventh {
-        hand = step(&mut s, &hand).await;
+        hand = play_one_action(&mut s, &hand).await;
     }
     let mut sealed = Vec::new();
     for (index, seat) in SEATS.into_iter().enumerate() {
         sealed.push((index, s.hand(&id, &player(seat)).await.players[index].sealed_cards.clone()));
-        sealed.push((index, proofs(&mut s, &id, &player(seat)).await.sealed_cards));
+        sealed.push((index, get_proofs(&mut s, &id, &player(seat)).await.sealed_cards));
     }
-    let hand = finish(&mut s, hand).await;
+    let hand = play_to_end(&mut s, hand).await;
     let opened = open_deck(&mut s, &id).await;
     for (index, bytes) in sealed {
-        let (seat, cards) = (SEATS[index].to_string(), due(&opened, index));
-        let text =
-            output(&["cards", "open", "--key", &key, "--hand", &id, "--seat", &seat, "--sealed", &hex(&bytes)], 0);
-        let down = DOWN.into_iter().filter(|&place| place < hand.players[index].cards.len());
+        let (seat, cards) = (SEATS[index].to_string(), assigned_cards(&opened, index));
+        let text = run_expecting(
+            &["cards", "open", "--key", &key, "--hand", &id, "--seat", &seat, "--sealed", &hex(&bytes)],
+            0,
+        );
+        let down = DOWN_CARDS.into_iter().filter(|&place| place < hand.players[index].cards.len());
         let expected: Vec<_> = down.map(|place| format!("position {}: {}", cards[place].0, cards[place].1)).collect();
         assert_eq!(text.lines().filter_map(|line| line.split(" salt").next()).collect::<Vec<_>>(), expected);
     }
@@ -97,26 +105,29 @@ async fn sealed_cards_keep_the_order_dealt() {
 }
 
 /// Returns the table, hand, history and card proofs that `viewer` receives, formatted as one string.
-async fn answers(s: &mut Scene, id: &str, viewer: &str) -> String {
+async fn responses_for(s: &mut TestServer, id: &str, viewer: &str) -> String {
     let request = pb::GetTableRequest { table_id: TABLE.into(), as_player: viewer.into() };
     let table = s.client.tables.get_table(request).await.expect("a table").into_inner();
-    format!("{:?}", (table, s.hand(id, viewer).await, history(s, id, viewer).await, proofs(s, id, viewer).await))
+    format!(
+        "{:?}",
+        (table, s.hand(id, viewer).await, get_history(s, id, viewer).await, get_proofs(s, id, viewer).await)
+    )
 }
 
 /// The `leaks` tests cannot cover cuts. They compare runs with two different decks, and a different deck has a
 /// different root, so the same cuts would give different positions.
 #[tokio::test(flavor = "multi_thread")]
-async fn each_viewer_gets_exactly_the_cards_that_they_may_see() {
-    let ground = Ground::file();
-    let mut s = seated(ground.store().await, settings()).await;
+async fn cut_hand_shows_each_viewer_exactly_their_visible_cards() {
+    let db = TestDb::sqlite();
+    let mut s = start_with_players(db.store().await, settings()).await;
     let (mut hand, mut seen) = (s.deal().await, Vec::new());
     loop {
         for (own, viewer) in [(0, String::new()), (SEATS[0], player(SEATS[0])), (SEATS[1], player(SEATS[1]))] {
-            seen.push((own, hand.players.clone(), answers(&mut s, &hand.hand_id, &viewer).await));
+            seen.push((own, hand.players.clone(), responses_for(&mut s, &hand.hand_id, &viewer).await));
         }
         hand = match &hand.cut {
-            Some(wait) => cut(&mut s, &hand, &[wait.awaited[0].seat]).await,
-            None if hand.turn.is_some() => step(&mut s, &hand).await,
+            Some(wait) => send_cuts(&mut s, &hand, &[wait.awaited[0].seat]).await,
+            None if hand.turn.is_some() => play_one_action(&mut s, &hand).await,
             None => break,
         };
     }
@@ -126,13 +137,13 @@ async fn each_viewer_gets_exactly_the_cards_that_they_may_see() {
         let mut allowed = BTreeSet::new();
         for (index, player) in players.iter().enumerate() {
             // R32: under these rules, the players of a hand see mucked cards.
-            let is_told = own != 0 && player.status() == pb::HandPlayerStatus::Mucked;
-            let sees_all = player.seat == own || player.status() == pb::HandPlayerStatus::Shown || is_told;
-            let places = (0..player.cards.len()).filter(|place| sees_all || !DOWN.contains(place));
-            allowed.extend(places.map(|place| due(&opened, index)[place].1));
+            let sees_mucked = own != 0 && player.status() == pb::HandPlayerStatus::Mucked;
+            let sees_all = player.seat == own || player.status() == pb::HandPlayerStatus::Shown || sees_mucked;
+            let places = (0..player.cards.len()).filter(|place| sees_all || !DOWN_CARDS.contains(place));
+            allowed.extend(places.map(|place| assigned_cards(&opened, index)[place].1));
         }
         let words: BTreeSet<&str> =
-            text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|it| it.len() == 2).collect();
+            text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|item| item.len() == 2).collect();
         let found: BTreeSet<&str> =
             opened.deck.iter().map(String::as_str).filter(|card| words.contains(card)).collect();
         assert_eq!(found, allowed, "seat {own}: {text}");
@@ -148,6 +159,6 @@ async fn each_viewer_gets_exactly_the_cards_that_they_may_see() {
     secrets.add(commitment.seed, "the seed");
     secrets.add(commitment.deck_root, "the root");
     s.stop().await;
-    let found = secrets.search(Path::new(&ground.url()).parent().expect("a folder"));
-    assert!(!found.is_empty() && found.iter().all(|it| it.ends_with("the root")), "{found:?}");
+    let found = secrets.search(Path::new(&db.url()).parent().expect("a folder"));
+    assert!(!found.is_empty() && found.iter().all(|item| item.ends_with("the root")), "{found:?}");
 }

@@ -9,15 +9,15 @@ use razz_dealer::dealer::{DealerError, TableRequest};
 use razz_dealer::engine::{PlayerId, Viewer};
 use razz_dealer::ledger::HandId;
 use razz_dealer::pb;
-use support::faults::{Fault, Faulty};
-use support::house::{Ground, context};
+use support::faults::{Fault, FaultyStore};
 use support::requests::{TABLE, player, void};
-use support::scene::Scene;
-use support::wait::InTime;
+use support::test_dealer::{TestDb, context};
+use support::test_server::TestServer;
+use support::wait::WithTimeout;
 use tonic::Streaming;
 use uuid::Uuid;
 
-use super::{SEATS, cut, cut_for, history, pledge, seated, serve, settings};
+use super::{SEATS, cut_for, get_history, pledge, send_cuts, serve, settings, start_with_players};
 
 struct Watcher {
     stream: Streaming<pb::WatchTableResponse>,
@@ -26,60 +26,61 @@ struct Watcher {
 }
 
 impl Watcher {
-    async fn start(s: &Scene, resume_token: &str) -> Watcher {
+    async fn start(s: &TestServer, resume_token: &str) -> Watcher {
         let request =
             pb::WatchTableRequest { table_id: TABLE.into(), resume_token: resume_token.into(), ..Default::default() };
         let stream = s.client.clone().watch.watch_table(request).await.expect("a stream").into_inner();
         Watcher { stream, events: Vec::new(), token: String::new() }
     }
 
-    async fn until(&mut self, is_there: impl Fn(&pb::Table) -> bool) -> pb::Table {
+    async fn read_until(&mut self, condition: impl Fn(&pb::Table) -> bool) -> pb::Table {
         let read = async {
             loop {
                 let message = self.stream.message().await.expect("no error").expect("a message");
                 self.events.extend(message.events);
                 self.token = message.resume_token;
-                if let Some(table) = message.table.filter(&is_there) {
+                if let Some(table) = message.table.filter(&condition) {
                     return table;
                 }
             }
         };
-        read.in_time("the table").await
+        read.with_timeout("the table").await
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn watchers_see_each_cut_live_resumed_and_at_a_second_dealer() {
-    let ground = Ground::server().await;
-    let (mut s, other) = (seated(ground.store().await, settings()).await, serve(ground.store().await).await);
+async fn watchers_see_every_cut_across_resumes_and_dealers() {
+    let db = TestDb::postgres().await;
+    let (mut s, other) = (start_with_players(db.store().await, settings()).await, serve(db.store().await).await);
     let mut watchers = vec![Watcher::start(&s, "").await, Watcher::start(&other, "").await];
     let hand = s.deal().await;
     let request = pb::WatchHandRequest { hand_id: hand.hand_id.clone(), ..Default::default() };
-    let mut of_hand = other.client.clone().watch.watch_hand(request).await.expect("a stream").into_inner();
+    let mut hand_stream = other.client.clone().watch.watch_hand(request).await.expect("a stream").into_inner();
     for seat in SEATS {
         let now = s.table().await;
         assert_eq!(now.hand.as_ref().and_then(|hand| hand.cut.as_ref()).expect("a wait").awaited[0].seat, seat);
         for watcher in &mut watchers {
-            watcher.until(|table| *table == now).await;
+            watcher.read_until(|table| *table == now).await;
         }
-        let same = async { while of_hand.message().await.expect("no error").expect("a message").hand != now.hand {} };
-        same.in_time("the hand").await;
-        cut(&mut s, &hand, &[seat]).await;
+        let same =
+            async { while hand_stream.message().await.expect("no error").expect("a message").hand != now.hand {} };
+        same.with_timeout("the hand").await;
+        send_cuts(&mut s, &hand, &[seat]).await;
         let resumed = Watcher::start(&other, &watchers[0].token).await;
         watchers.push(Watcher { events: watchers[0].events.clone(), ..resumed });
     }
     pledge(&mut s, SEATS[0], 9).await;
     let (now, events) = (s.table().await, watched_events(&mut s, &hand).await);
     for watcher in &mut watchers {
-        watcher.until(|table| table.players == now.players).await;
+        watcher.read_until(|table| table.players == now.players).await;
         assert_eq!(watcher.events, events);
     }
 }
 
 /// Returns the table as a spectator sees it, without `seq` and `record_hash`, which are not delayed. Also checks that a
 /// cut by the spectator fails as if `hand` did not exist.
-async fn spectate(s: &mut Scene, hand: Option<&pb::Hand>) -> pb::Table {
+async fn spectator_view(s: &mut TestServer, hand: Option<&pb::Hand>) -> pb::Table {
     if let Some(hand) = hand {
         let id = HandId(Uuid::parse_str(&hand.hand_id).expect("an id").into_bytes());
         let (table, hand) = s.dealer.locate(id).await.expect("a hand");
@@ -94,33 +95,37 @@ async fn spectate(s: &mut Scene, hand: Option<&pb::Hand>) -> pb::Table {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pledges_and_refusals_do_not_give_away_a_hidden_hand() {
-    let (ground, spectator_delay) = (Ground::file(), Some(Duration { seconds: 600, nanos: 0 }));
-    let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
-    let mut s = seated(store.clone(), pb::TableSettings { spectator_delay, ..settings() }).await;
-    let before = spectate(&mut s, None).await;
+async fn pledges_and_errors_do_not_reveal_delayed_hand() {
+    let (db, spectator_delay) = (TestDb::sqlite(), Some(Duration { seconds: 600, nanos: 0 }));
+    let store = Arc::new(FaultyStore::new(db.store().await, Fault::Block, 0));
+    let mut s = start_with_players(store.clone(), pb::TableSettings { spectator_delay, ..settings() }).await;
+    let before = spectator_view(&mut s, None).await;
     let hand = s.deal().await;
-    assert_eq!(spectate(&mut s, Some(&hand)).await, before, "the deal");
-    cut(&mut s, &hand, &[2]).await;
-    assert_eq!(spectate(&mut s, Some(&hand)).await, before, "a pledge that came with a cut");
+    assert_eq!(spectator_view(&mut s, Some(&hand)).await, before, "the deal");
+    send_cuts(&mut s, &hand, &[2]).await;
+    assert_eq!(spectator_view(&mut s, Some(&hand)).await, before, "a pledge that came with a cut");
     pledge(&mut s, 3, 2).await;
-    assert_eq!(spectate(&mut s, Some(&hand)).await, before, "a pledge for the hand after the hidden one");
+    assert_eq!(spectator_view(&mut s, Some(&hand)).await, before, "a pledge for the hand after the hidden one");
     let mut watcher = Watcher::start(&s, "").await;
-    assert_eq!(pb::Table { seq: 0, record_hash: Vec::new(), ..watcher.until(|_| true).await }, before, "WatchTable");
+    assert_eq!(
+        pb::Table { seq: 0, record_hash: Vec::new(), ..watcher.read_until(|_| true).await },
+        before,
+        "WatchTable"
+    );
     s.client.dealer.void_hand(void(&hand.hand_id, "a test")).await.expect("voided");
-    assert_eq!(spectate(&mut s, Some(&hand)).await, before, "a void");
+    assert_eq!(spectator_view(&mut s, Some(&hand)).await, before, "a void");
 
     let request = pb::GetTableRequest { table_id: TABLE.into(), as_player: player(6) };
     let live = s.client.tables.get_table(request).await.expect("a table").into_inner().table.expect("a table");
     assert_eq!(live.players.iter().map(|player| player.cut_pledge.len()).collect::<Vec<_>>(), [32, 32, 0]);
-    store.ahead.store(600_000_000, Ordering::Relaxed);
+    store.clock_offset.store(600_000_000, Ordering::Relaxed);
     let mut resumed = Watcher::start(&s, &watcher.token).await;
-    resumed.until(|table| table.hand == live.hand).await;
+    resumed.read_until(|table| table.hand == live.hand).await;
     assert_eq!(resumed.events, watched_events(&mut s, &hand).await);
 }
 
 /// Returns the events of a hand's history without their actors, which watchers never receive.
-async fn watched_events(s: &mut Scene, hand: &pb::Hand) -> Vec<pb::GameEvent> {
-    let events = history(s, &hand.hand_id, "").await.events;
+async fn watched_events(s: &mut TestServer, hand: &pb::Hand) -> Vec<pb::GameEvent> {
+    let events = get_history(s, &hand.hand_id, "").await.events;
     events.into_iter().map(|event| pb::GameEvent { actor: None, cut_actors: Vec::new(), ..event }).collect()
 }

@@ -6,28 +6,28 @@ use razz_dealer::fairness::{DeckSecret, SealingKeys, Seed};
 use razz_dealer::ledger::HandId;
 use razz_dealer::store::SealedDeck;
 use support::database::tamper;
-use support::house::{Ground, House, key, settings, viewer};
-use support::on_both;
+use support::on_both_stores;
+use support::test_dealer::{TestDb, TestDealer, sealing_key, settings, viewer};
 
-on_both!(a_deck_that_was_exchanged_is_never_a_wrong_card);
+on_both_stores!(tampered_deck_is_reported_as_unreadable);
 
 /// Replaces the encrypted deck in the database with several forgeries, some of them made with the correct key.
-async fn a_deck_that_was_exchanged_is_never_a_wrong_card(ground: &Ground) {
-    let mut house = House::seated(ground, settings(), 3).await;
-    house.whole_hand().await;
-    house.deal().await;
-    house.close().await;
-    let store = ground.owner_store().await;
+async fn tampered_deck_is_reported_as_unreadable(db: &TestDb) {
+    let mut dealer = TestDealer::with_table(db, settings(), 3).await;
+    dealer.play_hand().await;
+    dealer.deal().await;
+    dealer.close().await;
+    let store = db.owner_store().await;
     let decks = store.decks(None, 10).await.expect("decks");
     store.close().await;
     let [earlier, own] = [1, 2].map(|number| decks.iter().find(|deck| deck.number == number).expect("a deck").clone());
     let (hand, own) = (own.hand, own.deck);
     let other_seed = DeckSecret::Seed(Seed::new([7; 32]));
-    let under = |byte: u8| razz_dealer::fairness::seal(&key(byte), [3; 24], hand.0, 2, &other_seed);
+    let sealed_with = |byte: u8| razz_dealer::fairness::seal(&sealing_key(byte), [3; 24], hand.0, 2, &other_seed);
     let mut bit = own.sealed.clone();
     bit[60] ^= 1;
     let mut id = own.sealed.clone();
-    id[1..17].copy_from_slice(&key(2).id().0);
+    id[1..17].copy_from_slice(&sealing_key(2).id().0);
     let mut version = own.sealed.clone();
     version[0] = 9;
     let cases: Vec<(Vec<u8>, &str)> = vec![
@@ -36,52 +36,52 @@ async fn a_deck_that_was_exchanged_is_never_a_wrong_card(ground: &Ground) {
         (version, "layout 9"),
         (earlier.deck.sealed, "the deck of another hand"),
         (own.sealed[..100].to_vec(), "it has 100 bytes"),
-        (under(9), "to --key-file"),
+        (sealed_with(9), "to --key-file"),
         // This deck is encrypted with the correct key for the correct hand, but does not match the deck root.
-        (under(1), "does not match the commitment in the record"),
+        (sealed_with(1), "does not match the commitment in the record"),
     ];
     let mut stored = own.clone();
     for (number, (sealed, expected)) in (0..).zip(cases) {
         // The database allows a deck to change only if its key ID changes too.
         let forged = SealedDeck { key_id: vec![number], sealed };
-        exchange(ground, hand, &mut stored, forged).await;
-        let house = House::over(ground, SealingKeys::new(key(1), [key(2)])).await;
-        match house.dealer.hand(hand, &viewer(1)).await {
+        replace_deck(db, hand, &mut stored, forged).await;
+        let dealer = TestDealer::open(db, SealingKeys::new(sealing_key(1), [sealing_key(2)])).await;
+        match dealer.dealer.hand(hand, &viewer(1)).await {
             Err(DealerError::DeckUnreadable { hand: 2, why }) => assert!(why.contains(expected), "{expected}: {why}"),
             other => panic!("{expected}: {other:?}"),
         }
-        house.close().await;
+        dealer.close().await;
     }
-    exchange(ground, hand, &mut stored, own).await;
-    let house = House::over(ground, key(1)).await;
-    house.dealer.hand(hand, &viewer(1)).await.expect("the true one counts again");
-    house.close().await;
+    replace_deck(db, hand, &mut stored, own).await;
+    let dealer = TestDealer::open(db, sealing_key(1)).await;
+    dealer.dealer.hand(hand, &viewer(1)).await.expect("the true one counts again");
+    dealer.close().await;
 }
 
 /// Replaces a hand's stored deck. Connects as the schema owner, because the dealer's role cannot change a deck.
-async fn exchange(ground: &Ground, hand: HandId, stored: &mut SealedDeck, other: SealedDeck) {
-    let store = ground.owner_store().await;
+async fn replace_deck(db: &TestDb, hand: HandId, stored: &mut SealedDeck, other: SealedDeck) {
+    let store = db.owner_store().await;
     store.reseal_deck(hand, stored, &other).await.expect("exchanged");
     store.close().await;
     *stored = other;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_dealer_does_not_go_on_from_a_changed_record() {
+async fn deal_after_tampered_record_fails_as_corrupt() {
     let changes = [
         "UPDATE table_records SET bytes = x'00' WHERE seq = (SELECT seq FROM tables)",
         "UPDATE hand_records SET bytes = x'00' WHERE seq = 1",
     ];
     for change in changes {
-        let ground = Ground::file();
-        let house = House::seated(&ground, settings(), 2).await;
-        house.deal().await;
-        house.close().await;
-        let Ground::File(folder) = &ground else { unreachable!("it is a file") };
+        let db = TestDb::sqlite();
+        let dealer = TestDealer::with_table(&db, settings(), 2).await;
+        dealer.deal().await;
+        dealer.close().await;
+        let TestDb::Sqlite(folder) = &db else { unreachable!("it is a file") };
         tamper(&folder.path().join("x.db"), change).await;
-        let house = House::over(&ground, key(1)).await;
-        let error = house.play(TableRequest::Deal { hand: 2 }).await.expect_err(change);
+        let dealer = TestDealer::open(&db, sealing_key(1)).await;
+        let error = dealer.play(TableRequest::Deal { hand: 2 }).await.expect_err(change);
         assert!(matches!(error, DealerError::Corrupt(_)), "{change}: {error:?}");
-        house.close().await;
+        dealer.close().await;
     }
 }

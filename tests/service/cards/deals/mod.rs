@@ -3,7 +3,7 @@
 
 mod audit;
 mod evidence;
-mod files;
 mod forged;
+mod proof_files;
 mod record;
 mod voided;

@@ -5,9 +5,9 @@ use serde_json::Value;
 
 /// A response that one viewer received.
 #[derive(Clone)]
-pub struct Answer {
+pub struct RecordedResponse {
     pub viewer: String,
-    pub what: &'static str,
+    pub kind: &'static str,
     pub body: Body,
 }
 
@@ -67,8 +67,8 @@ impl Body {
         match self {
             Body::Hand(hand) => Some(hand),
             Body::Table(table) => table.hand.as_ref(),
-            Body::TableStream(heard) => heard.table.as_ref()?.hand.as_ref(),
-            Body::HandStream(heard) => heard.hand.as_ref(),
+            Body::TableStream(update) => update.table.as_ref()?.hand.as_ref(),
+            Body::HandStream(update) => update.hand.as_ref(),
             Body::History(history) => history.hand.as_ref(),
             _ => None,
         }

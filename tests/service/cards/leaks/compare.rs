@@ -10,24 +10,24 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::store::sqlite::SqliteStore;
-use support::logs;
+use support::log_diff;
 use support::requests::TABLE;
-use support::search::{bytes, hex};
+use support::secret_search::{hex, unhex};
 
-use super::body::Answer;
-use super::play::opens;
-use super::service::{LOG_SEED, Plan, world};
-use super::worlds::Played;
-use super::{Twins, answers, dump, records, scan, signed};
+use super::body::RecordedResponse;
+use super::deck_pairs::PlayedHand;
+use super::play::has_open_deck;
+use super::service::{LOG_SEED, Plan, scripted_world};
+use super::{RunPair, dump, records, responses, scan, signed_log};
 
 /// The responses, database contents, log and telemetry of one run.
 #[derive(Clone)]
 pub struct Run {
-    pub answers: Vec<Answer>,
+    pub responses: Vec<RecordedResponse>,
     pub dump: dump::Dump,
     pub log: PathBuf,
     /// The folder with the telemetry that the service sent to the collector, both as text lines and as raw bytes.
-    pub told: PathBuf,
+    pub telemetry: PathBuf,
     /// The files and folders of the database.
     pub files: Vec<PathBuf>,
     /// The names and bytes of keys that must not appear anywhere.
@@ -39,7 +39,7 @@ pub struct Run {
 }
 
 impl Run {
-    pub async fn read(folder: &Path, plan: &Plan, files: Vec<PathBuf>, answers: Vec<Answer>) -> Run {
+    pub async fn read(folder: &Path, plan: &Plan, files: Vec<PathBuf>, responses: Vec<RecordedResponse>) -> Run {
         let url = &plan.url;
         // Opening a SQLite database can change its files. The scan needs them as the service left them, so open a copy.
         let url = if plan.is_postgres() {
@@ -55,7 +55,7 @@ impl Run {
             }
             copy.join("x.db").display().to_string()
         };
-        let dump = dump::of(&url).await;
+        let dump = dump::read(&url).await;
         let store: Arc<dyn Store> = if plan.is_postgres() {
             // Use a long timeout, because other tests may be keeping the machine busy.
             let settings = PostgresSettings { acquire_timeout: Duration::from_mins(1), ..PostgresSettings::new(&url) };
@@ -73,7 +73,7 @@ impl Run {
             opened.extend(records.iter().any(|record| record.proof.deck.is_some()).then_some(number));
             events.push(records.into_iter().flat_map(|record| record.events).collect());
         }
-        let key: [u8; 32] = world(plan.seed).random().expect("scripted");
+        let key: [u8; 32] = scripted_world(plan.seed).random().expect("scripted");
         let mut secrets =
             vec![("the sealing key".to_owned(), key.to_vec()), ("the key of the log".to_owned(), LOG_SEED.to_vec())];
         for deck in store.decks(None, u32::MAX).await.expect("decks") {
@@ -83,79 +83,84 @@ impl Run {
             secrets.push((format!("the salts key of hand {}", deck.number), salts.bytes().to_vec()));
         }
         store.close().await;
-        let (log, told) = (folder.join("log"), folder.join("told"));
-        Run { answers, dump, log, told, files, secrets, opened, hands: events }
+        let (log, telemetry) = (folder.join("log"), folder.join("told"));
+        Run { responses, dump, log, telemetry, files, secrets, opened, hands: events }
     }
 
-    pub fn hands(&self) -> Vec<Played> {
-        self.hands.iter().cloned().map(Played::new).collect()
+    pub fn hands(&self) -> Vec<PlayedHand> {
+        self.hands.iter().cloned().map(PlayedHand::new).collect()
     }
 }
 
 /// A kind of output that is checked for leaks.
 #[derive(Clone, Copy, PartialEq)]
-pub enum Source {
-    Answers,
+pub enum OutputKind {
+    Responses,
     Rows,
     LogLines,
     /// The bytes of logs, database files, evidence and the feed. They are searched for secrets, not compared.
     Bytes,
 }
 
-type Check = fn(&Twins) -> Vec<String>;
+type Check = fn(&RunPair) -> Vec<String>;
 
-const CHECKS: [(Source, Check); 4] = [
-    (Source::Answers, |Twins { runs: [one, other], .. }| answers::leaks(&one.answers, &other.answers)),
-    (Source::Rows, rows),
-    (Source::LogLines, log_lines),
-    (Source::Bytes, secrets),
+const CHECKS: [(OutputKind, Check); 4] = [
+    (OutputKind::Responses, |RunPair { runs: [one, other], .. }| {
+        responses::find_leaks(&one.responses, &other.responses)
+    }),
+    (OutputKind::Rows, compare_rows),
+    (OutputKind::LogLines, compare_logs),
+    (OutputKind::Bytes, search_for_secrets),
 ];
 
 /// Returns all forbidden differences between the runs, and all secrets found in their output.
-pub fn leaks(twins: &Twins) -> Vec<String> {
-    let one = &twins.runs[0];
+pub fn find_leaks(pair: &RunPair) -> Vec<String> {
+    let one = &pair.runs[0];
     // Comparing empty runs proves nothing.
-    assert!(one.answers.len() > 100 && one.dump["hand_records"].len() > 50, "too little was played");
-    CHECKS.iter().flat_map(|(_, check)| check(twins)).collect()
+    assert!(one.responses.len() > 100 && one.dump["hand_records"].len() > 50, "too little was played");
+    CHECKS.iter().flat_map(|(_, check)| check(pair)).collect()
 }
 
-/// Like [`leaks`], but checks only `source`.
-pub fn leaks_in(twins: &Twins, source: Source) -> Vec<String> {
-    CHECKS.iter().filter(|(of, _)| *of == source).flat_map(|(_, check)| check(twins)).collect()
+/// Like [`find_leaks`], but checks only `source`.
+pub fn find_leaks_in(pair: &RunPair, source: OutputKind) -> Vec<String> {
+    CHECKS.iter().filter(|(of, _)| *of == source).flat_map(|(_, check)| check(pair)).collect()
 }
 
-fn rows(Twins { runs: [one, other], .. }: &Twins) -> Vec<String> {
-    let opened = one.opened.iter().chain(&other.opened).filter(|hand| !opens(**hand));
-    opened.map(|hand| format!("record: the deck of {hand}")).chain(databases(&one.dump, &other.dump)).collect()
+fn compare_rows(RunPair { runs: [one, other], .. }: &RunPair) -> Vec<String> {
+    let opened = one.opened.iter().chain(&other.opened).filter(|hand| !has_open_deck(**hand));
+    opened.map(|hand| format!("record: the deck of {hand}")).chain(compare_dumps(&one.dump, &other.dump)).collect()
 }
 
-fn log_lines(Twins { runs: [one, other], .. }: &Twins) -> Vec<String> {
-    let told = logs::differences(&one.told.join("lines"), &other.told.join("lines"));
-    [logs::differences(&one.log, &other.log), told].concat()
+fn compare_logs(RunPair { runs: [one, other], .. }: &RunPair) -> Vec<String> {
+    let telemetry = log_diff::differences(&one.telemetry.join("lines"), &other.telemetry.join("lines"));
+    [log_diff::differences(&one.log, &other.log), telemetry].concat()
 }
 
-fn secrets(twins: &Twins) -> Vec<String> {
-    let secrets = scan::secrets(&twins.worlds, &twins.runs);
+fn search_for_secrets(pair: &RunPair) -> Vec<String> {
+    let secrets = scan::collect_secrets(&pair.decks, &pair.runs);
     // An open deck is not a secret, because the hand's records contain it by design.
     let is_secret = |leak: &String| {
-        !(1..).take(twins.worlds.count()).any(|hand| opens(hand) && leak.ends_with(&format!(" of hand {hand}")))
+        !(1..)
+            .take(pair.decks.hand_count())
+            .any(|hand| has_open_deck(hand) && leak.ends_with(&format!(" of hand {hand}")))
     };
     // On Postgres, both runs share a server, so remove duplicate paths.
-    let files: BTreeSet<&PathBuf> = twins.runs.iter().flat_map(|run| &run.files).collect();
+    let files: BTreeSet<&PathBuf> = pair.runs.iter().flat_map(|run| &run.files).collect();
     let mut found: Vec<String> = files.into_iter().flat_map(|place| secrets.search(place)).filter(is_secret).collect();
-    for run in &twins.runs {
+    for run in &pair.runs {
         found.extend(secrets.search(&run.log));
-        found.extend(secrets.search(&run.told));
-        for answer in &run.answers {
-            let inside = signed::decoded(&answer.body).into_iter().flat_map(|bytes| secrets.find(&bytes));
-            let named = inside.map(|secret| format!("answer ({}, {}): {secret}", answer.viewer, answer.what));
+        found.extend(secrets.search(&run.telemetry));
+        for response in &run.responses {
+            let inside =
+                signed_log::searchable_bytes(&response.body).into_iter().flat_map(|bytes| secrets.find(&bytes));
+            let named = inside.map(|secret| format!("answer ({}, {}): {secret}", response.viewer, response.kind));
             found.extend(named.filter(is_secret));
         }
     }
     found
 }
 
-fn databases(one: &dump::Dump, other: &dump::Dump) -> Vec<String> {
+fn compare_dumps(one: &dump::Dump, other: &dump::Dump) -> Vec<String> {
     let mut found = Vec::new();
     if !one.keys().eq(other.keys()) {
         found.push("database: other tables".to_owned());
@@ -163,14 +168,14 @@ fn databases(one: &dump::Dump, other: &dump::Dump) -> Vec<String> {
     for (table, rows) in one {
         let others = other.get(table).map_or(&[][..], Vec::as_slice);
         // Bytes that may differ between the runs can affect the row order, so sort the rows after masking them.
-        let mut blanked: Vec<String> = rows.iter().map(|row| blank_row(table, row)).collect();
-        let mut others: Vec<String> = others.iter().map(|row| blank_row(table, row)).collect();
-        blanked.sort();
+        let mut masked: Vec<String> = rows.iter().map(|row| mask_row(table, row)).collect();
+        let mut others: Vec<String> = others.iter().map(|row| mask_row(table, row)).collect();
+        masked.sort();
         others.sort();
-        if let Some(row) = blanked.iter().zip(&others).position(|(one, other)| one != other) {
-            found.push(format!("database {table}, row {row}: {} and {}", blanked[row], others[row]));
-        } else if blanked.len() != others.len() {
-            found.push(format!("database {table}: {} and {} rows", blanked.len(), others.len()));
+        if let Some(row) = masked.iter().zip(&others).position(|(one, other)| one != other) {
+            found.push(format!("database {table}, row {row}: {} and {}", masked[row], others[row]));
+        } else if masked.len() != others.len() {
+            found.push(format!("database {table}: {} and {} rows", masked.len(), others.len()));
         }
     }
     found
@@ -178,33 +183,33 @@ fn databases(one: &dump::Dump, other: &dump::Dump) -> Vec<String> {
 
 /// Masks the parts of a row that may differ: times, hashes, ciphertext, and the roots, salts and proof nodes in
 /// records.
-fn blank_row(table: &str, row: &str) -> String {
-    let (mut out, of_server) = (row.to_owned(), row.starts_with('{'));
+fn mask_row(table: &str, row: &str) -> String {
+    let (mut out, server_clock) = (row.to_owned(), row.starts_with('{'));
     for name in ["last_hash", "hash", "root", "sealed", "bytes", "leaf"] {
         for (begin, end) in [(format!("{name}=X'"), '\''), (format!("\"{name}\":\"\\\\x"), '"')] {
-            replace(&mut out, &begin, end, |value| match (name, table) {
-                ("bytes", "hand_records") => records::of_hand(&bytes(value), of_server),
-                ("bytes", "table_records") => records::of_table(&bytes(value), of_server),
-                ("bytes", _) => records::of_wallet(&bytes(value), of_server),
-                ("leaf", _) => hex(&signed::blank_leaf(&bytes(value))),
+            replace_between(&mut out, &begin, end, |value| match (name, table) {
+                ("bytes", "hand_records") => records::mask_hand_record(&unhex(value), server_clock),
+                ("bytes", "table_records") => records::mask_table_record(&unhex(value), server_clock),
+                ("bytes", _) => records::mask_wallet_record(&unhex(value), server_clock),
+                ("leaf", _) => hex(&signed_log::mask_leaf(&unhex(value))),
                 _ => format!("{} bytes", value.len() / 2),
             });
         }
     }
     for name in ["stored_at", "created_at"] {
         for (begin, end) in [(format!("{name}="), ' '), (format!("\"{name}\":\""), '"')] {
-            replace(&mut out, &begin, end, |_| "a time".to_owned());
+            replace_between(&mut out, &begin, end, |_| "a time".to_owned());
         }
     }
-    replace(&mut out, "checkpoint='", '\'', signed::blank_note);
-    replace(&mut out, "\"checkpoint\":\"", '"', |note| signed::blank_note(&note.replace("\\n", "\n")));
+    replace_between(&mut out, "checkpoint='", '\'', signed_log::mask_note);
+    replace_between(&mut out, "\"checkpoint\":\"", '"', |note| signed_log::mask_note(&note.replace("\\n", "\n")));
     // On Postgres, a hand ID begins with a timestamp from the database server's clock.
-    replace(&mut out, "\"hand\":\"", '"', |id| id[13..].to_owned());
+    replace_between(&mut out, "\"hand\":\"", '"', |id| id[13..].to_owned());
     out
 }
 
 /// Replaces the first value between the delimiters `begin` and `end`, if the row has one.
-fn replace(row: &mut String, begin: &str, end: char, new: impl Fn(&str) -> String) {
+fn replace_between(row: &mut String, begin: &str, end: char, new: impl Fn(&str) -> String) {
     let Some(start) = row.find(begin).map(|at| at + begin.len()) else { return };
     let stop = start + row[start..].find(end).expect("it ends");
     row.replace_range(start..stop, &new(&row[start..stop]));

@@ -7,11 +7,11 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection, Row, SqliteConnection};
 /// The rows of each table, with binary values in hexadecimal.
 pub type Dump = BTreeMap<String, Vec<String>>;
 
-pub async fn of(url: &str) -> Dump {
-    if url.starts_with("postgres") { postgres(url).await } else { sqlite(url).await }
+pub async fn read(url: &str) -> Dump {
+    if url.starts_with("postgres") { read_postgres(url).await } else { read_sqlite(url).await }
 }
 
-async fn sqlite(path: &str) -> Dump {
+async fn read_sqlite(path: &str) -> Dump {
     let options = sqlx::sqlite::SqliteConnectOptions::new().filename(path);
     let mut conn = SqliteConnection::connect_with(&options).await.expect("the file");
     let tables = "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE '_sqlx%' ORDER BY name";
@@ -29,7 +29,7 @@ async fn sqlite(path: &str) -> Dump {
     dump
 }
 
-async fn postgres(url: &str) -> Dump {
+async fn read_postgres(url: &str) -> Dump {
     let mut conn = PgConnection::connect(url).await.expect("the server");
     let tables = "SELECT c.relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace \
                   WHERE n.nspname = 'public' AND c.relkind IN ('r', 'p') AND NOT c.relispartition \

@@ -18,18 +18,18 @@ use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::telemetry::{self, Telemetry};
 use razz_dealer::world::World;
 use serde_json::{Value, json};
-use support::collector::Received;
-use support::command::lines_in_time;
-use support::wait::PATIENCE;
+use support::collector::Collector;
+use support::command::lines_with_timeout;
+use support::wait::TIMEOUT;
 use tokio::net::TcpListener;
 use tokio::task::spawn_blocking;
 
-use super::told;
+use super::telemetry_dump;
 
 /// The environment variable that tells the child process which folder contains its plan.
-const CHILD: &str = "RAZZ_LEAK_RUN";
+const PLAN_FOLDER_VAR: &str = "RAZZ_LEAK_RUN";
 /// The prefix of the service's lines on standard output, which distinguishes them from the test harness's lines.
-const REPLY: &str = "reply: ";
+const REPLY_PREFIX: &str = "reply: ";
 
 /// The secret key of the signed log.
 pub const LOG_SEED: [u8; 32] = *b"nobody may ever see this log key";
@@ -44,7 +44,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    fn text(&self) -> String {
+    fn to_json(&self) -> String {
         let decks: Vec<Vec<u8>> =
             self.decks.iter().map(|deck| deck.order().iter().map(|card| card.index()).collect()).collect();
         json!({ "url": self.url, "seed": self.seed, "decks": decks, "log": self.log }).to_string()
@@ -73,7 +73,7 @@ impl Plan {
 }
 
 /// Returns a scripted clock and random source, which produce the same values in both runs.
-pub fn world(seed: u64) -> World {
+pub fn scripted_world(seed: u64) -> World {
     World::scripted(1_750_000_000_000_000, 1_000, seed)
 }
 
@@ -87,35 +87,37 @@ pub struct Service {
 impl Service {
     /// Starts a service that writes its log and telemetry to `folder`.
     pub fn start(folder: &Path, plan: &Plan) -> (Service, SocketAddr) {
-        std::fs::write(folder.join("plan.json"), plan.text()).expect("written");
+        std::fs::write(folder.join("plan.json"), plan.to_json()).expect("written");
         let log = folder.join("log");
         let mut command = Command::new(std::env::current_exe().expect("this test"));
         // Make sure that no telemetry is sampled out or dropped from a full queue.
         command.env("OTEL_TRACES_SAMPLER", "always_on");
         command.env("OTEL_BSP_MAX_QUEUE_SIZE", "100000").env("OTEL_BLRP_MAX_QUEUE_SIZE", "100000");
-        command.args(["--exact", "cards::leaks::service::one_run", "--ignored", "--nocapture"]).env(CHILD, folder);
+        command
+            .args(["--exact", "cards::leaks::service::run_service_subprocess", "--ignored", "--nocapture"])
+            .env(PLAN_FOLDER_VAR, folder);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(std::fs::File::create(&log).expect("a file"));
         let mut child = command.spawn().expect("it starts");
-        let replies = Box::new(lines_in_time(child.stdout.take().expect("a pipe")));
+        let replies = Box::new(lines_with_timeout(child.stdout.take().expect("a pipe")));
         let mut service = Service { child, replies, log };
-        let address = service.reply().parse().expect("an address");
+        let address = service.read_reply().parse().expect("an address");
         (service, address)
     }
 
     /// Waits until the signed log includes everything stored so far. Retrying calls instead would make the runs differ.
     pub fn catch_up(&mut self) {
         writeln!(self.child.stdin.as_mut().expect("a pipe")).expect("written");
-        self.reply();
+        self.read_reply();
     }
 
     /// Stops the service, and waits until it has written all its files.
-    pub fn end(mut self) {
+    pub fn stop(mut self) {
         drop(self.child.stdin.take());
-        self.reply();
+        self.read_reply();
     }
 
-    fn reply(&mut self) -> String {
-        let reply = self.replies.find_map(|line| Some(line.split_once(REPLY)?.1.to_owned()));
+    fn read_reply(&mut self) -> String {
+        let reply = self.replies.find_map(|line| Some(line.split_once(REPLY_PREFIX)?.1.to_owned()));
         reply.unwrap_or_else(|| {
             let log = String::from_utf8_lossy(&std::fs::read(&self.log).expect("a log")).into_owned();
             let why = log.find("panicked at").map_or("", |at| &log[at..]);
@@ -130,17 +132,17 @@ impl Drop for Service {
             let _ = self.child.kill();
         }
         drop(self.child.stdin.take());
-        support::command::wait(&mut self.child, PATIENCE);
+        support::command::wait(&mut self.child, TIMEOUT);
     }
 }
 
-async fn dealer(plan: Plan) -> Arc<Dealer> {
+async fn start_dealer(plan: Plan) -> Arc<Dealer> {
     let store: Arc<dyn Store> = if plan.is_postgres() {
         Arc::new(PostgresStore::open(PostgresSettings::new(&plan.url)).await.expect("a store"))
     } else {
         Arc::new(SqliteStore::open(Path::new(&plan.url)).await.expect("a store"))
     };
-    let world = world(plan.seed);
+    let world = scripted_world(plan.seed);
     let key = SealingKey::new(world.random().expect("scripted"));
     let scripted = move |_, hand: u64| plan.decks.get(usize::try_from(hand).ok()? - 1).cloned();
     let signer = Signer::new("example.com/leaks", &LOG_SEED).expect("a key");
@@ -150,28 +152,28 @@ async fn dealer(plan: Plan) -> Arc<Dealer> {
 }
 
 #[test]
-#[ignore = "helper of nothing_hidden_shows_over_sqlite"]
-fn one_run() {
-    let folder = PathBuf::from(std::env::var(CHILD).expect("the twin tests start this one"));
+#[ignore = "helper of hidden_cards_do_not_leak_on_sqlite"]
+fn run_service_subprocess() {
+    let folder = PathBuf::from(std::env::var(PLAN_FOLDER_VAR).expect("the twin tests start this one"));
     let plan = Plan::read(&folder);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async {
-        let (received, collector) = Received::start().await;
+        let (received, collector) = Collector::start().await;
         let otlp_endpoint = Some(format!("http://{collector}"));
         let settings = telemetry::Settings { log: plan.log.clone(), otlp_endpoint, ..telemetry::Settings::default() };
         let telemetry = Telemetry::start(&settings, &World::system()).await.expect("telemetry");
-        let dealer = dealer(plan).await;
+        let dealer = start_dealer(plan).await;
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        println!("{REPLY}{}", listener.local_addr().expect("an address"));
+        println!("{REPLY_PREFIX}{}", listener.local_addr().expect("an address"));
         tokio::spawn(grpc::serve(listener, Arc::clone(&dealer), std::future::pending()));
         let next_line = || std::io::stdin().lines().next();
         while spawn_blocking(next_line).await.expect("joined").is_some() {
             dealer.log().catch_up().await.expect("the log");
-            println!("{REPLY}caught up");
+            println!("{REPLY_PREFIX}caught up");
         }
         telemetry.end().await;
-        told::write(&received, &folder.join("told"));
-        println!("{REPLY}done");
+        telemetry_dump::write(&received, &folder.join("told"));
+        println!("{REPLY_PREFIX}done");
         // Exit without a clean shutdown, so that the write-ahead log is left in place.
         std::process::exit(0);
     });

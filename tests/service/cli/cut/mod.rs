@@ -1,8 +1,8 @@
 //! Tests of `razz-dealer cut`, `evidence --receipts`, and bots that cut the deck (R46).
 
-mod machine;
 mod not_counted;
 mod room;
+mod state_machine;
 
 use std::fs;
 use std::io::Write;
@@ -13,10 +13,10 @@ use razz_dealer::cli::watch::draw::{Scene, draw};
 use razz_dealer::client::{Client, follow, view_of};
 use razz_dealer::pb;
 use room::Room;
-use support::command::Running;
+use support::command::Process;
 use support::relay::Relay;
-use support::requests::{OTHER, TABLE, close_table, update};
-use support::wait::{InTime, PATIENCE, eventually};
+use support::requests::{TABLE, UNKNOWN_ID, close_table, update};
+use support::wait::{TIMEOUT, WithTimeout, eventually};
 
 const CUT_TIME: Option<prost_types::Duration> = Some(prost_types::Duration { seconds: 10, nanos: 0 });
 const CUT: &str = "cut TABLE --receipts receipts as player-1";
@@ -25,53 +25,53 @@ const VERIFY: &str = "verify hands --verifier-key db.tlog-key.pub --receipts rec
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn a_player_cuts_through_crashes_and_proves_it() {
+async fn cuts_remain_verifiable_after_dealer_and_cutter_crashes() {
     let mut room = Room::open().await;
-    room.create(None).await;
+    room.create_table(None).await;
     let cut = room.start(CUT);
-    room.says("has no cut_time").await;
+    room.wait_for_output("has no cut_time").await;
     let settings = pb::TableSettings { cut_time: CUT_TIME, ..Default::default() };
     room.client.tables.update_table(update(settings, &["cut_time"])).await.expect("updated");
-    room.says("You have no seat").await;
+    room.wait_for_output("You have no seat").await;
     room.seat_two().await;
-    room.play().await;
-    room.says("Hand 1: receipt saved").await;
+    room.play_hand().await;
+    room.wait_for_output("Hand 1: receipt saved").await;
     assert!(!room.read("output").contains("warning"), "{}", room.read("output"));
 
     let mut room = room.restart("db").await;
-    room.says("Connected again").await;
+    room.wait_for_output("Connected again").await;
     room.deal().await;
-    room.cards().await;
-    room.ends(EVIDENCE, 3, &["no evidence for hand 2 of", "again later"]);
-    room.finish().await;
-    room.ends(EVIDENCE, 0, &["1 written, 1 already there, 0 missing"]);
-    room.ends(VERIFY, 0, &["2 of 2 hands count as full"]);
+    room.wait_for_cards().await;
+    room.assert_exit(EVIDENCE, 3, &["no evidence for hand 2 of", "again later"]);
+    room.finish_hand().await;
+    room.assert_exit(EVIDENCE, 0, &["1 written, 1 already there, 0 missing"]);
+    room.assert_exit(VERIFY, 0, &["2 of 2 hands count as full"]);
 
     drop(cut);
     fs::write(room.path("receipts"), room.read("receipts") + "{\"table_id").expect("a torn line");
     let cut = room.start(CUT);
-    room.says("the pledge for hand 3 is from an earlier run").await;
-    room.says("Ready to cut hand 3").await;
-    room.play().await;
+    room.wait_for_output("the pledge for hand 3 is from an earlier run").await;
+    room.wait_for_output("Ready to cut hand 3").await;
+    room.play_hand().await;
     room.client.tables.close_table(close_table()).await.expect("closed");
-    assert_eq!(cut.ended(PATIENCE).code, Some(0));
-    room.says("razz-dealer evidence --receipts 'receipts' --out hands --connect").await;
+    assert_eq!(cut.finish(TIMEOUT).code, Some(0));
+    room.wait_for_output("razz-dealer evidence --receipts 'receipts' --out hands --connect").await;
 
     // Add two receipts for which there is no evidence. The one for the other table is processed first.
     let own = r#""player_id":"player-1","seat":1"#;
-    let unknown = format!(r#"{{"table_id":"{}","hand_number":7,"hand_id":"{OTHER}",{own}}}"#, uuid::Uuid::nil());
+    let unknown = format!(r#"{{"table_id":"{}","hand_number":7,"hand_id":"{UNKNOWN_ID}",{own}}}"#, uuid::Uuid::nil());
     let not_shown = format!(r#"{{"table_id":"{TABLE}","hand_number":8,{own}}}"#);
     fs::write(room.path("receipts"), [room.read("receipts"), unknown, not_shown].join("\n")).expect("more lines");
-    room.ends(EVIDENCE, 1, &["1 written, 2 already there, 3 missing", "hand 7 of", "hand 8 of", "torn"]);
-    room.ends(VERIFY, 0, &["3 of 6 hands count as full", "3 without evidence"]);
+    room.assert_exit(EVIDENCE, 1, &["1 written, 2 already there, 3 missing", "hand 7 of", "hand 8 of", "torn"]);
+    room.assert_exit(VERIFY, 0, &["3 of 6 hands count as full", "3 without evidence"]);
 }
 
 #[tokio::test]
-async fn it_outlasts_blocked_output_and_a_restore() {
+async fn cutter_survives_blocked_stdout_and_database_restore() {
     let mut room = Room::open().await;
-    room.create(CUT_TIME).await;
+    room.create_table(CUT_TIME).await;
     room.seat_two().await;
-    room.ends("backup --database sqlite:db --out old", 0, &[]);
+    room.assert_exit("backup --database sqlite:db --out old", 0, &[]);
     for key in ["key", "tlog-key"] {
         fs::copy(room.path(&format!("db.{key}")), room.path(&format!("old.{key}"))).expect(key);
     }
@@ -81,28 +81,28 @@ async fn it_outlasts_blocked_output_and_a_restore() {
     full.set_nonblocking(false).expect("a socket");
     let mut command = room.command(CUT);
     command.stdout(OwnedFd::from(full));
-    let cut = Running::spawn(command);
-    room.play().await;
+    let cut = Process::spawn(command);
+    room.play_hand().await;
 
     // The restore invalidates the resume token. Hand 1 is dealt again, and must not be cut a second time.
     let mut room = room.restart("old").await;
     room.client.dealer.deal(support::requests::deal(1)).await.expect("a deal");
-    room.finish().await;
-    room.play().await;
+    room.finish_hand().await;
+    room.play_hand().await;
     cut.signal("INT");
-    assert_eq!(cut.ended(PATIENCE).code, Some(0));
+    assert_eq!(cut.finish(TIMEOUT).code, Some(0));
     let was_cut: Vec<bool> = room.read("receipts").lines().map(|line| line.contains("pledge")).collect();
     assert_eq!(was_cut, [true, false, true]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_call_is_repeated_and_no_cut_leaves_without_its_receipt() {
+async fn cutter_saves_receipt_first_and_retries_lost_cut() {
     let mut room = Room::open().await;
-    room.create(CUT_TIME).await;
+    room.create_table(CUT_TIME).await;
     room.seat_two().await;
     let relay = Relay::start(room.serve.addr().to_string()).await;
     let cut = room.start(&format!("cut TABLE --receipts receipts --token-file player-1 --connect {}", relay.addr));
-    room.says("Ready to cut hand 1").await;
+    room.wait_for_output("Ready to cut hand 1").await;
     // Match the encoding of a `CutRequest`, in which the player ID is followed by field 3 with 32 bytes.
     relay.stop_at(b"player-1\x1a\x20");
     room.deal().await;
@@ -110,14 +110,14 @@ async fn a_lost_call_is_repeated_and_no_cut_leaves_without_its_receipt() {
     assert!(room.read("receipts").contains("pledge"));
     relay.cut();
     relay.restore();
-    room.finish().await;
-    room.ends(EVIDENCE, 0, &[]);
-    room.ends(VERIFY, 0, &["1 of 1 hands count as full"]);
+    room.finish_hand().await;
+    room.assert_exit(EVIDENCE, 0, &[]);
+    room.assert_exit(VERIFY, 0, &["1 of 1 hands count as full"]);
 
     fs::remove_file(room.path("receipts")).expect("the file");
     let waiting = room.deal().await;
-    assert_eq!(cut.ended(PATIENCE).code, Some(2));
-    let table = room.table_when("the table", |_| true).await;
+    assert_eq!(cut.finish(TIMEOUT).code, Some(2));
+    let table = room.wait_for_table("the table", |_| true).await;
     assert!(table.players[0].cut_pledge.is_empty(), "a cut would have brought a pledge");
 
     assert_eq!(view_of(&waiting).expect("a hand without cards").legal.seat, None);
@@ -127,13 +127,13 @@ async fn a_lost_call_is_repeated_and_no_cut_leaves_without_its_receipt() {
 }
 
 #[tokio::test]
-async fn wrong_files_and_options_are_refused() {
+async fn cut_commands_reject_invalid_files_and_options() {
     let room = Room::open().await;
     let files: [(&[u8], &str); 3] =
         [(b"\nmy notes", "line 2 is not a receipt"), (b"{}", "table_id"), (b"\xff\xfe{", "UTF-8")];
     for (bytes, why) in files {
         fs::write(room.path("receipts"), bytes).expect("a file");
-        room.ends(CUT, 2, &[why]);
+        room.assert_exit(CUT, 2, &[why]);
         assert_eq!(fs::read(room.path("receipts")).expect("the file"), bytes);
     }
     for (line, why) in [
@@ -150,26 +150,26 @@ async fn wrong_files_and_options_are_refused() {
         ("bots --cut-time 11 as lobby", "0.1 to 10"),
         ("bots TABLE --cut-time 1 as lobby", "cannot be used with"),
     ] {
-        room.ends(line, 2, &[why]);
+        room.assert_exit(line, 2, &[why]);
     }
 }
 
 /// Waits for a hand whose deck is cut by exactly the given seats.
-async fn cut_by(client: &Client, table_id: &str, seats: &str) {
+async fn wait_for_cut_by(client: &Client, table_id: &str, seats: &str) {
     let (mut updates, text) = (follow(client, table_id, ""), format!("The deck is cut by {seats}"));
-    let is_it = |event: &pb::GameEvent| event.text.trim_end_matches('.') == text;
-    while !updates.recv().await.expect("a stream").expect("an update").events.iter().any(is_it) {}
+    let is_expected_cut = |event: &pb::GameEvent| event.text.trim_end_matches('.') == text;
+    while !updates.recv().await.expect("a stream").expect("an update").events.iter().any(is_expected_cut) {}
 }
 
 #[tokio::test]
-async fn bots_cut() {
+async fn bots_cut_the_deck_when_cut_time_is_set() {
     let mut room = Room::open().await;
     let bots = room.start("bots --players 2 --pace 0 --cut-time 10 as lobby");
-    room.says("bots play").await;
+    room.wait_for_output("bots play").await;
     let listed = room.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
     for _ in 0..2 {
-        cut_by(&room.client, &listed.tables[0].table_id, "seats 1, 2").in_time("a cut hand").await;
+        wait_for_cut_by(&room.client, &listed.tables[0].table_id, "seats 1, 2").with_timeout("a cut hand").await;
     }
     bots.signal("INT");
-    assert_eq!(bots.ended(PATIENCE).code, Some(0));
+    assert_eq!(bots.finish(TIMEOUT).code, Some(0));
 }

@@ -6,12 +6,12 @@ use std::process::Command;
 
 use razz_dealer::client::{Address, Client};
 use razz_dealer::pb;
-use support::command::{Ended, Running, Serve, command};
+use support::command::{Process, RunOutput, ServeProcess, command};
 use support::requests::{self, TABLE};
-use support::wait::{PATIENCE, eventually};
+use support::wait::{TIMEOUT, eventually};
 
 pub struct Room {
-    pub serve: Serve,
+    pub serve: ServeProcess,
     /// A client with the platform's token.
     pub client: Client,
     folder: tempfile::TempDir,
@@ -23,26 +23,26 @@ fn command_in(folder: &Path, line: &str) -> Command {
     command
 }
 
-fn serve(folder: &Path, listen: &str, database: &str) -> Serve {
+fn serve(folder: &Path, listen: &str, database: &str) -> ServeProcess {
     let line = format!("serve --listen {listen} --database sqlite:{database} --token-keys keys.json --log-json");
-    Serve::spawn(command_in(folder, &line))
+    ServeProcess::spawn(command_in(folder, &line))
 }
 
-async fn platform(folder: &Path, serve: &Serve) -> Client {
+async fn platform_client(folder: &Path, serve: &ServeProcess) -> Client {
     Client::connect(Address::from(serve.addr()).with_token(Some(folder.join("lobby")))).await.expect("a client")
 }
 
 impl Room {
     pub async fn open() -> Room {
         let folder = tempfile::tempdir().expect("a folder");
-        let run = |line: &str| Running::spawn(command_in(folder.path(), line)).ended(PATIENCE).out;
+        let run = |line: &str| Process::spawn(command_in(folder.path(), line)).finish(TIMEOUT).out;
         run("tokens new-key key.pem --jwks keys.json");
         for (name, role) in [("lobby", "platform --role cashier --role operator"), ("player-1", "player")] {
             let token = run(&format!("tokens issue --key key.pem --role {role} --name {name} --days 1"));
             fs::write(folder.path().join(name), token).expect("a token");
         }
         let serve = serve(folder.path(), "127.0.0.1:0", "db");
-        Room { client: platform(folder.path(), &serve).await, serve, folder }
+        Room { client: platform_client(folder.path(), &serve).await, serve, folder }
     }
 
     /// Kills the dealer, and starts a new one on `database` at the same address.
@@ -50,7 +50,7 @@ impl Room {
         let listen = self.serve.addr().to_string();
         self.serve.kill();
         let serve = serve(self.folder.path(), &listen, database);
-        Room { client: platform(self.folder.path(), &serve).await, serve, folder: self.folder }
+        Room { client: platform_client(self.folder.path(), &serve).await, serve, folder: self.folder }
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -68,24 +68,24 @@ impl Room {
     }
 
     #[track_caller]
-    pub fn ends(&self, line: &str, code: i32, parts: &[&str]) {
-        let Ended { code: found, out, err } = Running::spawn(self.command(line)).ended(PATIENCE);
+    pub fn assert_exit(&self, line: &str, code: i32, parts: &[&str]) {
+        let RunOutput { code: found, out, err } = Process::spawn(self.command(line)).finish(TIMEOUT);
         let all = out + &err;
         assert!(found == Some(code) && parts.iter().all(|part| all.contains(*part)), "{line}: {found:?}\n{all}");
     }
 
-    /// Starts a command in the background, and redirects its output to the file that [`Room::says`] reads.
-    pub fn start(&self, line: &str) -> Running {
+    /// Starts a command in the background, and redirects its output to the file that [`Room::wait_for_output`] reads.
+    pub fn start(&self, line: &str) -> Process {
         let (mut command, output) = (self.command(line), File::create(self.path("output")).expect("a file"));
         command.stderr(output.try_clone().expect("a file")).stdout(output);
-        Running::spawn(command)
+        Process::spawn(command)
     }
 
-    pub async fn says(&self, text: &str) {
+    pub async fn wait_for_output(&self, text: &str) {
         eventually(text, async || self.read("output").find(text).ok_or_else(|| self.read("output"))).await;
     }
 
-    pub async fn create(&mut self, cut_time: Option<prost_types::Duration>) {
+    pub async fn create_table(&mut self, cut_time: Option<prost_types::Duration>) {
         let time_to_act = Some(prost_types::Duration { seconds: 300, nanos: 0 });
         let usual = requests::settings(pb::RulesPreset::FullTilt);
         let settings = pb::TableSettings { cut_time, time_to_act, seat_count: 6, ..usual };
@@ -99,37 +99,39 @@ impl Room {
         }
     }
 
-    pub async fn table_when(&self, what: &str, check: fn(&pb::Table) -> bool) -> pb::Table {
+    pub async fn wait_for_table(&self, what: &str, check: fn(&pb::Table) -> bool) -> pb::Table {
         eventually(what, async || {
-            let answer = self.client.tables.clone().get_table(requests::get_table(TABLE)).await;
-            answer.expect("a table").into_inner().table.filter(check)
+            let response = self.client.tables.clone().get_table(requests::get_table(TABLE)).await;
+            response.expect("a table").into_inner().table.filter(check)
         })
         .await
     }
 
     /// Waits until player 1 has pledged a cut, and then deals.
     pub async fn deal(&mut self) -> pb::Hand {
-        let table = self.table_when("a pledge", |table| !table.players[0].cut_pledge.is_empty()).await;
-        let answer = self.client.dealer.deal(requests::deal(table.next_hand_number)).await;
-        answer.expect("a deal").into_inner().hand.expect("a hand")
+        let table = self.wait_for_table("a pledge", |table| !table.players[0].cut_pledge.is_empty()).await;
+        let response = self.client.dealer.deal(requests::deal(table.next_hand_number)).await;
+        response.expect("a deal").into_inner().hand.expect("a hand")
     }
 
-    pub async fn cards(&self) -> pb::Hand {
-        let table = self.table_when("cards", |table| table.hand.as_ref().is_some_and(|hand| hand.cut.is_none())).await;
+    pub async fn wait_for_cards(&self) -> pb::Hand {
+        let table =
+            self.wait_for_table("cards", |table| table.hand.as_ref().is_some_and(|hand| hand.cut.is_none())).await;
         table.hand.expect("a hand")
     }
 
-    pub async fn finish(&mut self) {
-        let mut hand = self.cards().await;
+    pub async fn finish_hand(&mut self) {
+        let mut hand = self.wait_for_cards().await;
         while let Some(turn) = hand.turn.take() {
             let fold = requests::act(&hand, turn.seat, razz_dealer::engine::Action::Fold);
-            let answer = self.client.dealer.act(pb::ActRequest { action: turn.legal_actions[0].action, ..fold }).await;
-            hand = answer.expect("an action").into_inner().hand.expect("a hand");
+            let response =
+                self.client.dealer.act(pb::ActRequest { action: turn.legal_actions[0].action, ..fold }).await;
+            hand = response.expect("an action").into_inner().hand.expect("a hand");
         }
     }
 
-    pub async fn play(&mut self) {
+    pub async fn play_hand(&mut self) {
         self.deal().await;
-        self.finish().await;
+        self.finish_hand().await;
     }
 }

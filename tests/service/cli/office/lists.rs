@@ -2,26 +2,26 @@
 
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;
-use support::requests::{OTHER, TABLE, create, deposit, settings, void};
-use support::scene::Scene;
+use support::requests::{TABLE, UNKNOWN_ID, create, deposit, settings, void};
+use support::test_server::TestServer;
 
-use super::{Office, says};
+use super::{OfficeCli, assert_contains};
 
-fn named(name: &str) -> pb::TableSettings {
+fn settings_with_name(name: &str) -> pb::TableSettings {
     pb::TableSettings { display_name: name.to_owned(), ..settings(Pokerstars) }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn names_stay_text_and_columns_stay_aligned() {
-    let mut scene = Scene::start().await;
-    let office = Office(scene.address());
+async fn table_list_escapes_names_and_aligns_columns() {
+    let mut server = TestServer::start().await;
+    let office = OfficeCli(server.address());
     assert_eq!(office.run("tables", 0).out, "Tables, default currency\n\nNothing was found.\n");
     assert_eq!(office.run("wallets --csv", 0).out, "player_id,currency,balance,transfer_count\r\n");
     assert_eq!(office.json("tables"), json!({"currency": "", "rows": [], "has_more": false}));
     let names = ["李雷", "=1+1, \"x\"", "a\u{202e}b", "דן"];
     for (number, name) in names.iter().rev().enumerate() {
         let id = format!("{}{number}", &TABLE[..35]);
-        scene.client.tables.create_table(create(&id, named(name))).await.expect("a table");
+        server.client.tables.create_table(create(&id, settings_with_name(name))).await.expect("a table");
     }
     let text = office.run("tables", 0).out;
     let expected = [
@@ -32,42 +32,42 @@ async fn names_stay_text_and_columns_stay_aligned() {
         "\u{200e}דן\u{200e}          open           10      8  -",
     ];
     assert_eq!(text.lines().skip(2).map(|line| &line[38..]).collect::<Vec<_>>(), expected);
-    says(&office.run("tables --csv", 0).out, &[r#","'=1+1, ""x""",open,,10,8,"#, r",a\u{202e}b,"]);
-    says(&office.run("tables --json", 0).out, &[r"a\u202eb"]);
+    assert_contains(&office.run("tables --csv", 0).out, &[r#","'=1+1, ""x""",open,,10,8,"#, r",a\u{202e}b,"]);
+    assert_contains(&office.run("tables --json", 0).out, &[r"a\u202eb"]);
     assert_eq!(office.column("tables", "table_name"), names);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn lists_are_filtered_and_tables_are_found_by_name() {
-    let mut scene = Scene::seated(Pokerstars, true).await;
-    let office = Office(scene.address());
-    scene.update(named("Main Room"), &["display_name"]).await;
+async fn lists_apply_filters_and_resolve_table_names() {
+    let mut server = TestServer::with_table(Pokerstars, true).await;
+    let office = OfficeCli(server.address());
+    server.update_table(settings_with_name("Main Room"), &["display_name"]).await;
     for _ in 0..51 {
-        let hand = scene.deal().await;
-        scene.client.dealer.void_hand(void(&hand.hand_id, "misdeal")).await.expect("voided");
+        let hand = server.deal().await;
+        server.client.dealer.void_hand(void(&hand.hand_id, "misdeal")).await.expect("voided");
     }
     let recent = office.run("hands --table main~room", 0);
     assert_eq!(recent.out.matches("  Main Room  ").count(), 50, "{}", recent.out);
-    says(&recent.out, &["2025-06-15 17:"]);
-    says(&recent.err, &["--limit all"]);
+    assert_contains(&recent.out, &["2025-06-15 17:"]);
+    assert_contains(&recent.err, &["--limit all"]);
     assert_eq!(office.run("hands --limit 51", 0).err, "");
-    says(&office.run("hands --table Side", 2).err, &["no table is named \"Side\""]);
+    assert_contains(&office.run("hands --table Side", 2).err, &["no table is named \"Side\""]);
 
-    let play = pb::TableSettings { currency: "play".to_owned(), ..named("Main Room") };
-    scene.client.tables.create_table(create(OTHER, play)).await.expect("a table");
+    let play = pb::TableSettings { currency: "play".to_owned(), ..settings_with_name("Main Room") };
+    server.client.tables.create_table(create(UNKNOWN_ID, play)).await.expect("a table");
     let play = pb::DepositRequest { currency: "play".to_owned(), ..deposit(1, 1_234_567) };
-    scene.client.wallets.deposit(play).await.expect("a deposit");
-    says(&office.run("hands --table Main~Room", 2).err, &["2 tables", TABLE, OTHER]);
-    says(&office.run("hands --all-currencies", 0).out, &[&format!("Main Room ({TABLE})")]);
-    says(&office.run("wallets --all-currencies", 0).out, &["(default)        300", "play       1,234,567"]);
+    server.client.wallets.deposit(play).await.expect("a deposit");
+    assert_contains(&office.run("hands --table Main~Room", 2).err, &["2 tables", TABLE, UNKNOWN_ID]);
+    assert_contains(&office.run("hands --all-currencies", 0).out, &[&format!("Main Room ({TABLE})")]);
+    assert_contains(&office.run("wallets --all-currencies", 0).out, &["(default)        300", "play       1,234,567"]);
     let cases = [
         ("hands --day 2025-06-15", 51),
         ("hands --until 2025-06-15~17:00", 0),
         ("hands --from 7d", 0),
         ("hands --player nobody", 0),
         ("hands --currency play", 0),
-        (&format!("hands --table {}", OTHER.replace('-', "").to_uppercase()), 0),
+        (&format!("hands --table {}", UNKNOWN_ID.replace('-', "").to_uppercase()), 0),
         ("tables --currency play", 1),
         ("tables --all-currencies", 2),
         ("tables --all-currencies --player player-2", 1),
@@ -78,6 +78,6 @@ async fn lists_are_filtered_and_tables_are_found_by_name() {
     for (line, count) in cases {
         assert_eq!(office.column(line, "currency").len(), count, "{line}");
     }
-    scene.stop().await;
+    server.stop().await;
     office.run("tables", 3);
 }

@@ -1,8 +1,8 @@
 //! Tests of the back-office commands.
 
 mod lists;
+mod mock_server;
 mod reports;
-mod scripted;
 mod staff;
 mod times;
 
@@ -10,13 +10,13 @@ use std::net::SocketAddr;
 use std::process::Command;
 
 use serde_json::Value;
-use support::command::{Ended, Running, command};
-use support::wait::PATIENCE;
+use support::command::{Process, RunOutput, command};
+use support::wait::TIMEOUT;
 
 /// Runs commands against the dealer at this address, with the local time zone set to Berlin.
-struct Office(SocketAddr);
+struct OfficeCli(SocketAddr);
 
-impl Office {
+impl OfficeCli {
     /// Builds a command from `line`. Spaces separate the arguments, and `~` stands for a space within an argument.
     fn command(&self, line: &str) -> Command {
         let mut command = command(&[]);
@@ -25,8 +25,8 @@ impl Office {
         command
     }
 
-    fn run(&self, line: &str, code: i32) -> Ended {
-        ends_with(self.command(line), code)
+    fn run(&self, line: &str, code: i32) -> RunOutput {
+        run_expecting(self.command(line), code)
     }
 
     fn json(&self, line: &str) -> Value {
@@ -39,15 +39,15 @@ impl Office {
     }
 }
 
-fn ends_with(command: Command, code: i32) -> Ended {
+fn run_expecting(command: Command, code: i32) -> RunOutput {
     let line = format!("{:?}", command.get_args());
-    let ended = Running::spawn(command).ended(PATIENCE);
+    let ended = Process::spawn(command).finish(TIMEOUT);
     assert_eq!(ended.code, Some(code), "{line}\n{}{}", ended.out, ended.err);
     ended
 }
 
 #[track_caller]
-fn says(text: &str, parts: &[&str]) {
+fn assert_contains(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "{part:?} is not in: {text}");
     }

@@ -2,39 +2,39 @@
 
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;
-use support::house::Ground;
 use support::requests::{TABLE, leave_seat, settings, take_seat};
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 use support::wait::eventually;
 
-use super::{Office, says};
+use super::{OfficeCli, assert_contains};
 
-async fn wait_for_reports(office: &Office) {
+async fn wait_for_reports(office: &OfficeCli) {
     eventually("complete reports", async || office.json("report rake")["coverage"]["pending_count"] == 0).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn reports_print_the_figures_of_the_hands() {
-    let ground = Ground::file();
-    let mut scene = Scene::over(ground.store().await).await;
+async fn report_figures_match_the_hands_played() {
+    let db = TestDb::sqlite();
+    let mut server = TestServer::with_store(db.store().await).await;
     let rake = Some(pb::Rake { amount: 1, step: 4, ..Default::default() });
-    scene.create(pb::TableSettings { display_name: "Main".to_owned(), rake, ..settings(Pokerstars) }).await;
+    server.create_table(pb::TableSettings { display_name: "Main".to_owned(), rake, ..settings(Pokerstars) }).await;
     for seat in 1..=2 {
-        scene.deposit(seat, 5000).await;
-        scene.client.tables.take_seat(take_seat(seat, 2000)).await.expect("a seat");
+        server.deposit(seat, 5000).await;
+        server.client.tables.take_seat(take_seat(seat, 2000)).await.expect("a seat");
     }
     for _ in 0..3 {
-        let hand = scene.deal().await;
-        scene.play_out(hand).await;
+        let hand = server.deal().await;
+        server.play_out(hand).await;
     }
-    let stacks: Vec<i64> = scene.table().await.players.iter().map(|player| player.chips).collect();
+    let stacks: Vec<i64> = server.table().await.players.iter().map(|player| player.chips).collect();
     let rake = 4000 - stacks[0] - stacks[1];
     assert!(rake > 0);
-    scene.client.tables.leave_seat(leave_seat(1)).await.expect("left");
-    scene.stop().await;
-    let serve = ground.serve();
-    let office = Office(serve.addr());
+    server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    server.stop().await;
+    let serve = db.serve();
+    let office = OfficeCli(serve.addr());
     wait_for_reports(&office).await;
 
     let csv = |line: &str| office.run(&format!("report {line} --csv"), 0).out;
@@ -42,29 +42,29 @@ async fn reports_print_the_figures_of_the_hands() {
     assert_eq!(csv("rake"), by_day);
     assert_eq!(office.column("report rake --time-zone Asia/Tokyo", "day"), ["2025-06-16"]);
     assert_eq!(office.column("report rake --by player", "hand_count"), [3, 3]);
-    says(&csv("rake --by table"), &[&format!("{TABLE},Main,3,{rake},{rake}\r\n")]);
-    says(&csv("books"), &[&format!("\n10000,0,{},{},{rake},0,0\r\n", 6000 + stacks[0], stacks[1])]);
+    assert_contains(&csv("rake --by table"), &[&format!("{TABLE},Main,3,{rake},{rake}\r\n")]);
+    assert_contains(&csv("books"), &[&format!("\n10000,0,{},{},{rake},0,0\r\n", 6000 + stacks[0], stacks[1])]);
     assert_eq!(office.json("report books --currency play")["deposits"], 0);
     let empty = office.run("report books --currency eru", 0);
-    says(&(empty.out + &empty.err), &["The books are empty", "never had a deposit"]);
+    assert_contains(&(empty.out + &empty.err), &["The books are empty", "never had a deposit"]);
     for line in ["report pair player-1", "report sessions", "wallets --player", "hands --player", "tables --player"] {
-        says(&office.run(&format!("{line} Player-2"), 0).err, &["spelling of each player", "--currency"]);
-        says(&office.run(&format!("{line} player-2 --currency eru"), 0).err, &["spelling of the currency"]);
+        assert_contains(&office.run(&format!("{line} Player-2"), 0).err, &["spelling of each player", "--currency"]);
+        assert_contains(&office.run(&format!("{line} player-2 --currency eru"), 0).err, &["spelling of the currency"]);
         assert_eq!(office.run(&format!("{line} player-2"), 0).err, "");
     }
     // One of the results is negative. The CSV must contain it as a plain number, not escaped as a formula.
     let results = [0, 1].map(|seat| format!(",{}\r\n", stacks[seat] - 2000));
-    says(&csv("sessions player-1"), &[&format!("Main,3,2000,{},", stacks[0]), &results[0]]);
-    says(&csv("sessions player-2"), &["Main,3,2000,,", &results[1]]);
+    assert_contains(&csv("sessions player-1"), &[&format!("Main,3,2000,{},", stacks[0]), &results[0]]);
+    assert_contains(&csv("sessions player-2"), &["Main,3,2000,,", &results[1]]);
 
     let flows = office.column("report pair player-1 player-2", "net_flow");
     let flow: i64 = flows.iter().map(|flow| flow.as_i64().expect("a number")).sum();
     let reverse = office.json("report pair player-2 player-1 --limit 1");
     assert_eq!(json!([reverse["hand_count"], reverse["net_flow"], reverse["has_more"]]), json!([3, -flow, true]));
-    says(&office.run("report suspicious", 0).out, &["No pair has shared enough hands", "Hands examined  3"]);
+    assert_contains(&office.run("report suspicious", 0).out, &["No pair has shared enough hands", "Hands examined  3"]);
     for filter in ["--currency play", "--from 2025-06-16", "--until 2025-06-15"] {
         for report in ["rake", "sessions player-1", "pair player-1 player-2"] {
-            says(&office.run(&format!("report {report} {filter}"), 0).out, &["Nothing was found."]);
+            assert_contains(&office.run(&format!("report {report} {filter}"), 0).out, &["Nothing was found."]);
         }
         assert_eq!(office.json(&format!("report suspicious {filter}"))["hand_count"], 0);
     }
@@ -75,11 +75,11 @@ async fn reports_print_the_figures_of_the_hands() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn results_and_quick_losses_show_a_dump() {
-    let ground = Ground::file();
-    let mut scene = Scene::over(ground.store().await).await;
-    let hands = crate::reports::quick_losses::dump(&mut scene).await;
-    let office = Office(scene.address());
+async fn results_and_quick_losses_reveal_chip_dumping() {
+    let db = TestDb::sqlite();
+    let mut server = TestServer::with_store(db.store().await).await;
+    let hands = crate::reports::quick_losses::play_chip_dump(&mut server).await;
+    let office = OfficeCli(server.address());
     let csv = "player_id,display_name,hand_count,bought_in,cashed_out,rake,result\r\n\
                player-2,,14,800,0,0,434\r\nplayer-1,\"'=1+1, \"\"x\"\"\",14,800,0,0,-434\r\n";
     let cases: [(&str, i32, &[&str]); _] = [
@@ -99,6 +99,6 @@ async fn results_and_quick_losses_show_a_dump() {
     ];
     for (line, code, parts) in cases {
         let ended = office.run(&format!("report {line}"), code);
-        says(&(ended.out + &ended.err), parts);
+        assert_contains(&(ended.out + &ended.err), parts);
     }
 }

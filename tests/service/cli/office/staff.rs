@@ -6,28 +6,28 @@ use razz_dealer::client::reason;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use serde_json::json;
-use support::command::lines_in_time;
-use support::requests::{self, AN_HOUR, OTHER, STAKES, TABLE};
+use support::command::lines_with_timeout;
+use support::requests::{self, ONE_HOUR, STAKES, TABLE, UNKNOWN_ID};
 use support::wait::eventually;
 
-use super::{Office, says};
-use crate::identity::guarded::{Guarded, key, now, token};
+use super::{OfficeCli, assert_contains};
+use crate::identity::auth_server::{AuthServer, issue_token, now_micros, signing_key};
 
 /// Writes a token for a caller named after `role`, and returns the `--token-file` option that uses it.
-fn access(scene: &Guarded, role: Role) -> String {
-    let file = scene.keys().with_file_name(role.name());
-    std::fs::write(&file, token(&key(1), &[role], role.name(), 3600)).expect("written");
+fn token_option(server: &AuthServer, role: Role) -> String {
+    let file = server.key_set_path().with_file_name(role.name());
+    std::fs::write(&file, issue_token(&signing_key(1), &[role], role.name(), 3600)).expect("written");
     format!("--token-file {}", file.display().to_string().replace(' ', "~"))
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn an_operator_suspends_and_revokes_and_staff_read_why() {
-    let scene = Guarded::start().await;
-    scene.deal().await;
-    let (office, mut bob) = (Office(scene.address()), scene.client(&[Role::Player], "bob").await);
+async fn suspensions_and_revocations_take_effect_and_are_listed() {
+    let server = AuthServer::start().await;
+    server.deal().await;
+    let (office, mut bob) = (OfficeCli(server.address()), server.client(&[Role::Player], "bob").await);
     let [operator, manager, player] =
-        [Role::Operator, Role::TableManager, Role::Player].map(|role| access(&scene, role));
+        [Role::Operator, Role::TableManager, Role::Player].map(|role| token_option(&server, role));
     for (line, who, words) in [
         ("suspend ann", &operator, "--reason"),
         ("suspend ann --reason=", &operator, "reason"),
@@ -39,9 +39,9 @@ async fn an_operator_suspends_and_revokes_and_staff_read_why() {
         ("resume Nowhere", &manager, "no table is named"),
         ("staff-records", &player, "needs the role"),
     ] {
-        says(&office.run(&format!("{line} {who}"), 2).err, &[words]);
+        assert_contains(&office.run(&format!("{line} {who}"), 2).err, &[words]);
     }
-    let mut cashier = scene.client(&[Role::Cashier], "cage").await;
+    let mut cashier = server.client(&[Role::Cashier], "cage").await;
     for (line, words, refusal) in [
         ("suspend ann --reason =1+1", "record 1: ann is suspended, and can still withdraw", None),
         ("suspend ann --reason fraud --block-withdrawals", "cannot withdraw", Some("PLAYER_SUSPENDED")),
@@ -49,7 +49,7 @@ async fn an_operator_suspends_and_revokes_and_staff_read_why() {
         ("tokens revoke bob --reason lost~phone", "\"bob\" are revoked", None),
         ("tokens restore bob --reason found", "stay revoked", None),
     ] {
-        says(&office.run(&format!("{line} {operator}"), 0).out, &[words]);
+        assert_contains(&office.run(&format!("{line} {operator}"), 0).out, &[words]);
         let withdraw = pb::WithdrawRequest { player_id: "ann".to_owned(), ..requests::withdraw(1, 1) };
         assert_eq!(cashier.wallets.withdraw(withdraw).await.err().map(|status| reason(&status)).as_deref(), refusal);
     }
@@ -58,51 +58,51 @@ async fn an_operator_suspends_and_revokes_and_staff_read_why() {
     let list = |more: &str| format!("staff-records {manager}{more}");
     assert_eq!(office.column(&list(" --limit 3"), "kind"), ["tokens_restored", "tokens_revoked", "player_reinstated"]);
     assert_eq!(json!(office.column(&list(" --subject ann"), "withdrawals")), json!([null, "blocked", "allowed"]));
-    says(&office.run(&list(""), 0).out, &["Europe/Berlin", "operator  lost phone"]);
+    assert_contains(&office.run(&list(""), 0).out, &["Europe/Berlin", "operator  lost phone"]);
     let header = "number,time,kind,subject,withdrawals,caller_name,reason,request_id\r\n";
-    says(&office.run(&list(" --csv"), 0).out, &[header, "'=1+1"]);
-    says(&office.run(&list(" --subject Ann"), 0).err, &["spelling"]);
-    scene.stop().await;
+    assert_contains(&office.run(&list(" --csv"), 0).out, &[header, "'=1+1"]);
+    assert_contains(&office.run(&list(" --subject Ann"), 0).err, &["spelling"]);
+    server.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_table_manager_pauses_and_a_watcher_sees_it() {
-    let scene = Guarded::start().await;
+async fn watch_shows_tournament_pause_and_resume() {
+    let server = AuthServer::start().await;
     let tournament = pb::Tournament {
-        start_time: Some(prost_types::Timestamp { seconds: now() / 1_000_000 - 60, nanos: 0 }),
-        levels: vec![pb::Level { stakes: STAKES, duration: AN_HOUR }; 2],
+        start_time: Some(prost_types::Timestamp { seconds: now_micros() / 1_000_000 - 60, nanos: 0 }),
+        levels: vec![pb::Level { stakes: STAKES, duration: ONE_HOUR }; 2],
         ..Default::default()
     };
     let settings = pb::TableSettings {
         display_name: "Final".to_owned(),
         rules: Some(requests::preset(pb::RulesPreset::FullTilt)),
         currency: "cup".to_owned(),
-        time_to_act: AN_HOUR,
+        time_to_act: ONE_HOUR,
         tournament: Some(tournament),
         ..Default::default()
     };
-    let mut client = scene.client(&[Role::TableManager], "eve").await;
-    client.tables.create_table(requests::create(OTHER, settings)).await.expect("a table");
-    let (office, manager) = (Office(scene.address()), access(&scene, Role::TableManager));
+    let mut client = server.client(&[Role::TableManager], "eve").await;
+    client.tables.create_table(requests::create(UNKNOWN_ID, settings)).await.expect("a table");
+    let (office, manager) = (OfficeCli(server.address()), token_option(&server, Role::TableManager));
     let mut watcher = office.command(&format!("watch {manager}")).stdout(Stdio::piped()).spawn().expect("it starts");
-    let mut levels = lines_in_time(watcher.stdout.take().expect("a pipe")).filter(|line| line.contains("Level 1"));
+    let mut levels = lines_with_timeout(watcher.stdout.take().expect("a pipe")).filter(|line| line.contains("Level 1"));
     let mut seen = vec![levels.next()];
-    for (line, words) in [("pause final --reason dinner", "is paused"), (&format!("resume {OTHER}"), "goes on")] {
-        says(&office.run(&format!("{line} {manager}"), 0).out, &[words]);
+    for (line, words) in [("pause final --reason dinner", "is paused"), (&format!("resume {UNKNOWN_ID}"), "goes on")] {
+        assert_contains(&office.run(&format!("{line} {manager}"), 0).out, &[words]);
         seen.push(levels.next());
     }
     watcher.kill().and_then(|()| watcher.wait()).expect("it ends");
     for (line, words) in seen.into_iter().zip(["begins at", "Paused. Level 1 has 5", "begins at"]) {
-        says(&line.expect("a level"), &[words]);
+        assert_contains(&line.expect("a level"), &[words]);
     }
-    assert_eq!(office.column(&format!("staff-records --subject {OTHER} {manager}"), "reason"), ["", "dinner"]);
-    scene.stop().await;
+    assert_eq!(office.column(&format!("staff-records --subject {UNKNOWN_ID} {manager}"), "reason"), ["", "dinner"]);
+    server.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_end_of_one_case_names_those_that_stay_open() {
-    let scene = Guarded::start().await;
-    let (office, operator) = (Office(scene.address()), access(&scene, Role::Operator));
+async fn reinstating_one_case_lists_remaining_open_cases() {
+    let server = AuthServer::start().await;
+    let (office, operator) = (OfficeCli(server.address()), token_option(&server, Role::Operator));
     for (line, code, words) in [
         ("suspend zoe --reason stolen --case-id card --block-withdrawals --allow-no-wallet", 0, "cannot withdraw"),
         ("suspend zoe --reason asked", 0, "cannot withdraw\n  open case (shared): asked\n  open case card, blocks"),
@@ -113,11 +113,11 @@ async fn the_end_of_one_case_names_those_that_stay_open() {
         ("reinstate zoe", 0, "zoe may play and withdraw"),
     ] {
         let ended = office.run(&format!("{line} {operator}"), code);
-        says(if code == 0 { &ended.out } else { &ended.err }, &[words]);
+        assert_contains(if code == 0 { &ended.out } else { &ended.err }, &[words]);
     }
     assert_eq!(
         office.column(&format!("staff-records {operator}"), "case_status"),
         ["ended", "ended", "open", "blocking"]
     );
-    scene.stop().await;
+    server.stop().await;
 }

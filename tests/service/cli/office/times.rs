@@ -1,14 +1,14 @@
 //! Tests of how commands parse times, days and time zones.
 
-use support::scene::Scene;
+use support::test_server::TestServer;
 
-use super::{Office, ends_with, says};
+use super::{OfficeCli, assert_contains, run_expecting};
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn a_period_is_read_in_the_time_zone() {
-    let scene = Scene::start().await;
-    let office = Office(scene.address());
+async fn period_options_are_parsed_in_the_selected_time_zone() {
+    let server = TestServer::start().await;
+    let office = OfficeCli(server.address());
     let periods = [
         ("--from 2027-01-31 --until 2027-01-31~18:00", "2027-01-31T00:00:00+01:00", "2027-01-31T18:00:00+01:00"),
         ("--from 2027-1-5T9:00:30 --until 2027-07-01T00:00Z", "2027-01-05T09:00:30+01:00", "2027-07-01T02:00:00+02:00"),
@@ -38,17 +38,17 @@ async fn a_period_is_read_in_the_time_zone() {
         ("--time-zone Berlin", "such as Europe/Berlin"),
     ];
     for (options, message) in mistakes {
-        says(&office.run(&format!("hands {options}"), 2).err, &[message]);
+        assert_contains(&office.run(&format!("hands {options}"), 2).err, &[message]);
     }
     for (time, message) in [("2027-02-30", "does not exist"), ("soon", "expected a time such as")] {
-        says(&office.run(&format!("export --format csv --out - --from {time}"), 2).err, &[message]);
+        assert_contains(&office.run(&format!("export --format csv --out - --from {time}"), 2).err, &[message]);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_zone_of_the_machine_is_used_and_named() {
-    let scene = Scene::start().await;
-    let office = Office(scene.address());
+async fn system_time_zone_is_used_and_displayed() {
+    let server = TestServer::start().await;
+    let office = OfficeCli(server.address());
     let folder = tempfile::tempdir().expect("a folder");
     let [link, target] = ["localtime", "zoneinfo/Asia/Kathmandu"].map(|name| folder.path().join(name));
     std::fs::create_dir_all(&target).expect("a target");
@@ -62,9 +62,9 @@ async fn the_zone_of_the_machine_is_used_and_named() {
     for (variable, zone, warns) in cases {
         let mut command = office.command("hands");
         command.env("TZ", variable);
-        let ended = ends_with(command, 0);
-        says(&ended.out, &[zone]);
+        let ended = run_expecting(command, 0);
+        assert_contains(&ended.out, &[zone]);
         assert_eq!(ended.err.contains("--time-zone"), warns, "{variable}");
     }
-    says(&office.run("hands --csv", 0).err, &["Europe/Berlin"]);
+    assert_contains(&office.run("hands --csv", 0).err, &["Europe/Berlin"]);
 }

@@ -3,24 +3,24 @@
 
 use std::process::Command;
 
-use support::command::{Running, command};
-use support::wait::PATIENCE;
+use support::command::{Process, command};
+use support::wait::TIMEOUT;
 
-use super::{ends_with, says};
+use super::{assert_contains, run_expecting};
 
 /// Runs the command with `text` as its configuration file, and returns the exit code and the output.
-fn with_file(text: &str, args: &[&str], change: impl FnOnce(&mut Command)) -> (Option<i32>, String) {
+fn run_with_config(text: &str, args: &[&str], change: impl FnOnce(&mut Command)) -> (Option<i32>, String) {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("razz.toml");
     std::fs::write(&path, text).expect("written");
     let mut command = command(args);
     command.env("RAZZ_CONFIG", &path).current_dir(folder.path());
     change(&mut command);
-    let ended = Running::spawn(command).ended(PATIENCE);
+    let ended = Process::spawn(command).finish(TIMEOUT);
     (ended.code, ended.out + &ended.err)
 }
 
-const FILE: &str = r#"
+const CONFIG_FILE: &str = r#"
 listen = "127.0.0.1:7"
 cache-mib = 64
 max-commands = 64
@@ -31,13 +31,13 @@ otlp-endpoint = "https://collector:4317/?key=hunter2"
 "#;
 
 #[test]
-fn options_take_precedence_over_the_environment_and_the_file() {
+fn config_print_merges_options_environment_and_file() {
     let args = ["config", "print", "--max-connections", "5"];
-    let (code, out) = with_file(FILE, &args, |command| {
+    let (code, out) = run_with_config(CONFIG_FILE, &args, |command| {
         command.env("RAZZ_MAX_COMMANDS", "77");
     });
     assert_eq!(code, Some(0), "{out}");
-    says(
+    assert_contains(
         &out,
         &[
             "\nmax-connections = 5 # from --max-connections\n",
@@ -55,14 +55,14 @@ fn options_take_precedence_over_the_environment_and_the_file() {
     assert!(!out.contains("hunter2"), "{out}");
     // The printed configuration can be read back as a configuration file.
     let (printed, warnings) = out.split_once("razz-dealer: warning:").expect("the key files do not exist");
-    says(warnings, &["a.key"]);
-    let (code, again) = with_file(printed, &["config", "print"], |_| {});
+    assert_contains(warnings, &["a.key"]);
+    let (code, again) = run_with_config(printed, &["config", "print"], |_| {});
     assert_eq!(code, Some(0), "{again}");
-    says(&again, &["\nmax-commands = 77 # from the file\n"]);
+    assert_contains(&again, &["\nmax-commands = 77 # from the file\n"]);
 }
 
 #[test]
-fn all_mistakes_are_listed_before_the_service_starts() {
+fn serve_lists_all_config_errors_before_starting() {
     let table: [(&str, &[&str], &[&str]); 15] = [
         (
             "listen = 'x'\ncache-mib = 0\nlog-json = 'maybe'",
@@ -100,50 +100,50 @@ fn all_mistakes_are_listed_before_the_service_starts() {
         ),
     ];
     for (file, args, expected) in table {
-        let (code, out) = with_file(file, &[&["serve"], args].concat(), |_| {});
+        let (code, out) = run_with_config(file, &[&["serve"], args].concat(), |_| {});
         assert_eq!(code, Some(2), "{file}: {out}");
-        says(&out, expected);
+        assert_contains(&out, expected);
     }
-    let (code, out) = with_file("database = 'sqlite:x.db'\nlog = 'nonsense'", &["serve"], |command| {
+    let (code, out) = run_with_config("database = 'sqlite:x.db'\nlog = 'nonsense'", &["serve"], |command| {
         let folder = command.get_current_dir().expect("a folder");
         std::fs::write(folder.join("x.db.key"), "no key").expect("written");
     });
     assert_eq!(code, Some(2), "{out}");
-    says(&out, &["2 options", "nonsense", "x.db.key"]);
-    says(&ends_with(&["serve", "--config", "/nowhere/razz.toml"], 2).err, &["/nowhere/razz.toml"]);
+    assert_contains(&out, &["2 options", "nonsense", "x.db.key"]);
+    assert_contains(&run_expecting(&["serve", "--config", "/nowhere/razz.toml"], 2).err, &["/nowhere/razz.toml"]);
 }
 
 #[test]
-fn other_commands_read_the_same_file() {
-    let (code, out) = with_file("database = 'sqlite:missing.db'", &["reconcile"], |_| {});
+fn reconcile_reads_the_config_file() {
+    let (code, out) = run_with_config("database = 'sqlite:missing.db'", &["reconcile"], |_| {});
     assert_eq!(code, Some(2), "{out}");
-    says(&out, &["missing.db"]);
+    assert_contains(&out, &["missing.db"]);
 }
 
 /// Returns the lines that set a value, without their trailing comments.
-fn values(printed: &str) -> Vec<&str> {
+fn setting_lines(printed: &str) -> Vec<&str> {
     let lines = printed.lines().filter(|line| !line.starts_with('#'));
     lines.map(|line| line.rsplit_once(" # ").map_or(line, |(value, _)| value)).collect()
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_printed_value_keeps_its_text_and_is_read_back() {
+fn printed_config_values_round_trip() {
     for text in ["007", "7", "1e3", "true", "0x10", "+5", "-0", "1_000", "", "two\nlines", "a # b"] {
         let (audience, issuer) = (format!("--token-audience={text}"), format!("--token-issuer={text}"));
-        let out = ends_with(&["config", "print", &audience, &issuer, "--cache-mib", "007", "--log="], 0).out;
+        let out = run_expecting(&["config", "print", &audience, &issuer, "--cache-mib", "007", "--log="], 0).out;
         if !text.contains('\n') {
-            says(&out, &[&format!("\ntoken-audience = \"{text}\" # from")]);
+            assert_contains(&out, &[&format!("\ntoken-audience = \"{text}\" # from")]);
         }
-        says(&out, &["\ncache-mib = 7 # from", "\nlog = \"\" # from"]);
-        let (code, again) = with_file(&out, &["config", "print"], |_| {});
-        assert_eq!((code, values(&again)), (Some(0), values(&out)), "{text:?}");
+        assert_contains(&out, &["\ncache-mib = 7 # from", "\nlog = \"\" # from"]);
+        let (code, again) = run_with_config(&out, &["config", "print"], |_| {});
+        assert_eq!((code, setting_lines(&again)), (Some(0), setting_lines(&out)), "{text:?}");
     }
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn print_finds_what_serve_refuses() {
+fn config_print_reports_the_same_errors_as_serve() {
     // Each case has the configuration file, whether it is invalid on every machine, and the expected message.
     let table = [
         ("log = 'nonsense'", true, "is not a level"),
@@ -167,13 +167,13 @@ fn print_finds_what_serve_refuses() {
     for (file, is_wrong, message) in table {
         let print = if is_wrong { 2 } else { 0 };
         for (args, expected) in [("serve", 2), ("config print --strict", 2), ("config print", print)] {
-            let (code, out) = with_file(file, &args.split(' ').collect::<Vec<_>>(), |command| {
+            let (code, out) = run_with_config(file, &args.split(' ').collect::<Vec<_>>(), |command| {
                 let long = std::fs::File::create(command.get_current_dir().expect("a folder").join("long"));
                 long.and_then(|long| long.set_len(1 << 30)).expect("a sparse file");
             });
             assert_eq!(code, Some(expected), "{args} with {file}: {out}");
-            says(&out, &[message]);
+            assert_contains(&out, &[message]);
         }
     }
-    says(&ends_with(&["config", "print", "--config", "/dev/zero"], 2).err, &["at most 256 KiB"]);
+    assert_contains(&run_expecting(&["config", "print", "--config", "/dev/zero"], 2).err, &["at most 256 KiB"]);
 }

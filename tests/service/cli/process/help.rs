@@ -4,13 +4,13 @@ use std::process::Command;
 
 use clap::{CommandFactory, Parser};
 use razz_dealer::cli::Cli;
-use support::command::OutputInTime;
+use support::command::OutputWithTimeout;
 
-use super::{ends_with, says};
+use super::{assert_contains, run_expecting};
 
 #[test]
-fn the_help_lists_every_command_under_a_heading() {
-    let help = ends_with(&["--help"], 0).out;
+fn help_lists_every_command_under_a_heading() {
+    let help = run_expecting(&["--help"], 0).out;
     let (mut names, mut headings, mut heading) = (Vec::new(), Vec::new(), "");
     for line in help.lines().take_while(|line| *line != "Options:") {
         if let Some(name) = line.strip_suffix(':') {
@@ -27,39 +27,39 @@ fn the_help_lists_every_command_under_a_heading() {
     assert_eq!(names[..3], ["demo", "serve", "health"], "what everybody needs comes first");
     assert_eq!((headings[0], headings.len()), ("Getting started", 7));
     assert!(help.lines().all(|line| line.chars().count() <= 120), "{help}");
-    says(&help, &["completions", "man", "--version", "Usage: razz-dealer [OPTIONS] <COMMAND>"]);
+    assert_contains(&help, &["completions", "man", "--version", "Usage: razz-dealer [OPTIONS] <COMMAND>"]);
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn only_the_long_help_has_the_tuning_options() {
-    let help = |line: String| ends_with(&line.split(' ').collect::<Vec<_>>(), 0).out;
+fn tuning_options_appear_only_in_long_help() {
+    let help = |line: String| run_expecting(&line.split(' ').collect::<Vec<_>>(), 0).out;
     for name in ["show", "evidence", "openings", "proof", "export", "reconcile", "keys list", "serve", "keys rewrap"] {
         let short = help(format!("{name} -h"));
         assert!(short.contains("--database <") && !short.contains("--database-"), "{short}");
-        says(&help(format!("{name} --help")), &["--database-writers", "--database-pooler"]);
+        assert_contains(&help(format!("{name} --help")), &["--database-writers", "--database-pooler"]);
     }
 }
 
 #[test]
-fn the_options_of_serve_are_grouped_and_its_short_help_is_short() {
-    let [short, long] = ["-h", "--help"].map(|flag| ends_with(&["serve", flag], 0).out);
+fn serve_help_groups_options_and_limits_its_length() {
+    let [short, long] = ["-h", "--help"].map(|flag| run_expecting(&["serve", flag], 0).out);
     assert!(short.lines().count() <= 35 && short.lines().all(|line| line.len() <= 120), "{short}");
     for help in [short, long] {
         let before_headings = help.lines().take_while(|line| *line != "Keys:");
         let ungrouped: Vec<_> =
             before_headings.filter_map(|it| it.strip_prefix("      --")?.split(' ').next()).collect();
         assert_eq!(ungrouped, ["database", "listen", "config"], "add new options to src/cli/help/options.rs");
-        says(&help, &["\nTLS:", "\nAuthentication:", "\nExamples:"]);
+        assert_contains(&help, &["\nTLS:", "\nAuthentication:", "\nExamples:"]);
     }
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn each_command_has_an_example_that_parses() {
-    fn check(command: &clap::Command, parents: &[&str]) {
+    fn check_examples(command: &clap::Command, parents: &[&str]) {
         let path = [parents, &[command.get_name()]].concat();
-        let help = ends_with(&[&path[..], &["-h"]].concat(), 0).out;
+        let help = run_expecting(&[&path[..], &["-h"]].concat(), 0).out;
         let examples: Vec<_> = help.lines().filter(|line| line.starts_with("  razz-dealer ")).collect();
         assert!(!examples.is_empty() || help.contains("For example:"), "{help}");
         for example in examples {
@@ -68,44 +68,44 @@ fn each_command_has_an_example_that_parses() {
             let words = line.split_whitespace().map(|word| if word.ends_with("_ID") { id } else { word });
             Cli::try_parse_from(words).unwrap_or_else(|error| panic!("{example}: {error}"));
         }
-        command.get_subcommands().for_each(|subcommand| check(subcommand, &path));
+        command.get_subcommands().for_each(|subcommand| check_examples(subcommand, &path));
     }
-    Cli::command().get_subcommands().for_each(|command| check(command, &[]));
+    Cli::command().get_subcommands().for_each(|command| check_examples(command, &[]));
 }
 
 #[test]
 #[ignore = "needs bash: tests/run"]
-fn shells_complete_commands_and_options() {
-    let script = ends_with(&["completions", "bash"], 0).out;
-    says(&script, &["rng-report", "--listen", "--key-file"]);
+fn shell_completions_include_commands_and_options() {
+    let script = run_expecting(&["completions", "bash"], 0).out;
+    assert_contains(&script, &["rng-report", "--listen", "--key-file"]);
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("razz-dealer");
     std::fs::write(&path, script).expect("written");
     // Call the completion function as bash does when a user types `razz-dealer rec` and presses Tab.
     let typed = "source \"$1\"; COMP_WORDS=(razz-dealer rec); COMP_CWORD=1; \
                  _razz__dealer razz-dealer rec razz-dealer; echo \"${COMPREPLY[*]}\"";
-    let ended = Command::new("bash").args(["-c", typed, "bash"]).arg(&path).output_in_time().expect("bash");
+    let ended = Command::new("bash").args(["-c", typed, "bash"]).arg(&path).output_with_timeout().expect("bash");
     assert_eq!(String::from_utf8_lossy(&ended.stdout), "reconcile recover\n", "{ended:?}");
     for shell in ["zsh", "fish", "elvish", "powershell"] {
-        says(&ends_with(&["completions", shell], 0).out, &["rng-report"]);
+        assert_contains(&run_expecting(&["completions", shell], 0).out, &["rng-report"]);
     }
-    says(&ends_with(&["completions", "dos"], 2).err, &["dos", "bash"]);
+    assert_contains(&run_expecting(&["completions", "dos"], 2).err, &["dos", "bash"]);
 }
 
 #[test]
-fn each_command_has_a_manual_page() {
+fn man_writes_pages_for_commands_and_subcommands() {
     let folder = tempfile::tempdir().expect("a folder");
-    let place = folder.path().join("man1");
-    ends_with(&["man", &place.display().to_string()], 0);
-    let page = |name: &str| std::fs::read_to_string(place.join(name)).expect("a page");
-    says(&page("razz-dealer.1"), &[".TH razz", "serve", "Exit codes"]);
-    says(
+    let man_dir = folder.path().join("man1");
+    run_expecting(&["man", &man_dir.display().to_string()], 0);
+    let page = |name: &str| std::fs::read_to_string(man_dir.join(name)).expect("a page");
+    assert_contains(&page("razz-dealer.1"), &[".TH razz", "serve", "Exit codes"]);
+    assert_contains(
         &page("razz-dealer-serve.1"),
         &["RAZZ_LISTEN", "max\\-connections", "AUTHENTICATION", "pgbouncer", "Examples"],
     );
-    says(&page("razz-dealer-keys-rewrap.1"), &["key\\-file"]);
+    assert_contains(&page("razz-dealer-keys-rewrap.1"), &["key\\-file"]);
     // Generating the pages a second time must succeed, as it would be done after an upgrade.
-    ends_with(&["man", &place.display().to_string()], 0);
-    let file = place.join("razz-dealer.1").display().to_string();
-    says(&ends_with(&["man", &file], 2).err, &[&file]);
+    run_expecting(&["man", &man_dir.display().to_string()], 0);
+    let file = man_dir.join("razz-dealer.1").display().to_string();
+    assert_contains(&run_expecting(&["man", &file], 2).err, &[&file]);
 }

@@ -1,7 +1,7 @@
 //! Tests of how `razz-dealer watch` draws a table, and of how `razz-dealer bots` plays.
 
-mod late;
 mod names;
+mod spectator_delay;
 
 use std::path::Path;
 use std::time::Duration;
@@ -10,23 +10,23 @@ use razz_dealer::cli::watch::draw::{Scene, draw};
 use razz_dealer::client::Client;
 use razz_dealer::lab::bots::step::{Step, next_step};
 use razz_dealer::pb::{self, ActionType, HandPlayerStatus, HandStatus};
-use support::command::{Running, Serve, command, run};
-use support::sixes::{AT_ONCE, Sixes};
-use support::wait::{PATIENCE, eventually};
+use support::command::{Process, ServeProcess, command, run};
+use support::six_max::{NO_DELAY, SixMaxTable};
+use support::wait::{TIMEOUT, eventually};
 
 const PLAYERS: [&str; 2] = ["bot-ada", "bot-bela"];
 
-fn seated(seat: i32, player: &str, chips: i64) -> pb::TablePlayer {
+fn table_player(seat: i32, player: &str, chips: i64) -> pb::TablePlayer {
     pb::TablePlayer { seat, player_id: player.to_owned(), chips, ..pb::TablePlayer::default() }
 }
 
-fn dealt_in(seat: i32, player: &str, stack: i64, bet: i64, cards: &str) -> pb::HandPlayer {
+fn hand_player(seat: i32, player: &str, stack: i64, bet: i64, cards: &str) -> pb::HandPlayer {
     let cards = cards.split(' ').map(str::to_owned).collect();
     let status = HandPlayerStatus::In.into();
     pb::HandPlayer { seat, player_id: player.to_owned(), status, stack, bet, cards, ..pb::HandPlayer::default() }
 }
 
-fn legal(action: ActionType, chips: i64, total_bet: i64) -> pb::LegalAction {
+fn legal_action(action: ActionType, chips: i64, total_bet: i64) -> pb::LegalAction {
     pb::LegalAction { action: action.into(), chips, total_bet, all_in: false }
 }
 
@@ -35,12 +35,12 @@ const fn seconds(seconds: i64) -> prost_types::Duration {
 }
 
 /// Returns a table at which four players are in a hand and a fifth is waiting for the next one.
-fn table() -> pb::Table {
+fn sample_table() -> pb::Table {
     let mut players = vec![
-        dealt_in(1, "ann", 380, 20, "?? ?? 4h 8c Kd"),
-        dealt_in(2, "bob", 400, 40, "As 3d 5h 7c 9s"),
-        dealt_in(4, "cleo", 0, 40, "?? ?? 2c 6d Td"),
-        dealt_in(5, "a-player-with-a-long-name", 1_000_000, 0, "?? ?? Qh"),
+        hand_player(1, "ann", 380, 20, "?? ?? 4h 8c Kd"),
+        hand_player(2, "bob", 400, 40, "As 3d 5h 7c 9s"),
+        hand_player(4, "cleo", 0, 40, "?? ?? 2c 6d Td"),
+        hand_player(5, "a-player-with-a-long-name", 1_000_000, 0, "?? ?? Qh"),
     ];
     "9-7-5-3-A (nine-seven low)".clone_into(&mut players[1].best_hand);
     players[3].status = HandPlayerStatus::Folded.into();
@@ -48,9 +48,9 @@ fn table() -> pb::Table {
         player_id: "ann".to_owned(),
         seat: 1,
         legal_actions: vec![
-            legal(ActionType::Fold, 0, 0),
-            legal(ActionType::Call, 20, 40),
-            legal(ActionType::Raise, 60, 80),
+            legal_action(ActionType::Fold, 0, 0),
+            legal_action(ActionType::Call, 20, 40),
+            legal_action(ActionType::Raise, 60, 80),
         ],
         time_left: Some(seconds(42)),
         time_bank: Some(seconds(30)),
@@ -78,11 +78,11 @@ fn table() -> pb::Table {
     pb::Table {
         settings: Some(settings),
         players: vec![
-            seated(1, "ann", 380),
-            seated(2, "bob", 400),
-            seated(4, "cleo", 0),
-            seated(5, "a-player-with-a-long-name", 1_000_000),
-            seated(7, "dan", 500),
+            table_player(1, "ann", 380),
+            table_player(2, "bob", 400),
+            table_player(4, "cleo", 0),
+            table_player(5, "a-player-with-a-long-name", 1_000_000),
+            table_player(7, "dan", 500),
         ],
         hand: Some(hand),
         next_hand_number: 13,
@@ -90,8 +90,8 @@ fn table() -> pb::Table {
     }
 }
 
-fn drawn(scene: &Scene<'_>, width: usize, height: usize) -> String {
-    let lines = draw(scene, width, height);
+fn render(server: &Scene<'_>, width: usize, height: usize) -> String {
+    let lines = draw(server, width, height);
     lines.iter().map(|line| line.render(width, false) + "\n").collect()
 }
 
@@ -99,13 +99,13 @@ fn scene(table: &pb::Table) -> Scene<'_> {
     Scene { table, age: Duration::ZERO, events: &[], trouble: "" }
 }
 
-fn same(found: &str, expected: &str) {
+fn assert_text_eq(found: &str, expected: &str) {
     assert!(found == expected, "found:\n{found}\nexpected:\n{expected}");
 }
 
 #[test]
-fn a_table_is_drawn_in_full() {
-    let table = table();
+fn wide_terminal_shows_the_full_table() {
+    let table = sample_table();
     let events = ["Fifth street.", "Seat 2 bets 40.", "Seat 4 calls 40, all-in."].map(str::to_owned);
     let age = Duration::from_millis(1500);
     let expected = "\
@@ -125,11 +125,11 @@ Fifth street.
 Seat 2 bets 40.
 Seat 4 calls 40, all-in.
 ";
-    same(&drawn(&Scene { events: &events, age, ..scene(&table) }, 100, 24), expected);
+    assert_text_eq(&render(&Scene { events: &events, age, ..scene(&table) }, 100, 24), expected);
 }
 
 #[test]
-fn a_narrow_terminal_shows_the_most_important() {
+fn narrow_terminal_shows_only_essential_lines() {
     let expected = "\
 Friday night  20/40 limit, 5 of 8 seats taken
 Hand 12, fifth street, pot 244 (main pot: 120, side pot 1: 2
@@ -142,12 +142,12 @@ Hand 12, fifth street, pot 244 (main pot: 120, side pot 1: 2
 ann: [Fold] [Call 20] [Raise to 80]
 12 s, then 30 s of time bank
 ";
-    same(&drawn(&scene(&table()), 60, 10), expected);
+    assert_text_eq(&render(&scene(&sample_table()), 60, 10), expected);
 }
 
 #[test]
-fn half_a_terminal_shows_all_cards_and_buttons() {
-    let mut table = table();
+fn forty_column_terminal_shows_all_cards_and_buttons() {
+    let mut table = sample_table();
     let long = "0198c0de-0000-7000-8000-000000000001";
     table.hand.as_mut().expect("a hand").turn.as_mut().expect("a turn").player_id = long.to_owned();
     let expected = "\
@@ -162,12 +162,12 @@ Hand 12, fifth street, pot 244 (main pot
 0198c0de: [Fold] [Call 20] [Raise to 80]
 12 s, then 30 s of time bank
 ";
-    same(&drawn(&scene(&table), 40, 10), expected);
+    assert_text_eq(&render(&scene(&table), 40, 10), expected);
 }
 
 #[test]
-fn the_result_stays_until_the_next_hand() {
-    let mut table = table();
+fn settled_hand_is_drawn_with_its_result() {
+    let mut table = sample_table();
     let hand = table.hand.as_mut().expect("a hand");
     hand.turn = None;
     hand.status = HandStatus::Settled.into();
@@ -192,14 +192,14 @@ Main pot: seat 4 wins 120. Side pot 1: seat 2 wins 124 with 9-7-5-3-A
 (nine-seven low).
 No connection
 ";
-    same(&drawn(&Scene { trouble: "No connection", ..scene(&table) }, 80, 24), expected);
+    assert_text_eq(&render(&Scene { trouble: "No connection", ..scene(&table) }, 80, 24), expected);
 }
 
 #[test]
-fn names_cannot_control_the_terminal() {
-    let mut table = table();
+fn display_names_cannot_inject_escape_sequences() {
+    let mut table = sample_table();
     table.settings.as_mut().expect("settings").display_name = "\x1b[2J\u{9b}2J\u{7}".to_owned();
-    let text = drawn(&scene(&table), 100, 24);
+    let text = render(&scene(&table), 100, 24);
     assert!(text.chars().all(|letter| letter == '\n' || !letter.is_control()), "{text:?}");
     let lines = draw(&scene(&table), 100, 24);
     let coloured: String = lines.iter().map(|line| line.render(100, true)).collect();
@@ -207,8 +207,8 @@ fn names_cannot_control_the_terminal() {
 }
 
 /// Applies `change` to the sample table, and returns the bots' next step.
-fn step(change: impl Fn(&mut pb::Table, &mut pb::Hand)) -> Option<Step> {
-    let mut table = table();
+fn next_step_after(change: impl Fn(&mut pb::Table, &mut pb::Hand)) -> Option<Step> {
+    let mut table = sample_table();
     let mut hand = table.hand.take().expect("a hand");
     PLAYERS[0].clone_into(&mut table.players[0].player_id);
     PLAYERS[0].clone_into(&mut hand.players[0].player_id);
@@ -218,46 +218,46 @@ fn step(change: impl Fn(&mut pb::Table, &mut pb::Hand)) -> Option<Step> {
     next_step(&table, &PLAYERS)
 }
 
-fn end(hand: &mut pb::Hand) {
+fn settle(hand: &mut pb::Hand) {
     hand.turn = None;
     hand.status = HandStatus::Settled.into();
 }
 
 #[test]
-fn what_bots_do_follows_from_the_table() {
+fn bots_choose_next_step_from_table_state() {
     let [ada, bela] = PLAYERS;
-    assert_eq!(step(|_, _| {}), None, "a real player must act");
+    assert_eq!(next_step_after(|_, _| {}), None, "a real player must act");
     let turn = |_: &mut pb::Table, hand: &mut pb::Hand| hand.turn.as_mut().expect("a turn").player_id = ada.to_owned();
-    assert_eq!(step(turn), Some(Step::Act(ada, "a-hand".to_owned())));
-    assert_eq!(step(|_, hand| end(hand)), Some(Step::Deal(13)));
-    assert_eq!(step(|table, _| drop(table.players.remove(4))), Some(Step::Sit(bela)));
-    assert_eq!(step(|table, _| table.players[0].chips = 0), None, "all-in is not broke");
+    assert_eq!(next_step_after(turn), Some(Step::Act(ada, "a-hand".to_owned())));
+    assert_eq!(next_step_after(|_, hand| settle(hand)), Some(Step::Deal(13)));
+    assert_eq!(next_step_after(|table, _| drop(table.players.remove(4))), Some(Step::Sit(bela)));
+    assert_eq!(next_step_after(|table, _| table.players[0].chips = 0), None, "all-in is not broke");
     let broke = |table: &mut pb::Table, hand: &mut pb::Hand| {
-        end(hand);
+        settle(hand);
         table.players[0].chips = 0;
     };
-    assert_eq!(step(broke), Some(Step::Refill(ada, 13)));
-    assert_eq!(step(|table, _| table.players[4].sitting_out = true), Some(Step::SitIn(bela)));
-    let alone = |table: &mut pb::Table, hand: &mut pb::Hand| {
-        end(hand);
+    assert_eq!(next_step_after(broke), Some(Step::Refill(ada, 13)));
+    assert_eq!(next_step_after(|table, _| table.players[4].sitting_out = true), Some(Step::SitIn(bela)));
+    let auto_deal = |table: &mut pb::Table, hand: &mut pb::Hand| {
+        settle(hand);
         let settings = table.settings.as_mut().expect("settings");
         settings.deal_after = Some(seconds(5));
     };
-    assert_eq!(step(alone), None, "this table deals by itself");
+    assert_eq!(next_step_after(auto_deal), None, "this table deals by itself");
     let full = |table: &mut pb::Table, _: &mut pb::Hand| {
         table.players.remove(4);
         table.settings.as_mut().expect("settings").seat_count = 4;
     };
-    assert_eq!(step(full), None, "no seat is free");
+    assert_eq!(next_step_after(full), None, "no seat is free");
 }
 
-fn serve(listen: &str, database: &Path) -> Serve {
+fn serve(listen: &str, database: &Path) -> ServeProcess {
     let url = format!("sqlite:{}", database.display());
-    Serve::spawn(command(&["serve", "--listen", listen, "--database", &url, "--log-json"]))
+    ServeProcess::spawn(command(&["serve", "--listen", listen, "--database", &url, "--log-json"]))
 }
 
 /// Waits until the dealer's only table has dealt hand `hand_number`, and returns the table.
-async fn played(client: &mut Client, hand_number: i32) -> pb::Table {
+async fn wait_for_hand(client: &mut Client, hand_number: i32) -> pb::Table {
     eventually("the bots to play", async || {
         let tables = client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
         let table = tables.tables.into_iter().next()?;
@@ -269,15 +269,15 @@ async fn played(client: &mut Client, hand_number: i32) -> pb::Table {
 }
 
 /// Checks that the output of `watch` reports each hand exactly once, even across an outage of the dealer.
-fn every_hand_once(told: &str) {
+fn assert_every_hand_once(output: &str) {
     let number = |line: &str| line.split_once(" Hand ")?.1.split_once(" begins")?.0.parse::<i32>().ok();
-    let hands: Vec<i32> = told.lines().filter_map(number).collect();
+    let hands: Vec<i32> = output.lines().filter_map(number).collect();
     assert!(hands.len() > 1 && hands.windows(2).all(|pair| pair[0] + 1 == pair[1]), "{hands:?}");
-    assert!(!told.contains('\x1b'), "a file gets no escape sequences");
+    assert!(!output.contains('\x1b'), "a file gets no escape sequences");
 }
 
 /// Waits until all players have left the table.
-async fn empty(client: &mut Client, table_id: &str) {
+async fn wait_until_empty(client: &mut Client, table_id: &str) {
     eventually("the bots to leave", async || {
         let get = pb::GetTableRequest { table_id: table_id.to_owned(), as_player: String::new() };
         let table = client.tables.get_table(get).await.expect("a table").into_inner().table.expect("a table");
@@ -287,80 +287,83 @@ async fn empty(client: &mut Client, table_id: &str) {
 }
 
 #[tokio::test]
-async fn bots_say_why_they_cannot_play() {
+async fn bots_report_full_or_closed_table() {
     let folder = tempfile::tempdir().expect("a folder");
     let service = serve("127.0.0.1:0", &folder.path().join("bots.db"));
     let (address, mut client) = (service.addr().to_string(), service.client().await);
-    let mut sixes = Sixes::new(1, 100, AT_ONCE);
-    for request in sixes.set_up() {
+    let mut six_max = SixMaxTable::new(1, 100, NO_DELAY);
+    for request in six_max.setup_requests() {
         request.send(&mut client).await.expect("seated");
     }
     let seats = async |client: &mut Client, seat_count: i32| {
         let settings = Some(pb::TableSettings { seat_count, ..pb::TableSettings::default() });
         let update_mask = Some(prost_types::FieldMask { paths: vec!["seat_count".to_owned()] });
-        let (table_id, request_id) = (sixes.id.clone(), format!("{seat_count} seats"));
+        let (table_id, request_id) = (six_max.id.clone(), format!("{seat_count} seats"));
         let update = pb::UpdateTableRequest { table_id, settings, update_mask, request_id };
         client.tables.update_table(update).await.expect("updated");
     };
-    let args = ["bots", &sixes.id, "--connect", &address, "--players", "3"];
+    let args = ["bots", &six_max.id, "--connect", &address, "--players", "3"];
     seats(&mut client, 6).await;
     let full = run(&args);
     assert!(full.code == Some(2) && full.err.contains("is full: all 6 seats are taken"), "{}{}", full.out, full.err);
     seats(&mut client, 8).await;
-    let bots = Running::start(&args);
-    eventually("a full table", async || sixes.shown(&mut client, "").await.expect("the table").players.len() >= 8)
-        .await;
+    let bots = Process::start(&args);
+    eventually("a full table", async || {
+        six_max.get_table(&mut client, "").await.expect("the table").players.len() >= 8
+    })
+    .await;
     let close = pb::CloseTableRequest {
-        table_id: sixes.id.clone(),
+        table_id: six_max.id.clone(),
         request_id: "close".to_owned(),
         ..pb::CloseTableRequest::default()
     };
     client.tables.close_table(close).await.expect("closed");
-    let ended = bots.ended(PATIENCE);
+    let ended = bots.finish(TIMEOUT);
     assert!(
         ended.code == Some(0) && ended.out.contains("no seat for more than 2 of the 3"),
         "{}{}",
         ended.out,
         ended.err
     );
-    assert!(ended.out.contains(&format!("razz-dealer watch {} --connect {address}\n", sixes.id)), "{}", ended.out);
+    assert!(ended.out.contains(&format!("razz-dealer watch {} --connect {address}\n", six_max.id)), "{}", ended.out);
     let closed = run(&args);
     assert!(closed.code == Some(2) && closed.err.contains("is closed"), "{}{}", closed.out, closed.err);
 }
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn bots_and_watchers_go_on_after_a_crash() {
+async fn bots_and_watchers_resume_after_dealer_crash() {
     let folder = tempfile::tempdir().expect("a folder");
     let database = folder.path().join("bots.db");
     let service = serve("127.0.0.1:0", &database);
     let address = service.addr().to_string();
-    let bots = Running::start(&["bots", "--connect", &address, "--players", "3", "--pace", "0"]);
-    let before = played(&mut service.client().await, 3).await;
-    let told = folder.path().join("told");
+    let bots = Process::start(&["bots", "--connect", &address, "--players", "3", "--pace", "0"]);
+    let before = wait_for_hand(&mut service.client().await, 3).await;
+    let output = folder.path().join("told");
     let mut watch = command(&["watch", "--connect", &address]);
-    watch.stdout(std::fs::File::create(&told).expect("a file"));
-    let watch = Running::spawn(watch);
-    eventually("the first output", async || std::fs::metadata(&told).expect("the file").len() > 0).await;
+    watch.stdout(std::fs::File::create(&output).expect("a file"));
+    let watch = Process::spawn(watch);
+    eventually("the first output", async || std::fs::metadata(&output).expect("the file").len() > 0).await;
     service.kill();
     let service = serve(&address, &database);
     let mut client = service.client().await;
-    let table = played(&mut client, before.next_hand_number + 2).await;
+    let table = wait_for_hand(&mut client, before.next_hand_number + 2).await;
     // The watcher may reconnect later than the bots.
     let later = format!(" Hand {} begins", table.next_hand_number + 1);
-    eventually("a later hand", async || std::fs::read_to_string(&told).is_ok_and(|told| told.contains(&later))).await;
+    eventually("a later hand", async || std::fs::read_to_string(&output).is_ok_and(|output| output.contains(&later)))
+        .await;
     watch.signal("INT");
-    let ended = watch.ended(PATIENCE);
+    let ended = watch.finish(TIMEOUT);
     assert_eq!(ended.code, Some(130), "{}", ended.err);
     assert!(ended.err.contains("no connection, trying again"), "{}", ended.err);
-    let told = std::fs::read_to_string(told).expect("text");
-    every_hand_once(&told);
-    assert!(told.starts_with("Seats: 1 bot-ada, 2 bot-bela, 3 bot-chen\n"), "{told}");
-    assert_eq!(told.matches("Seats: ").count(), 1, "nobody has come or left");
+    let output = std::fs::read_to_string(output).expect("text");
+    assert_every_hand_once(&output);
+    assert!(output.starts_with("Seats: 1 bot-ada, 2 bot-bela, 3 bot-chen\n"), "{output}");
+    assert_eq!(output.matches("Seats: ").count(), 1, "nobody has come or left");
     bots.signal("INT");
-    let ended = bots.ended(PATIENCE);
+    let ended = bots.finish(TIMEOUT);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
-    empty(&mut client, &table.table_id).await;
+    wait_until_empty(&mut client, &table.table_id).await;
     let (mut deposited, mut held) = (0, 0);
     for player_id in ["bot-ada", "bot-bela", "bot-chen"].map(str::to_owned) {
         let list = pb::ListTransfersRequest { player_id: player_id.clone(), page_size: 1000, ..Default::default() };

@@ -2,15 +2,15 @@
 
 use razz_dealer::engine::{Currency, TableSettings};
 use razz_dealer::pb;
-use support::command::{Running, command};
-use support::house::{Ground, House, TABLE, settings};
+use support::command::{Process, command};
+use support::test_dealer::{TABLE, TestDb, TestDealer, settings};
 use support::wait::eventually;
 
-use super::{drawn, same, scene, table};
+use super::{assert_text_eq, render, sample_table, scene};
 
 #[test]
-fn names_in_any_script_keep_the_columns() {
-    let mut table = table();
+fn unicode_names_keep_columns_aligned() {
+    let mut table = sample_table();
     for (index, name) in ["李雷李雷李雷李雷", "דן 7", "Ju\u{308}rgen 👩\u{200d}🚀", "dan"].into_iter().enumerate()
     {
         name.clone_into(&mut table.players[index].display_name);
@@ -25,11 +25,11 @@ fn names_in_any_script_keep_the_columns() {
 
 李雷李雷李雷: [Fold] [Call 20] [Raise to 80]  12 s, then 30 s of time bank
 ";
-    same(drawn(&scene(&table), 81, 24).split_once("\n\n").expect("a head").1, expected);
+    assert_text_eq(render(&scene(&table), 81, 24).split_once("\n\n").expect("a head").1, expected);
 }
 
 #[test]
-fn the_head_has_the_currency_and_the_level() {
+fn table_header_shows_currency_and_level() {
     let stakes = Some(pb::Stakes { small_bet: 100, ..pb::Stakes::default() });
     let next_level_time = Some(prost_types::Timestamp { seconds: 60, nanos: 0 });
     let level = pb::CurrentLevel { number: 2, stakes, is_break: false, next_level_time, ..pb::CurrentLevel::default() };
@@ -40,24 +40,24 @@ fn the_head_has_the_currency_and_the_level() {
         (Some(pause), false, "currency cup, 5 of 8 seats taken\nBreak. Level 3 begins at 1970-01-01 00:01:00 UTC.\n"),
     ];
     for (level, closing, expected) in cases {
-        let mut table = pb::Table { level, closing, ..table() };
+        let mut table = pb::Table { level, closing, ..sample_table() };
         "cup".clone_into(&mut table.settings.as_mut().expect("settings").currency);
-        let text = drawn(&scene(&table), 100, 24);
+        let text = render(&scene(&table), 100, 24);
         assert!(text.starts_with(&format!("Friday night  {expected}")), "{text}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn bots_and_watchers_find_a_table_of_another_currency() {
-    let ground = Ground::file();
+async fn bots_and_watchers_find_table_in_non_default_currency() {
+    let db = TestDb::sqlite();
     let currency = Currency::new("play").expect("a currency");
-    House::seated(&ground, TableSettings { currency, ..settings().into() }, 0).await.close().await;
-    let service = ground.serve();
+    TestDealer::with_table(&db, TableSettings { currency, ..settings().into() }, 0).await.close().await;
+    let service = db.serve();
     let (address, folder) = (service.addr().to_string(), tempfile::tempdir().expect("a folder"));
     let (mut watch, path) = (command(&["watch", "--connect", &address]), folder.path().join("output"));
     watch.stdout(std::fs::File::create(&path).expect("a file"));
-    let mut watch = Running::spawn(watch);
-    let mut bots = Running::start(&["bots", &TABLE.to_string(), "--connect", &address, "--players", "1"]);
+    let mut watch = Process::spawn(watch);
+    let mut bots = Process::start(&["bots", &TABLE.to_string(), "--connect", &address, "--players", "1"]);
     let output = || std::fs::read_to_string(&path).expect("text");
     eventually("the seat of the bot", async || {
         assert!(watch.is_running() && bots.is_running(), "{}", output());

@@ -5,22 +5,26 @@ use std::sync::Arc;
 use razz_dealer::dealer::Decks;
 use razz_dealer::engine::{Action, Event, TableCommand};
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use support::house::{Ground, House, act, key, player};
+use support::test_dealer::{TestDb, TestDealer, act, player, sealing_key};
 use support::wait::eventually;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn r42_a_player_who_sits_out_at_another_dealer_delays_nobody() {
+async fn r42_player_sitting_out_via_another_dealer_folds_promptly() {
     // Behind a pooler, the dealers receive no notifications.
     for pooler in [false, true] {
-        let ground = Ground::server().await;
+        let db = TestDb::postgres().await;
         let open = async || {
-            let settings = PostgresSettings { pooler, ..PostgresSettings::new(&ground.dealer_url()) };
-            House::with(Arc::new(PostgresStore::open(settings).await.expect("a store")), key(1), Decks::OsEntropy)
+            let settings = PostgresSettings { pooler, ..PostgresSettings::new(&db.dealer_url()) };
+            TestDealer::with_store(
+                Arc::new(PostgresStore::open(settings).await.expect("a store")),
+                sealing_key(1),
+                Decks::OsEntropy,
+            )
         };
         let (one, other) = (open().await, open().await);
-        one.sit_at_tournament("", 3).await;
-        let clocks = [&one, &other].map(|house| tokio::spawn(Arc::clone(&house.dealer).run_clock()));
+        one.set_up_tournament("", 3).await;
+        let clocks = [&one, &other].map(|dealer| tokio::spawn(Arc::clone(&dealer.dealer).run_clock()));
         let hand = one.deal().await;
         let first = hand.view.legal.seat.expect("a turn");
         let sit_out = TableCommand::SetSittingOut { player: player(first.number() % 3 + 1), sitting_out: true };
@@ -31,6 +35,6 @@ async fn r42_a_player_who_sits_out_at_another_dealer_delays_nobody() {
         for clock in clocks {
             clock.abort();
         }
-        ground.reconcile().await;
+        db.reconcile().await;
     }
 }

@@ -6,28 +6,28 @@ use std::sync::atomic::Ordering;
 
 use razz_dealer::dealer::{DealerError, Decks, HandAnswer};
 use razz_dealer::engine::{Action, TableCommand, Viewer};
-use support::faults::{Fault, Faulty};
-use support::house::{Ground, House, TABLE, act, key, player, settings};
+use support::faults::{Fault, FaultyStore};
+use support::test_dealer::{TABLE, TestDb, TestDealer, act, player, sealing_key, settings};
 
 /// Plays the cheapest bet, call or check, so that the hand continues.
-async fn stay_in(house: &House, hand: &HandAnswer) -> HandAnswer {
+async fn stay_in(dealer: &TestDealer, hand: &HandAnswer) -> HandAnswer {
     let legal = &hand.view.legal;
     let offer = legal.offers().find(|offer| offer.action != Action::Fold).expect("an action");
-    house.play(act(hand, legal.seat.expect("a turn"), offer.action)).await.expect("a legal action")
+    dealer.play(act(hand, legal.seat.expect("a turn"), offer.action)).await.expect("a legal action")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn only_a_change_of_the_table_or_damage_causes_a_full_load() {
-    let ground = Ground::server().await;
-    let first = House::seated(&ground, settings(), 6).await;
-    let store = Arc::new(Faulty::new(ground.store().await, Fault::Waits, 0));
-    let second = House::with(store.clone(), key(1), Decks::OsEntropy);
-    let loads = || store.hands.load(Ordering::Relaxed);
+async fn only_table_change_or_corruption_triggers_full_reload() {
+    let db = TestDb::postgres().await;
+    let first = TestDealer::with_table(&db, settings(), 6).await;
+    let store = Arc::new(FaultyStore::new(db.store().await, Fault::Block, 0));
+    let second = TestDealer::with_store(store.clone(), sealing_key(1), Decks::OsEntropy);
+    let loads = || store.hand_reads.load(Ordering::Relaxed);
 
     let mut hand = first.deal().await;
-    for house in [&second, &first, &second, &first, &first, &first, &second, &first] {
-        hand = stay_in(house, &hand).await;
+    for dealer in [&second, &first, &second, &first, &first, &first, &second, &first] {
+        hand = stay_in(dealer, &hand).await;
     }
     assert_eq!(second.table().await.hand.expect("a hand").view, hand.view);
     assert_eq!(loads(), 1, "only its first call loads the hand");
@@ -38,11 +38,11 @@ async fn only_a_change_of_the_table_or_damage_causes_a_full_load() {
     assert_eq!((second.table().await.tip, loads()), (first.table().await.tip, 2));
 
     let last = stay_in(&first, &hand).await.tip.seq.0;
-    ground.damage(&format!("UPDATE hand_records SET bytes = hash WHERE seq = {last}")).await;
+    db.tamper(&format!("UPDATE hand_records SET bytes = hash WHERE seq = {last}")).await;
     let refusal = second.dealer.table(TABLE, &Viewer::Public).await.expect_err("a damaged record");
     assert!(matches!(&refusal, DealerError::Corrupt(why) if why.contains("its hash does not match")), "{refusal:?}");
 
     // Delete the record, so that the store is behind the first dealer's cache although its epoch is unchanged.
-    ground.damage(&format!("DELETE FROM hand_records WHERE seq = {last}")).await;
+    db.tamper(&format!("DELETE FROM hand_records WHERE seq = {last}")).await;
     assert_eq!(first.table().await.hand.expect("a hand").tip, hand.tip);
 }

@@ -4,7 +4,7 @@ use prost_types::{FieldMask, Timestamp};
 use razz_dealer::client::Client;
 use razz_dealer::pb::{self, ActionType, GameEvent, GameEventType};
 use support::fleet::Fleet;
-use support::sixes::{AT_ONCE, Request, Sixes, millis, seated, sent, void};
+use support::six_max::{NO_DELAY, Request, SixMaxTable, duration_ms, send_ok, set_up_table, void_latest_hand};
 use support::wait::eventually;
 
 /// One hour in milliseconds.
@@ -18,75 +18,80 @@ fn micros(time: Option<Timestamp>) -> i64 {
 
 /// Sends `clock` as the values of [`FIELDS`], in milliseconds, with the given update mask. Returns the resulting
 /// values.
-async fn set(client: &mut Client, table: &Sixes, mask: &[&str], clock: [u32; 3]) -> [Option<prost_types::Duration>; 3] {
-    let [time_to_act, time_bank, reconnect_time] = clock.map(millis);
+async fn update_clock(
+    client: &mut Client,
+    table: &SixMaxTable,
+    mask: &[&str],
+    clock: [u32; 3],
+) -> [Option<prost_types::Duration>; 3] {
+    let [time_to_act, time_bank, reconnect_time] = clock.map(duration_ms);
     let update = Request::Update(pb::UpdateTableRequest {
         table_id: table.id.clone(),
         settings: Some(pb::TableSettings { time_to_act, time_bank, reconnect_time, ..pb::TableSettings::default() }),
         update_mask: Some(FieldMask { paths: mask.iter().map(|&path| path.to_owned()).collect() }),
         request_id: mask.join("-"),
     });
-    let now = sent(client, &update).await.table.and_then(|table| table.settings).expect("settings");
+    let now = send_ok(client, &update).await.table.and_then(|table| table.settings).expect("settings");
     [now.time_to_act, now.time_bank, now.reconnect_time]
 }
 
 /// Returns the first turn's total time, time left and time bank. They are rounded to hours, so that the speed of the
 /// test does not matter.
-fn hours(hand: &pb::Hand) -> [i64; 3] {
+fn turn_hours(hand: &pb::Hand) -> [i64; 3] {
     let turn = hand.turn.as_ref().expect("a turn");
     let whole = (micros(turn.deadline) - micros(hand.start_time)) / 1_000_000;
     let (left, bank) = (turn.time_left.expect("time left"), turn.time_bank.expect("a time bank"));
     [whole, left.seconds, bank.seconds].map(|seconds| (seconds + 1800) / 3600)
 }
 
-async fn set_connected(client: &mut Client, table: &Sixes, player: &str, connected: bool) {
+async fn set_connected(client: &mut Client, table: &SixMaxTable, player: &str, connected: bool) {
     let (table_id, player_id, request_id) = (table.id.clone(), player.to_owned(), format!("connected-{connected}"));
     let request = pb::SetConnectedRequest { table_id, player_id, connected: Some(connected), request_id };
     client.tables.set_connected(request).await.expect("noted");
 }
 
-async fn disconnected(client: &mut Client, table: &Sixes) -> Vec<String> {
-    let players = table.shown(client, "").await.expect("a table").players;
+async fn disconnected_players(client: &mut Client, table: &SixMaxTable) -> Vec<String> {
+    let players = table.get_table(client, "").await.expect("a table").players;
     players.into_iter().filter(|player| player.disconnected).map(|player| player.player_id).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn r38_both_dealers_show_the_same_clock() {
-    let fleet = Fleet::fresh().await;
+    let fleet = Fleet::create().await;
     let dealers = [fleet.serve(), fleet.serve()];
     let (mut one, mut other) = (dealers[0].client().await, dealers[1].client().await);
-    let mut table = Sixes::new(1, 1000, AT_ONCE);
-    seated(&mut one, &mut table).await;
+    let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
+    set_up_table(&mut one, &mut table).await;
     // An update changes only the field in its mask.
     let (clock, mut expected) = ([4 * HOUR, 2 * HOUR, HOUR], [None; 3]);
     for (index, field) in FIELDS.into_iter().enumerate() {
-        expected[index] = millis(clock[index]);
-        assert_eq!(set(&mut other, &table, &[field], clock).await, expected, "{field}");
+        expected[index] = duration_ms(clock[index]);
+        assert_eq!(update_clock(&mut other, &table, &[field], clock).await, expected, "{field}");
     }
-    let hand = sent(&mut one, &table.deal(1)).await.hand.expect("a hand");
-    assert_eq!(hours(&hand), [6, 6, 2]);
+    let hand = send_ok(&mut one, &table.deal(1)).await.hand.expect("a hand");
+    assert_eq!(turn_hours(&hand), [6, 6, 2]);
     // Changing the settings does not affect the clock of the open hand.
-    assert_eq!(set(&mut one, &table, &FIELDS, [0; 3]).await, [None; 3]);
-    assert_eq!(hours(&table.hand(&mut other, "").await.expect("a hand")), [6, 6, 2]);
+    assert_eq!(update_clock(&mut one, &table, &FIELDS, [0; 3]).await, [None; 3]);
+    assert_eq!(turn_hours(&table.get_hand(&mut other, "").await.expect("a hand")), [6, 6, 2]);
 
     let player = hand.turn.expect("a turn").player_id;
     set_connected(&mut other, &table, &player, false).await;
     for client in [&mut one, &mut other] {
-        assert_eq!(disconnected(client, &table).await, [player.as_str()]);
-        assert_eq!(hours(&table.hand(client, "").await.expect("a hand")), [7, 7, 2]);
+        assert_eq!(disconnected_players(client, &table).await, [player.as_str()]);
+        assert_eq!(turn_hours(&table.get_hand(client, "").await.expect("a hand")), [7, 7, 2]);
     }
     set_connected(&mut one, &table, &player, true).await;
-    assert!(disconnected(&mut other, &table).await.is_empty());
+    assert!(disconnected_players(&mut other, &table).await.is_empty());
 
-    void(&mut one, &table).await;
-    let turn = sent(&mut other, &table.deal(2)).await.hand.and_then(|hand| hand.turn).expect("a turn");
+    void_latest_hand(&mut one, &table).await;
+    let turn = send_ok(&mut other, &table.deal(2)).await.hand.and_then(|hand| hand.turn).expect("a turn");
     assert_eq!((turn.deadline, turn.time_left, turn.time_bank), (None, None, None));
     fleet.reconcile().await;
 }
 
 /// Waits until a hand is settled, and returns its events.
-async fn settled(client: &mut Client, hand_id: &str) -> Vec<GameEvent> {
+async fn wait_for_settlement(client: &mut Client, hand_id: &str) -> Vec<GameEvent> {
     eventually("the end of the hand", async || {
         let get = pb::GetHandHistoryRequest { hand_id: hand_id.to_owned(), as_player: String::new() };
         let events = client.histories.get_hand_history(get).await.expect("a history").into_inner().events;
@@ -98,25 +103,25 @@ async fn settled(client: &mut Client, hand_id: &str) -> Vec<GameEvent> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn r38_r40_each_turn_times_out_once_after_its_dealer_is_killed() {
-    let fleet = Fleet::fresh().await;
+async fn r38_r40_each_turn_times_out_once_after_dealer_is_killed() {
+    let fleet = Fleet::create().await;
     // Stop the first dealer from storing anything after the deal, so that the timing of the kill does not matter.
     let only_deals = "ALTER TABLE hand_records ADD CHECK (seq = 1 OR current_setting('application_name') <> 'dying')";
-    support::database::run(&fleet.database.owner(), only_deals).await;
-    let url = fleet.database.dealer();
+    support::database::run(&fleet.database.owner_url(), only_deals).await;
+    let url = fleet.database.dealer_url();
     let separator = if url.contains('?') { '&' } else { '?' };
-    let dying = fleet.serve_at(&format!("{url}{separator}application_name=dying"), &[]);
-    let lasting = fleet.serve();
-    let (mut one, mut other) = (dying.client().await, lasting.client().await);
-    let mut table = Sixes::new(1, 1000, AT_ONCE);
-    seated(&mut one, &mut table).await;
-    set(&mut one, &table, &FIELDS, [1000, 100, 0]).await;
-    let hand = sent(&mut one, &table.deal(1)).await.hand.expect("a hand");
+    let dying = fleet.serve_with(&format!("{url}{separator}application_name=dying"), &[]);
+    let survivor = fleet.serve();
+    let (mut one, mut other) = (dying.client().await, survivor.client().await);
+    let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
+    set_up_table(&mut one, &mut table).await;
+    update_clock(&mut one, &table, &FIELDS, [1000, 100, 0]).await;
+    let hand = send_ok(&mut one, &table.deal(1)).await.hand.expect("a hand");
     dying.kill();
     let turn = hand.turn.expect("a turn");
 
     // The dealer posts the bring-in for the opener, and folds for the other five.
-    let events = settled(&mut other, &hand.hand_id).await;
+    let events = wait_for_settlement(&mut other, &hand.hand_id).await;
     let acts = events.iter().filter(|event| event.r#type() == GameEventType::Acted);
     let acts: Vec<_> = acts.map(|event| (event.seat, event.action(), event.timed_out)).collect();
     let mut expected = vec![(turn.seat, ActionType::BringIn, true)];

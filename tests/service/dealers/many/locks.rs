@@ -12,21 +12,21 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::store::StoreError;
 use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
-use support::fleet::{Fleet, clients, deadlocks, shut_down};
-use support::house::{AN_HOUR, act};
-use support::sixes::{Request, Sixes, read, seated, sent, void};
-use support::wait::{InTime, PATIENCE};
+use support::fleet::{Fleet, clients, count_deadlocks, shut_down};
+use support::six_max::{Request, SixMaxTable, decode_view, send_ok, set_up_table, void_latest_hand};
+use support::test_dealer::{HOUR_MS, act};
+use support::wait::{TIMEOUT, WithTimeout};
 use tokio::task::JoinSet;
 
 const DEALERS: usize = 4;
 const WORKERS: u64 = 24;
 const TABLES: u8 = 5;
 const PLAYERS: u64 = 9;
-/// The workers run for at least this many microseconds, and until at least `COMMANDS` commands have succeeded.
-const MICROS: i64 = 6_000_000;
-const COMMANDS: u64 = 300;
+/// The workers run for at least this many microseconds, and until at least `MIN_COMMANDS` commands have succeeded.
+const MIN_DURATION_MICROS: i64 = 6_000_000;
+const MIN_COMMANDS: u64 = 300;
 
-fn table(number: u64) -> TableId {
+fn table_id(number: u64) -> TableId {
     TableId([u8::try_from(number).expect("a small number") + 1; 16])
 }
 
@@ -39,31 +39,31 @@ struct Worker {
     dealer: Arc<Dealer>,
     dice: Dice,
     number: u64,
-    asked: u64,
+    request_count: u64,
 }
 
 impl Worker {
     fn context(&mut self) -> RequestContext {
-        self.asked += 1;
-        let request_id = RequestId::new(&format!("{}-{}", self.number, self.asked)).expect("an id");
+        self.request_count += 1;
+        let request_id = RequestId::new(&format!("{}-{}", self.number, self.request_count)).expect("an id");
         RequestContext { request_id, actor: "test".to_owned(), caller: String::new(), trace: String::new(), hand: None }
     }
 
-    fn player(&mut self) -> PlayerId {
+    fn random_player(&mut self) -> PlayerId {
         PlayerId::new(&format!("p{}", self.dice.below(PLAYERS))).expect("a player id")
     }
 
-    async fn play(&mut self, table: TableId, order: TableRequest) -> Result<HandAnswer, DealerError> {
+    async fn play(&mut self, table: TableId, request: TableRequest) -> Result<HandAnswer, DealerError> {
         let context = self.context();
-        self.dealer.play(table, &context, &order, &Viewer::Public).await
+        self.dealer.play(table, &context, &request, &Viewer::Public).await
     }
 
     /// Deals, or takes the next step in the open hand.
-    async fn go_on(&mut self, table: TableId) -> Result<(), DealerError> {
+    async fn advance_hand(&mut self, table: TableId) -> Result<(), DealerError> {
         let hand = match self.dealer.table(table, &Viewer::Public).await.map(|table| table.hand) {
             Ok(Some(hand)) if hand.view.legal.seat.is_some() => hand,
             Ok(Some(HandAnswer { view: View { number: hand, .. }, .. })) => {
-                self.play(table, TableRequest::Settle { hand }).await.map(drop).or_else(refused)?;
+                self.play(table, TableRequest::Settle { hand }).await.map(drop).or_else(ignore_rejection)?;
                 return self.play(table, TableRequest::Deal { hand: hand + 1 }).await.map(drop);
             }
             Ok(None) | Err(_) => return self.play(table, TableRequest::Deal { hand: 1 }).await.map(drop),
@@ -73,8 +73,8 @@ impl Worker {
         self.play(table, act(&hand, seat, action)).await.map(drop)
     }
 
-    async fn step(&mut self) -> Result<(), DealerError> {
-        let (table, player) = (table(self.dice.below(TABLES.into())), self.player());
+    async fn send_random_request(&mut self) -> Result<(), DealerError> {
+        let (table, player) = (table_id(self.dice.below(TABLES.into())), self.random_player());
         let (amount, context) = (chips(1 + self.dice.below(60)), self.context());
         let dealer = Arc::clone(&self.dealer);
         let command = match self.dice.below(20) {
@@ -88,14 +88,14 @@ impl Worker {
             7..9 => TableCommand::LeaveSeat { player, after_hand: false },
             9 => {
                 // Create a new wallet and a new table. Two workers may try to create the same ones concurrently.
-                let fresh = self.asked / 8;
+                let fresh = self.request_count / 8;
                 let player = PlayerId::new(&format!("new-{fresh}")).expect("a player id");
                 dealer.deposit(player, amount, &context).await?;
                 let id = TableId([&[9; 8][..], &fresh.to_be_bytes()].concat().try_into().expect("16 bytes"));
                 let context = self.context();
                 return dealer.create_table(id, settings().into(), &context).await.map(drop);
             }
-            _ => return self.go_on(table).await,
+            _ => return self.advance_hand(table).await,
         };
         dealer.change_table(table, command, &context).await.map(drop)
     }
@@ -108,7 +108,7 @@ fn settings() -> Settings {
 }
 
 /// Ignores an expected rejection by the rules, and returns any other error.
-fn refused(error: DealerError) -> Result<(), DealerError> {
+fn ignore_rejection(error: DealerError) -> Result<(), DealerError> {
     match error {
         DealerError::Rejected { .. }
         | DealerError::HandChanged { .. }
@@ -122,34 +122,35 @@ fn refused(error: DealerError) -> Result<(), DealerError> {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn overlapping_tables_and_wallets_never_deadlock() {
-    let fleet = Fleet::fresh().await;
-    let members = fleet.members(DEALERS, 12).await;
-    let mut first = Worker { dealer: Arc::clone(&members[0].dealer), dice: Dice::new(12, 0), number: 999, asked: 0 };
+    let fleet = Fleet::create().await;
+    let members = fleet.start_members(DEALERS, 12).await;
+    let mut first =
+        Worker { dealer: Arc::clone(&members[0].dealer), dice: Dice::new(12, 0), number: 999, request_count: 0 };
     for number in 0..PLAYERS {
         let (context, player) = (first.context(), PlayerId::new(&format!("p{number}")).expect("a player id"));
         first.dealer.deposit(player, chips(5_000), &context).await.expect("a deposit");
     }
     for number in 0..u64::from(TABLES) {
         let context = first.context();
-        first.dealer.create_table(table(number), settings().into(), &context).await.expect("a table");
+        first.dealer.create_table(table_id(number), settings().into(), &context).await.expect("a table");
     }
     let world = World::system();
-    let until = world.now() + MICROS;
+    let until = world.now() + MIN_DURATION_MICROS;
     let (done, busy) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
     let mut workers = JoinSet::new();
     for number in 0..WORKERS {
         let dealer = Arc::clone(&members[usize::try_from(number).expect("small") % DEALERS].dealer);
-        let mut worker = Worker { dealer, dice: Dice::new(12, 1 + number), number, asked: 0 };
+        let mut worker = Worker { dealer, dice: Dice::new(12, 1 + number), number, request_count: 0 };
         let (world, done, busy) = (world.clone(), Arc::clone(&done), Arc::clone(&busy));
         workers.spawn(async move {
-            while world.now() < until || done.load(Ordering::Relaxed) < COMMANDS {
-                match worker.step().await {
+            while world.now() < until || done.load(Ordering::Relaxed) < MIN_COMMANDS {
+                match worker.send_random_request().await {
                     Ok(()) => _ = done.fetch_add(1, Ordering::Relaxed),
                     // The command had no effect, and a real caller would retry it.
                     Err(DealerError::Busy | DealerError::Store(StoreError::Busy)) => {
                         _ = busy.fetch_add(1, Ordering::Relaxed);
                     }
-                    Err(error) => refused(error).expect("nothing but refusals"),
+                    Err(error) => ignore_rejection(error).expect("nothing but refusals"),
                 }
             }
         });
@@ -161,13 +162,13 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
     assert!(busy.saturating_sub(2 * WORKERS) * 20 < done, "{done} commands done, {busy} told to come again");
     drop(first);
     shut_down(members).await;
-    assert_eq!(deadlocks(&fleet).await, 0);
+    assert_eq!(count_deadlocks(&fleet).await, 0);
     fleet.reconcile().await;
 }
 
 /// Locks the table's row in a separate database session, and returns that session.
-async fn hold(fleet: &Fleet, table: &Sixes) -> PgConnection {
-    let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
+async fn lock_table_row(fleet: &Fleet, table: &SixMaxTable) -> PgConnection {
+    let mut conn = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
     sqlx::raw_sql("BEGIN").execute(&mut conn).await.expect("begun");
     let sql = format!("SELECT FROM tables WHERE id = '{}' FOR UPDATE", table.id);
     sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut conn).await.expect("held");
@@ -176,16 +177,17 @@ async fn hold(fleet: &Fleet, table: &Sixes) -> PgConnection {
 
 /// Sends one request to each table while the first table's row is locked, and checks that all the others succeed.
 /// Returns whether the first request was still waiting `seconds` later.
-async fn first_waits(
+async fn is_blocked_by_lock(
     fleet: &Fleet,
     client: &Client,
-    tables: &[Sixes],
+    tables: &[SixMaxTable],
     mut requests: Vec<Request>,
     seconds: u64,
 ) -> bool {
-    let held = hold(fleet, &tables[0]).await;
-    let mut first = tokio::spawn(patient(client.clone(), requests.remove(0)));
-    let others: Vec<_> = requests.into_iter().map(|request| tokio::spawn(patient(client.clone(), request))).collect();
+    let held = lock_table_row(fleet, &tables[0]).await;
+    let mut first = tokio::spawn(send_until_unlocked(client.clone(), requests.remove(0)));
+    let others: Vec<_> =
+        requests.into_iter().map(|request| tokio::spawn(send_until_unlocked(client.clone(), request))).collect();
     for other in others {
         other.await.expect("done");
     }
@@ -199,53 +201,53 @@ async fn first_waits(
 }
 
 /// Sends a request, and retries it for as long as its table is locked.
-async fn patient(mut client: Client, request: Request) {
+async fn send_until_unlocked(mut client: Client, request: Request) {
     let wait = async {
         while let Err(status) = request.send(&mut client).await {
-            let told = reason(&status);
-            assert!(["CONFLICT", "DATABASE_UNAVAILABLE"].contains(&told.as_str()), "{request:?}: {status:?}");
+            let cause = reason(&status);
+            assert!(["CONFLICT", "DATABASE_UNAVAILABLE"].contains(&cause.as_str()), "{request:?}: {status:?}");
         }
     };
-    wait.in_time("the lock of the table").await;
+    wait.with_timeout("the lock of the table").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_locked_table_delays_nothing_but_its_own_deals_ends_and_changes() {
-    let fleet = Fleet::fresh().await;
-    let members = fleet.members(1, 8).await;
+async fn locked_table_blocks_only_its_deals_settlements_and_changes() {
+    let fleet = Fleet::create().await;
+    let members = fleet.start_members(1, 8).await;
     let mut client = clients(&members).remove(0);
-    let mut tables: Vec<Sixes> = (1..=6).map(|number| Sixes::new(number, 20_000, AN_HOUR)).collect();
+    let mut tables: Vec<SixMaxTable> = (1..=6).map(|number| SixMaxTable::new(number, 20_000, HOUR_MS)).collect();
     for table in &mut tables {
-        seated(&mut client, table).await;
+        set_up_table(&mut client, table).await;
     }
     let deals = tables.iter_mut().map(|table| table.deal(1)).collect();
-    assert!(first_waits(&fleet, &client, &tables, deals, 1).await, "a deal");
+    assert!(is_blocked_by_lock(&fleet, &client, &tables, deals, 1).await, "a deal");
     let mut acts = Vec::new();
     for table in &mut tables {
-        let hand = table.hand(&mut client, "").await.expect("a hand");
-        let (_, action) = Bots::new(8).choose(&read(&hand)).expect("somebody must open");
+        let hand = table.get_hand(&mut client, "").await.expect("a hand");
+        let (_, action) = Bots::new(8).choose(&decode_view(&hand)).expect("somebody must open");
         acts.push(table.act(&hand, action, ""));
     }
     // An action only inserts a row, so it does not need the table's row.
-    assert!(!first_waits(&fleet, &client, &tables, acts, PATIENCE.as_secs()).await, "an action");
+    assert!(!is_blocked_by_lock(&fleet, &client, &tables, acts, TIMEOUT.as_secs()).await, "an action");
     let changes = tables.iter_mut().map(|table| table.add_chips(1, 1)).collect();
-    assert!(first_waits(&fleet, &client, &tables, changes, 1).await, "a change");
+    assert!(is_blocked_by_lock(&fleet, &client, &tables, changes, 1).await, "a change");
     let mut ends = Vec::new();
     for table in &mut tables {
-        let mut hand = table.hand(&mut client, "").await.expect("a hand");
-        while let Some(action) = fold(&read(&hand)) {
-            hand = sent(&mut client, &table.act(&hand, action, "")).await.hand.expect("a hand");
+        let mut hand = table.get_hand(&mut client, "").await.expect("a hand");
+        while let Some(action) = cheapest_action(&decode_view(&hand)) {
+            hand = send_ok(&mut client, &table.act(&hand, action, "")).await.hand.expect("a hand");
         }
         ends.push(table.settle(&hand));
     }
-    assert!(first_waits(&fleet, &client, &tables, ends, 1).await, "an end");
+    assert!(is_blocked_by_lock(&fleet, &client, &tables, ends, 1).await, "an end");
     shut_down(members).await;
     fleet.reconcile().await;
 }
 
 /// Chooses a fold for the player to act, or else the cheapest legal action.
-fn fold(hand: &View) -> Option<Action> {
+fn cheapest_action(hand: &View) -> Option<Action> {
     let offers: Vec<Action> = hand.legal.offers().map(|offer| offer.action).collect();
     let action = [Action::Fold, Action::Check, Action::BringIn].into_iter().find(|action| offers.contains(action));
     action.or_else(|| offers.first().copied())
@@ -254,16 +256,16 @@ fn fold(hand: &View) -> Option<Action> {
 /// If a table's row stays locked, the caller gets an error, however busy the other tables are.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_table_that_stays_locked_is_reported_as_busy() {
-    let fleet = Fleet::fresh().await;
-    let members = fleet.members(1, 8).await;
+async fn deal_fails_as_unavailable_while_table_stays_locked() {
+    let fleet = Fleet::create().await;
+    let members = fleet.start_members(1, 8).await;
     let mut client = clients(&members).remove(0);
-    let mut tables: Vec<Sixes> = (1..=6).map(|number| Sixes::new(number, 20_000, AN_HOUR)).collect();
+    let mut tables: Vec<SixMaxTable> = (1..=6).map(|number| SixMaxTable::new(number, 20_000, HOUR_MS)).collect();
     for table in &mut tables {
-        seated(&mut client, table).await;
+        set_up_table(&mut client, table).await;
     }
     let mut stuck = tables.remove(0);
-    let held = hold(&fleet, &stuck).await;
+    let held = lock_table_row(&fleet, &stuck).await;
     let ended = Arc::new(AtomicBool::new(false));
     let neighbours = tables.into_iter().map(|mut busy| {
         let (mut client, ended) = (client.clone(), Arc::clone(&ended));
@@ -272,23 +274,23 @@ async fn a_table_that_stays_locked_is_reported_as_busy() {
             // Keep dealing, so that the locked table's deal always shares its batch with other deals.
             while !ended.load(Ordering::SeqCst) {
                 hands += 1;
-                sent(&mut client, &busy.deal(hands)).await;
-                void(&mut client, &busy).await;
+                send_ok(&mut client, &busy.deal(hands)).await;
+                void_latest_hand(&mut client, &busy).await;
             }
             hands
         })
     });
     let neighbours: Vec<_> = neighbours.collect();
     let deal = stuck.deal(1);
-    let answer = deal.send(&mut client).in_time("the refusal of the deal").await;
+    let result = deal.send(&mut client).with_timeout("the refusal of the deal").await;
     ended.store(true, Ordering::SeqCst);
-    let status = answer.expect_err("nothing can be done");
+    let status = result.expect_err("nothing can be done");
     assert_eq!(reason(&status), "DATABASE_UNAVAILABLE", "{status:?}");
     for neighbour in neighbours {
         assert!(neighbour.await.expect("joined") > 1, "the neighbours go on");
     }
     held.close().await.expect("released");
-    sent(&mut client, &deal).await;
+    send_ok(&mut client, &deal).await;
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -296,15 +298,16 @@ async fn a_table_that_stays_locked_is_reported_as_busy() {
 /// A locked table row must not count as an outage, which would restart the clocks of all the dealer's players.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_locked_table_is_no_outage() {
-    let fleet = Fleet::fresh().await;
-    let members = fleet.members(1, 8).await;
+async fn locked_table_counts_as_busy_not_as_outage() {
+    let fleet = Fleet::create().await;
+    let members = fleet.start_members(1, 8).await;
     let mut client = clients(&members).remove(0);
-    let mut table = Sixes::new(1, 20_000, AN_HOUR);
-    seated(&mut client, &mut table).await;
-    let held = hold(&fleet, &table).await;
+    let mut table = SixMaxTable::new(1, 20_000, HOUR_MS);
+    set_up_table(&mut client, &mut table).await;
+    let held = lock_table_row(&fleet, &table).await;
     let id = table.id.parse::<uuid::Uuid>().expect("a UUID").into_bytes();
-    let mut worker = Worker { dealer: Arc::clone(&members[0].dealer), dice: Dice::new(1, 0), number: 1, asked: 0 };
+    let mut worker =
+        Worker { dealer: Arc::clone(&members[0].dealer), dice: Dice::new(1, 0), number: 1, request_count: 0 };
     let context = worker.context();
     let closed = worker.dealer.change_table(TableId(id), TableCommand::Close, &context).await;
     assert!(matches!(closed, Err(DealerError::Store(StoreError::Busy))), "{closed:?}");

@@ -9,42 +9,43 @@ use razz_dealer::engine::{Settings, Status, Viewer};
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::Store;
 use support::database::Database;
-use support::faults::{Fault, Faulty};
-use support::house::{House, context, key, settings};
+use support::faults::{Fault, FaultyStore};
+use support::test_dealer::{TestDealer, context, sealing_key, settings};
 
-use super::{deal, next, seated, table};
+use super::{create_seated_table, deal, next_action, table_id};
 
 const HOUR: i64 = 3_600_000_000;
 
 /// Plays a hand until only its settlement remains.
 async fn play_out(dealer: &Dealer, number: u8, settle_after_ms: u32) {
-    seated(dealer, number, Settings { settle_after_ms, ..settings() }).await;
+    create_seated_table(dealer, number, Settings { settle_after_ms, ..settings() }).await;
     let (mut hand, mut bots) = (deal(dealer, number, 1).await, Bots::new(3));
-    while let Some(act) = next(&mut bots, &hand) {
-        hand = dealer.play(table(number), &context(), &act, &Viewer::Public).await.expect("a legal action");
+    while let Some(act) = next_action(&mut bots, &hand) {
+        hand = dealer.play(table_id(number), &context(), &act, &Viewer::Public).await.expect("a legal action");
     }
 }
 
-async fn settled_by(house: &House) -> u32 {
-    house.dealer.settle_overdue(&mut IdleHands::default()).await.expect("looked at").settled
+async fn settle_overdue_hands(dealer: &TestDealer) -> u32 {
+    dealer.dealer.settle_overdue(&mut IdleHands::default()).await.expect("looked at").settled
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_wrong_clock_settles_no_hand_early_and_delays_none() {
-    let database = Database::fresh().await;
+async fn wrong_system_clock_does_not_shift_settlement_times() {
+    let database = Database::create().await;
     let store = database.store().await as Arc<dyn Store>;
-    let faulty = Arc::new(Faulty::new(Arc::clone(&store), Fault::Waits, 0));
-    let wrong = House::with(Arc::clone(&faulty) as Arc<dyn Store>, key(1), Decks::OsEntropy);
-    let right = House::with(store, key(1), Decks::OsEntropy);
+    let faulty = Arc::new(FaultyStore::new(Arc::clone(&store), Fault::Block, 0));
+    let wrong = TestDealer::with_store(Arc::clone(&faulty) as Arc<dyn Store>, sealing_key(1), Decks::OsEntropy);
+    let right = TestDealer::with_store(store, sealing_key(1), Decks::OsEntropy);
     for (first, ahead) in [(1, HOUR), (3, -HOUR)] {
-        faulty.ahead.store(ahead, Ordering::Relaxed);
+        faulty.clock_offset.store(ahead, Ordering::Relaxed);
         play_out(&wrong.dealer, first, 1_800_000).await;
         play_out(&wrong.dealer, first + 1, 1).await;
         tokio::time::sleep(Duration::from_millis(10)).await;
-        assert_eq!(settled_by(&right).await, 1, "one hand was due");
-        assert_eq!(settled_by(&wrong).await, 0, "the other has half an hour left");
-        let waits = wrong.dealer.table(table(first), &Viewer::Public).await.expect("a table").hand.expect("a hand");
-        assert_eq!(waits.view.status, Status::PlayedOut);
+        assert_eq!(settle_overdue_hands(&right).await, 1, "one hand was due");
+        assert_eq!(settle_overdue_hands(&wrong).await, 0, "the other has half an hour left");
+        let pending =
+            wrong.dealer.table(table_id(first), &Viewer::Public).await.expect("a table").hand.expect("a hand");
+        assert_eq!(pending.view.status, Status::PlayedOut);
     }
 }

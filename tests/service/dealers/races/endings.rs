@@ -8,13 +8,13 @@ use razz_dealer::dealer::{Dealer, DealerError, Decks, TableRequest};
 use razz_dealer::engine::{Rejection, TableCommand, Viewer};
 use razz_dealer::lab::players::{Bots, Dice};
 use razz_dealer::store::{Store, StoreError};
-use support::faults::{Fault, Faulty};
-use support::fleet::{Fleet, deadlocks, shut_down};
-use support::house::{House, chips, context, key, settings};
+use support::faults::{Fault, FaultyStore};
+use support::fleet::{Fleet, count_deadlocks, shut_down};
+use support::test_dealer::{TestDealer, chips, context, sealing_key, settings};
 use support::wait::eventually;
 use tokio::task::JoinSet;
 
-use super::{Answers, deal, next, player, seated, settled_at_once, table};
+use super::{ActionResults, create_seated_table, deal, next_action, player, settled_at_once, table_id};
 
 const TABLES: u8 = 6;
 const HANDS: u64 = 8;
@@ -23,42 +23,43 @@ const HANDS: u64 = 8;
 /// recorded after the end.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn an_end_and_actions_race_without_a_loss() {
-    let fleet = Fleet::fresh().await;
-    let members = fleet.members(3, 51).await;
+async fn void_racing_with_actions_loses_no_action() {
+    let fleet = Fleet::create().await;
+    let members = fleet.start_members(3, 51).await;
     let mut tables = JoinSet::new();
     for number in 1..=TABLES {
         let dealers = [0, 1, 2].map(|member: usize| Arc::clone(&members[member].dealer));
         tables.spawn(async move {
-            seated(&dealers[0], number, settled_at_once()).await;
-            let (mut answers, mut dice) = ([Answers::default(), Answers::default()], Dice::new(51, number.into()));
+            create_seated_table(&dealers[0], number, settled_at_once()).await;
+            let (mut results, mut dice) =
+                ([ActionResults::default(), ActionResults::default()], Dice::new(51, number.into()));
             let mut voided = 0;
             for hand in 1..=HANDS {
                 deal(&dealers[usize::try_from(hand % 3).expect("small")], number, hand).await;
-                let [one, two] = &mut answers;
+                let [one, two] = &mut results;
                 let (mut first, mut second) = (Bots::new(hand), Bots::new(hand + 100));
                 let ((), (), is_voided) = tokio::join!(
-                    one.play(&dealers[0], table(number), hand, &mut first),
-                    two.play(&dealers[1], table(number), hand, &mut second),
+                    one.play(&dealers[0], table_id(number), hand, &mut first),
+                    two.play(&dealers[1], table_id(number), hand, &mut second),
                     void_after(&dealers[2], number, hand, Duration::from_millis(dice.below(60))),
                 );
                 voided += u32::from(is_voided);
             }
-            (number, answers, voided)
+            (number, results, voided)
         });
     }
     let (mut done, mut late, mut voided) = (0, 0, 0);
-    for (number, answers, voids) in tables.join_all().await {
+    for (number, results, voids) in tables.join_all().await {
         voided += voids;
-        for answers in &answers {
-            let counts = answers.check(&*members[0].store, table(number)).await;
+        for results in &results {
+            let counts = results.check_records(&*members[0].store, table_id(number)).await;
             (done, late) = (done + counts.0, late + counts.1);
         }
     }
     println!("{done} actions done, {late} too late, {voided} hands voided");
     assert!(done > 100 && late > 0 && voided > 0, "{done} actions done, {late} too late, {voided} hands voided");
     shut_down(members).await;
-    assert_eq!(deadlocks(&fleet).await, 0);
+    assert_eq!(count_deadlocks(&fleet).await, 0);
     fleet.reconcile().await;
 }
 
@@ -66,7 +67,7 @@ async fn an_end_and_actions_race_without_a_loss() {
 async fn void_after(dealer: &Dealer, number: u8, hand: u64, pause: Duration) -> bool {
     tokio::time::sleep(pause).await;
     let void = TableRequest::Void { hand, reason: "a test".into() };
-    match dealer.play(table(number), &context(), &void, &Viewer::Public).await {
+    match dealer.play(table_id(number), &context(), &void, &Viewer::Public).await {
         Ok(_) => true,
         Err(DealerError::Rejected { why: Rejection::HandSettled { .. }, .. }) => false,
         Err(error) => panic!("{error}"),
@@ -77,17 +78,21 @@ async fn void_after(dealer: &Dealer, number: u8, hand: u64, pause: Duration) -> 
 /// retry, because ending a hand depends only on the hand, not on the table.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_flood_of_rebuys_never_makes_a_settlement_try_again() {
-    let fleet = Fleet::fresh().await;
-    let members = fleet.members(3, 52).await;
-    let store = Arc::new(Faulty::new(fleet.database.store().await, Fault::Waits, 0));
-    let house = House::with(Arc::clone(&store) as Arc<dyn Store>, key(1), Decks::OsEntropy);
+async fn concurrent_rebuys_never_force_a_settlement_retry() {
+    let fleet = Fleet::create().await;
+    let members = fleet.start_members(3, 52).await;
+    let store = Arc::new(FaultyStore::new(fleet.database.store().await, Fault::Block, 0));
+    let test_dealer = TestDealer::with_store(Arc::clone(&store) as Arc<dyn Store>, sealing_key(1), Decks::OsEntropy);
     let mut hands = Vec::new();
     for number in 1..=TABLES {
-        seated(&house.dealer, number, settings()).await;
-        let (mut hand, mut bots) = (deal(&house.dealer, number, 1).await, Bots::new(number.into()));
-        while let Some(act) = next(&mut bots, &hand) {
-            hand = house.dealer.play(table(number), &context(), &act, &Viewer::Public).await.expect("a legal action");
+        create_seated_table(&test_dealer.dealer, number, settings()).await;
+        let (mut hand, mut bots) = (deal(&test_dealer.dealer, number, 1).await, Bots::new(number.into()));
+        while let Some(act) = next_action(&mut bots, &hand) {
+            hand = test_dealer
+                .dealer
+                .play(table_id(number), &context(), &act, &Viewer::Public)
+                .await
+                .expect("a legal action");
         }
         hands.push(hand.view.number);
     }
@@ -105,12 +110,12 @@ async fn a_flood_of_rebuys_never_makes_a_settlement_try_again() {
         let before = rebuys.load(Ordering::Relaxed);
         eventually("three more rebuys", async || rebuys.load(Ordering::Relaxed) >= before + 3).await;
         let settle = TableRequest::Settle { hand: 1 };
-        house.dealer.play(table(number), &context(), &settle, &Viewer::Public).await.expect("settled");
+        test_dealer.dealer.play(table_id(number), &context(), &settle, &Viewer::Public).await.expect("settled");
     }
     ended.store(true, Ordering::Relaxed);
     flood.join_all().await;
-    assert_eq!(store.ends.load(Ordering::Relaxed), u64::from(TABLES), "each settlement was decided once");
-    house.close().await;
+    assert_eq!(store.end_commits.load(Ordering::Relaxed), u64::from(TABLES), "each settlement was decided once");
+    test_dealer.close().await;
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -119,7 +124,7 @@ async fn a_flood_of_rebuys_never_makes_a_settlement_try_again() {
 async fn rebuy(dealer: Arc<Dealer>, number: u8, place: u8, ended: Arc<AtomicBool>, count: Arc<AtomicU64>) {
     while !ended.load(Ordering::Relaxed) {
         let add = TableCommand::AddChips { player: player(number, place), chips: chips(1) };
-        match dealer.change_table(table(number), add, &context()).await {
+        match dealer.change_table(table_id(number), add, &context()).await {
             Ok(_) => _ = count.fetch_add(1, Ordering::Relaxed),
             // This call repeatedly lost the race against other callers, or the wallet is empty.
             Err(DealerError::Busy | DealerError::Store(StoreError::Busy) | DealerError::BalanceTooLow { .. }) => {}

@@ -11,9 +11,9 @@ use razz_dealer::dealer::{Dealer, DealerError, Decks, HandAnswer, RequestContext
 use razz_dealer::engine::{Action, TableCommand, Viewer};
 use razz_dealer::store::Store;
 use support::database::{Cluster, Database};
-use support::house::{self, House, chips, context, key, settings};
+use support::test_dealer::{self, TestDealer, chips, context, sealing_key, settings};
 
-use super::{deal, player, seated, table};
+use super::{create_seated_table, deal, player, table_id};
 
 /// Table numbers. Each table tests one kind of request after the failover.
 const ACT: u8 = 1;
@@ -21,14 +21,14 @@ const END: u8 = 2;
 const DEAL: u8 = 3;
 const CHANGE: u8 = 4;
 /// The table at which a lost action is retried, with no other action in between.
-const REPEAT: u8 = 5;
+const RETRY: u8 = 5;
 /// The table at which a lost action is retried after another action has taken its place.
-const TAKEN: u8 = 6;
+const LATE_RETRY: u8 = 6;
 /// The table at which a hand is lost, and a new hand reuses its number.
-const OTHER: u8 = 7;
+const LOST_HAND: u8 = 7;
 
 /// Copies the data directory of the Postgres server, which must be stopped.
-fn copy(from: &Path, to: &Path) {
+fn copy_data_dir(from: &Path, to: &Path) {
     let copied = Command::new("cp").arg("-a").args([from, to]).status().expect("cp starts");
     assert!(copied.success(), "{} was not copied", from.display());
 }
@@ -37,81 +37,87 @@ fn copy(from: &Path, to: &Path) {
 async fn act(dealer: &Dealer, number: u8, hand: &HandAnswer, action: Action) -> HandAnswer {
     let seat = hand.view.legal.seat.expect("somebody's turn");
     dealer
-        .play(table(number), &context(), &house::act(hand, seat, action), &Viewer::Public)
+        .play(table_id(number), &context(), &test_dealer::act(hand, seat, action), &Viewer::Public)
         .await
         .expect("a legal action")
 }
 
 async fn void(dealer: &Dealer, number: u8, reason: &str) {
     let void = TableRequest::Void { hand: 1, reason: reason.into() };
-    dealer.play(table(number), &context(), &void, &Viewer::Public).await.expect("voided");
+    dealer.play(table_id(number), &context(), &void, &Viewer::Public).await.expect("voided");
 }
 
 async fn add_chips(dealer: &Dealer, count: i64) {
     let add = TableCommand::AddChips { player: player(CHANGE, 1), chips: chips(count) };
-    dealer.change_table(table(CHANGE), add, &context()).await.expect("chips");
+    dealer.change_table(table_id(CHANGE), add, &context()).await.expect("chips");
 }
 
 /// Writes the records that the failover loses, or as many different ones to replace them: an action after the bring-in,
 /// the end of a hand, a table change and a new hand.
-async fn go_on(dealer: &Dealer, opened: &[HandAnswer], action: Action, reason: &str, count: i64) -> Vec<HandAnswer> {
+async fn write_diverging_records(
+    dealer: &Dealer,
+    opened: &[HandAnswer],
+    action: Action,
+    reason: &str,
+    count: i64,
+) -> Vec<HandAnswer> {
     let mut hands = Vec::new();
     for (number, hand) in [ACT, END].into_iter().zip(opened) {
         hands.push(act(dealer, number, hand, action).await);
     }
     void(dealer, DEAL, reason).await;
     add_chips(dealer, count).await;
-    void(dealer, OTHER, reason).await;
-    hands.push(deal(dealer, OTHER, 2).await);
+    void(dealer, LOST_HAND, reason).await;
+    hands.push(deal(dealer, LOST_HAND, 2).await);
     hands
 }
 
-fn house_over(store: Arc<dyn Store>) -> House {
-    House::with(store, key(1), Decks::OsEntropy)
+fn dealer_with_store(store: Arc<dyn Store>) -> TestDealer {
+    TestDealer::with_store(store, sealing_key(1), Decks::OsEntropy)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn what_a_failover_has_lost_never_leads_to_a_commit() {
+async fn commits_never_build_on_records_lost_in_failover() {
     let cluster = Cluster::start();
-    let database: Database = cluster.database().await;
+    let database: Database = cluster.create_database().await;
     let (data, saved) = (cluster.folder().join("data"), cluster.folder().join("saved"));
-    let ahead = house_over(database.store().await);
+    let ahead = dealer_with_store(database.store().await);
     let mut opened = Vec::new();
-    for number in [ACT, END, DEAL, CHANGE, REPEAT, TAKEN, OTHER] {
-        seated(&ahead.dealer, number, settings()).await;
+    for number in [ACT, END, DEAL, CHANGE, RETRY, LATE_RETRY, LOST_HAND] {
+        create_seated_table(&ahead.dealer, number, settings()).await;
         let dealt = deal(&ahead.dealer, number, 1).await;
         opened.push(act(&ahead.dealer, number, &dealt, Action::BringIn).await);
     }
     cluster.crash();
-    copy(&data, &saved);
-    cluster.start_again();
+    copy_data_dir(&data, &saved);
+    cluster.restart();
     // Give the writers time to notice the restart, so that it does not make the commits below fail.
     tokio::time::sleep(Duration::from_millis(2_500)).await;
-    let lost = go_on(&ahead.dealer, &opened, Action::Call, "lost", 5).await;
+    let lost = write_diverging_records(&ahead.dealer, &opened, Action::Call, "lost", 5).await;
     assert_eq!(lost[0].tip.seq.0, 3);
-    let (repeated, mut calls) = (context(), Vec::new());
-    for number in [REPEAT, TAKEN] {
+    let (retry_context, mut calls) = (context(), Vec::new());
+    for number in [RETRY, LATE_RETRY] {
         let hand = &opened[usize::from(number) - 1];
-        let call = house::act(hand, hand.view.legal.seat.expect("somebody's turn"), Action::Call);
-        ahead.dealer.play(table(number), &repeated, &call, &Viewer::Public).await.expect("a legal action");
+        let call = test_dealer::act(hand, hand.view.legal.seat.expect("somebody's turn"), Action::Call);
+        ahead.dealer.play(table_id(number), &retry_context, &call, &Viewer::Public).await.expect("a legal action");
         calls.push(call);
     }
 
     cluster.crash();
     std::fs::remove_dir_all(&data).expect("removed");
-    copy(&saved, &data);
-    cluster.start_again();
-    let other = house_over(database.store().await);
-    let instead = go_on(&other.dealer, &opened, Action::Fold, "instead", 7).await;
+    copy_data_dir(&saved, &data);
+    cluster.restart();
+    let other = dealer_with_store(database.store().await);
+    let instead = write_diverging_records(&other.dealer, &opened, Action::Fold, "instead", 7).await;
     assert_eq!(instead[0].tip.seq.0, 3, "as many records as were lost");
-    act(&other.dealer, TAKEN, &opened[usize::from(TAKEN) - 1], Action::Fold).await;
+    act(&other.dealer, LATE_RETRY, &opened[usize::from(LATE_RETRY) - 1], Action::Fold).await;
     tokio::time::sleep(Duration::from_millis(2_500)).await;
 
     // The platform retries acknowledged actions that were lost. Each is either executed again or rejected as too late.
-    let again = ahead.dealer.play(table(REPEAT), &repeated, &calls[0], &Viewer::Public).await;
+    let again = ahead.dealer.play(table_id(RETRY), &retry_context, &calls[0], &Viewer::Public).await;
     assert_eq!(again.expect("carried out again").tip.seq.0, 3);
-    let late = ahead.dealer.play(table(TAKEN), &repeated, &calls[1], &Viewer::Public).await;
+    let late = ahead.dealer.play(table_id(LATE_RETRY), &retry_context, &calls[1], &Viewer::Public).await;
     assert!(matches!(late, Err(DealerError::HandChanged { .. })), "{late:?}");
 
     // All of these requests would be valid in the first dealer's stale cache.
@@ -119,15 +125,15 @@ async fn what_a_failover_has_lost_never_leads_to_a_commit() {
     let acted = act(&ahead.dealer, ACT, &lost[0], Action::Call).await;
     assert_eq!(acted.tip.seq.0, 4);
     void(&ahead.dealer, END, "after").await;
-    let dealt = ahead.dealer.play(table(DEAL), &context(), &TableRequest::Deal { hand: 2 }, &Viewer::Public).await;
+    let dealt = ahead.dealer.play(table_id(DEAL), &context(), &TableRequest::Deal { hand: 2 }, &Viewer::Public).await;
     assert_eq!(dealt.expect("dealt").view.number, 2);
     add_chips(&ahead.dealer, 11).await;
 
     // A request for the lost hand must not reach the new hand with the same number.
     let named = RequestContext { hand: Some(lost[2].id), ..context() };
     let to_lost = TableRequest::Void { hand: 2, reason: "it was lost".into() };
-    let answer = ahead.dealer.play(table(OTHER), &named, &to_lost, &Viewer::Public).await;
-    assert!(matches!(answer, Err(DealerError::HandUnknown(id)) if id == lost[2].id), "{answer:?}");
+    let result = ahead.dealer.play(table_id(LOST_HAND), &named, &to_lost, &Viewer::Public).await;
+    assert!(matches!(result, Err(DealerError::HandUnknown(id)) if id == lost[2].id), "{result:?}");
 
     let wallet = other.dealer.wallet(&player(CHANGE, 1)).await.expect("a wallet");
     assert_eq!(wallet.balance, 500 - 7 - 11, "the lost 5 are not gone");

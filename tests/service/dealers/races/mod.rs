@@ -6,8 +6,8 @@ mod clock;
 mod endings;
 mod failover;
 mod months;
+mod privileges;
 mod retire;
-mod rights;
 mod wallets;
 
 use std::collections::BTreeMap;
@@ -17,10 +17,10 @@ use razz_dealer::engine::{Event, PlayerId, Settings, TableCommand, Viewer};
 use razz_dealer::lab::players::Bots;
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
-use support::house::{self, chips, context, seat, settings};
-use support::records::{Happened, of_table_and_hands};
+use support::records::{RecordEffect, read_table_and_hands};
+use support::test_dealer::{self, chips, context, seat, settings};
 
-fn table(number: u8) -> TableId {
+fn table_id(number: u8) -> TableId {
     TableId([number; 16])
 }
 
@@ -30,29 +30,29 @@ fn player(number: u8, place: u8) -> PlayerId {
 }
 
 /// Creates a table with three players. Each has 500 chips at the table and 500 in their wallet.
-async fn seated(dealer: &Dealer, number: u8, settings: Settings) {
-    dealer.create_table(table(number), settings.into(), &context()).await.expect("a table");
+async fn create_seated_table(dealer: &Dealer, number: u8, settings: Settings) {
+    dealer.create_table(table_id(number), settings.into(), &context()).await.expect("a table");
     for place in 1..=3 {
         let player = player(number, place);
         dealer.deposit(player.clone(), chips(1_000), &context()).await.expect("a deposit");
         let sit = TableCommand::TakeSeat { seat: Some(seat(place)), player, chips: chips(500) };
-        dealer.change_table(table(number), sit, &context()).await.expect("a seat");
+        dealer.change_table(table_id(number), sit, &context()).await.expect("a seat");
     }
 }
 
 async fn deal(dealer: &Dealer, number: u8, hand: u64) -> HandAnswer {
-    let dealt = dealer.play(table(number), &context(), &TableRequest::Deal { hand }, &Viewer::Public).await;
+    let dealt = dealer.play(table_id(number), &context(), &TableRequest::Deal { hand }, &Viewer::Public).await;
     dealt.expect("dealt")
 }
 
 /// Chooses the next action, or returns `None` if the hand is not waiting for a player.
-fn next(bots: &mut Bots, hand: &HandAnswer) -> Option<TableRequest> {
+fn next_action(bots: &mut Bots, hand: &HandAnswer) -> Option<TableRequest> {
     let (seat, action) = bots.choose(&hand.view)?;
-    Some(house::act(hand, seat, action))
+    Some(test_dealer::act(hand, seat, action))
 }
 
 /// Sends an action that may race with other callers. Returns its request ID and whether it was accepted.
-async fn act(dealer: &Dealer, table: TableId, act: &TableRequest) -> (String, bool) {
+async fn try_action(dealer: &Dealer, table: TableId, act: &TableRequest) -> (String, bool) {
     let context = context();
     let is_done = match dealer.play(table, &context, act, &Viewer::Public).await {
         Ok(_) => true,
@@ -64,26 +64,26 @@ async fn act(dealer: &Dealer, table: TableId, act: &TableRequest) -> (String, bo
 
 /// Whether each action at one table was accepted, by request ID.
 #[derive(Default)]
-struct Answers(BTreeMap<String, bool>);
+struct ActionResults(BTreeMap<String, bool>);
 
-impl Answers {
+impl ActionResults {
     /// Plays the hand to its end, racing against other callers. Of the callers that act on the same state, only one
     /// succeeds.
     async fn play(&mut self, dealer: &Dealer, table: TableId, number: u64, bots: &mut Bots) {
         let hand = dealer.store().hand_id(table, number).await.expect("an answer").expect("the hand");
         loop {
             let hand = dealer.hand(hand, &Viewer::Public).await.expect("a hand");
-            let Some(next) = next(bots, &hand) else { return };
-            self.0.extend([act(dealer, table, &next).await]);
+            let Some(next) = next_action(bots, &hand) else { return };
+            self.0.extend([try_action(dealer, table, &next).await]);
         }
     }
 
     /// Checks that each accepted action has exactly one record, that no rejected action has any, and that no record
     /// follows the end of a hand. Returns the numbers of accepted and rejected actions.
-    async fn check(&self, store: &dyn Store, table: TableId) -> (usize, usize) {
+    async fn check_records(&self, store: &dyn Store, table: TableId) -> (usize, usize) {
         let (mut recorded, mut ended) = (BTreeMap::new(), BTreeMap::new());
-        for (origin, happened) in of_table_and_hands(store, table).await {
-            let Happened::Hand(number, events) = happened else { continue };
+        for (origin, happened) in read_table_and_hands(store, table).await {
+            let RecordEffect::Hand(number, events) = happened else { continue };
             assert!(!ended.contains_key(&number), "hand {number} goes on after its end");
             if events.iter().any(|event| matches!(event, Event::HandSettled { .. } | Event::HandVoided { .. })) {
                 ended.insert(number, origin.request_id.clone());

@@ -10,11 +10,11 @@ use razz_dealer::lab::players::Bots;
 use razz_dealer::store::{Store, StoreError};
 use sqlx::{Connection, PgConnection};
 use support::database::{Database, run};
-use support::faults::{Fault, Faulty};
-use support::house::{House, context, key, settings};
+use support::faults::{Fault, FaultyStore};
+use support::test_dealer::{TestDealer, context, sealing_key, settings};
 use tokio::task::JoinSet;
 
-use super::{deal, next, seated, table};
+use super::{create_seated_table, deal, next_action, table_id};
 
 /// The number of tables in each group that sends the same request.
 const TABLES: u8 = 8;
@@ -22,7 +22,7 @@ const TABLES: u8 = 8;
 /// Returns the names of this month's partitions, and the offset in microseconds from now to the last hour of last
 /// month.
 async fn this_month(database: &Database) -> (Vec<String>, i64) {
-    let mut owner = PgConnection::connect(&database.owner()).await.expect("a connection");
+    let mut owner = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     sqlx::raw_sql("SET timezone = 'UTC'").execute(&mut owner).await.expect("set");
     let names = "SELECT parent || to_char(now(), '_YYYY_MM') \
                  FROM unnest(ARRAY['hands', 'hand_records', 'hand_players']) AS parent";
@@ -37,55 +37,58 @@ async fn this_month(database: &Database) -> (Vec<String>, i64) {
 /// Regular maintenance creates the missing partitions, after which the rejected requests succeed.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_month_without_a_partition_stops_only_its_own_hands() {
-    let database = Database::fresh().await;
+async fn missing_partition_blocks_only_hands_of_that_month() {
+    let database = Database::create().await;
     let (names, back) = this_month(&database).await;
     let store = database.store().await;
     // Two dealers share one store, and therefore its batches. The first dealer's clock is still in last month.
-    let behind = Arc::new(Faulty::new(Arc::clone(&store) as Arc<dyn Store>, Fault::Waits, 0));
-    behind.ahead.store(back, Ordering::Relaxed);
-    let behind = Arc::new(House::with(behind, key(1), Decks::OsEntropy));
-    let now = Arc::new(House::with(Arc::clone(&store) as Arc<dyn Store>, key(1), Decks::OsEntropy));
+    let behind = Arc::new(FaultyStore::new(Arc::clone(&store) as Arc<dyn Store>, Fault::Block, 0));
+    behind.clock_offset.store(back, Ordering::Relaxed);
+    let behind = Arc::new(TestDealer::with_store(behind, sealing_key(1), Decks::OsEntropy));
+    let now = Arc::new(TestDealer::with_store(Arc::clone(&store) as Arc<dyn Store>, sealing_key(1), Decks::OsEntropy));
     for number in 1..=3 * TABLES {
-        seated(&now.dealer, number, settings()).await;
+        create_seated_table(&now.dealer, number, settings()).await;
     }
     let mut requests = Vec::new();
     for number in 1..=TABLES {
         let hand = deal(&behind.dealer, number, 1).await;
-        let act = next(&mut Bots::new(1), &hand).expect("somebody must open");
+        let act = next_action(&mut Bots::new(1), &hand).expect("somebody must open");
         requests.push((&behind, number, act));
     }
     for name in &names {
-        run(&database.owner(), &format!("DROP TABLE {name}")).await;
+        run(&database.owner_url(), &format!("DROP TABLE {name}")).await;
     }
     for number in TABLES + 1..=3 * TABLES {
-        let house = if number <= 2 * TABLES { &behind } else { &now };
-        requests.push((house, number, TableRequest::Deal { hand: 1 }));
+        let dealer = if number <= 2 * TABLES { &behind } else { &now };
+        requests.push((dealer, number, TableRequest::Deal { hand: 1 }));
     }
     let mut calls = JoinSet::new();
-    for (house, number, request) in requests {
-        let (house, context) = (Arc::clone(house), context());
+    for (dealer, number, request) in requests {
+        let (dealer, context) = (Arc::clone(dealer), context());
         calls.spawn(async move {
-            let answer = house.dealer.play(table(number), &context, &request, &Viewer::Public).await;
-            (number, context, request, answer.map(drop))
+            let result = dealer.dealer.play(table_id(number), &context, &request, &Viewer::Public).await;
+            (number, context, request, result.map(drop))
         });
     }
     let (others, refused): (Vec<_>, Vec<_>) =
         calls.join_all().await.into_iter().partition(|(number, ..)| *number <= 2 * TABLES);
-    for (number, _, request, answer) in others {
-        answer.unwrap_or_else(|error| panic!("{request:?} at table {number}: {error}"));
+    for (number, _, request, result) in others {
+        result.unwrap_or_else(|error| panic!("{request:?} at table {number}: {error}"));
     }
     store.maintain().await.expect("the partitions are made");
-    for (number, context, request, answer) in refused {
+    for (number, context, request, result) in refused {
         let is_clear = |why: &str| why.contains("no partition") && why.contains("created soon");
         assert!(
-            matches!(&answer, Err(DealerError::Store(StoreError::Unreachable(why))) if is_clear(why)),
-            "{answer:?}"
+            matches!(&result, Err(DealerError::Store(StoreError::Unreachable(why))) if is_clear(why)),
+            "{result:?}"
         );
-        now.dealer.play(table(number), &context, &request, &Viewer::Public).await.expect("dealt after the maintenance");
+        now.dealer
+            .play(table_id(number), &context, &request, &Viewer::Public)
+            .await
+            .expect("dealt after the maintenance");
     }
     for number in 1..=3 * TABLES {
-        let whole = audit::verify_table(&*store, table(number)).await.expect("whole");
+        let whole = audit::verify_table(&*store, table_id(number)).await.expect("whole");
         assert_eq!(whole.hands, 1, "table {number}");
     }
     store.close().await;

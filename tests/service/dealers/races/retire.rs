@@ -6,24 +6,24 @@ use std::sync::Arc;
 use razz_dealer::dealer::TableRequest;
 use razz_dealer::store::StoreError;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
-use support::command::{command, lines_in_time, wait};
+use support::command::{command, lines_with_timeout, wait};
 use support::database::{Database, run};
-use support::house::{Ground, House, key, settings};
-use support::wait::{InTime, PATIENCE, eventually};
+use support::test_dealer::{TestDb, TestDealer, sealing_key, settings};
+use support::wait::{TIMEOUT, WithTimeout, eventually};
 
 /// The search for decks that still need the key can take an hour. This test stalls it by locking last month's decks in
 /// another session, and checks that hands are still dealt and ended.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn retiring_a_key_delays_no_deal() {
-    let ground = Ground::server().await;
-    let owner = ground.owner_store().await;
-    let house = House::seated(&ground, settings(), 3).await;
-    let (old, current) = (key(2).id().to_vec(), key(1).id().to_vec());
+async fn retiring_a_key_does_not_delay_deals() {
+    let db = TestDb::postgres().await;
+    let owner = db.owner_store().await;
+    let dealer = TestDealer::with_table(&db, settings(), 3).await;
+    let (old, current) = (sealing_key(2).id().to_vec(), sealing_key(1).id().to_vec());
     // Register a key that was once in use, but that no deck is sealed with any more.
-    let known = format!("INSERT INTO deck_keys VALUES (decode('{}', 'hex'), false)", key(2).id());
-    run(&ground.url(), &known).await;
-    let mut holder = PgConnection::connect(&ground.url()).await.expect("the server");
+    let known = format!("INSERT INTO deck_keys VALUES (decode('{}', 'hex'), false)", sealing_key(2).id());
+    run(&db.url(), &known).await;
+    let mut holder = PgConnection::connect(&db.url()).await.expect("the server");
     sqlx::raw_sql("BEGIN; SET LOCAL timezone = 'UTC'").execute(&mut holder).await.expect("begun");
     let month = "SELECT to_char(now() - interval '1 month', '\"hands_\"YYYY_MM')";
     let month: String = sqlx::query_scalar(month).fetch_one(&mut holder).await.expect("a month");
@@ -41,27 +41,27 @@ async fn retiring_a_key_delays_no_deal() {
     .await;
     for hand in 1..=10 {
         let play = async {
-            house.deal().await;
-            house.play(TableRequest::Void { hand, reason: "a test".into() }).await.expect("voided");
+            dealer.deal().await;
+            dealer.play(TableRequest::Void { hand, reason: "a test".into() }).await.expect("voided");
         };
-        play.in_time("a deal beside the search").await;
+        play.with_timeout("a deal beside the search").await;
     }
     assert!(!retiring.is_finished(), "the search is still waiting");
     holder.close().await.expect("released");
     assert_eq!(retiring.await.expect("joined"), Ok(()));
     assert_eq!(owner.retire_key(&current).await, Err(StoreError::KeyNeeded), "it finds the new decks");
-    house.deal().await;
-    house.close().await;
+    dealer.deal().await;
+    dealer.close().await;
     owner.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn retiring_a_key_waits_only_for_writers_of_decks_and_names_them() {
-    let (ground, old) = (Ground::server().await, key(2).id().to_string());
-    run(&ground.url(), &format!("INSERT INTO deck_keys VALUES (decode('{old}', 'hex'), false)")).await;
+async fn retiring_a_key_waits_only_for_deck_writers_and_lists_them() {
+    let (db, old) = (TestDb::postgres().await, sealing_key(2).id().to_string());
+    run(&db.url(), &format!("INSERT INTO deck_keys VALUES (decode('{old}', 'hex'), false)")).await;
     let mut sessions = Vec::new();
-    for url in [Database::server(), ground.url(), ground.url()] {
+    for url in [Database::server_url(), db.url(), db.url()] {
         let mut session = PgConnection::connect(&url).await.expect("the server");
         sqlx::raw_sql("BEGIN; SELECT pg_current_xact_id()").execute(&mut session).await.expect("a transaction");
         sessions.push(session);
@@ -70,10 +70,10 @@ async fn retiring_a_key_waits_only_for_writers_of_decks_and_names_them() {
     sqlx::raw_sql("LOCK hands IN ROW EXCLUSIVE MODE").execute(&mut writer).await.expect("as an insert does");
     let pid: i32 = sqlx::query_scalar("SELECT pg_backend_pid()").fetch_one(&mut writer).await.expect("its pid");
 
-    let mut retire = command(&["keys", "retire", &old, "--database", &ground.url()]);
+    let mut retire = command(&["keys", "retire", &old, "--database", &db.url()]);
     let mut retire = retire.stderr(Stdio::piped()).spawn().expect("the command");
-    let mut warnings = lines_in_time(retire.stderr.take().expect("a pipe"));
+    let mut warnings = lines_with_timeout(retire.stderr.take().expect("a pipe"));
     assert!(warnings.any(|line| line.starts_with("razz-dealer: warning: ") && line.contains(&format!("pid {pid} "))));
     writer.close().await.expect("released");
-    assert!(wait(&mut retire, PATIENCE).success());
+    assert!(wait(&mut retire, TIMEOUT).success());
 }

@@ -6,36 +6,36 @@ use razz_dealer::ledger::TableId;
 use sha2::{Digest, Sha256};
 use support::database::Database;
 use support::fleet::{Fleet, shut_down};
-use support::house::{House, chips, context, key, player, seat, settings};
+use support::test_dealer::{TestDealer, chips, context, player, sealing_key, seat, settings};
 
-use super::table;
+use super::table_id;
 
 /// How the last chips of the wallet are spent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Way {
+enum Spending {
     /// A buy-in at the table with this number.
     Seat(u8),
     Withdrawal,
 }
 
-async fn spend(dealer: &Dealer, way: Way) -> Result<(), DealerError> {
+async fn spend(dealer: &Dealer, spending: Spending) -> Result<(), DealerError> {
     let (player, chips) = (player(1), chips(100));
-    match way {
-        Way::Withdrawal => dealer.withdraw(player, chips, &context()).await.map(drop),
-        Way::Seat(number) => {
+    match spending {
+        Spending::Withdrawal => dealer.withdraw(player, chips, &context()).await.map(drop),
+        Spending::Seat(number) => {
             let sit = TableCommand::TakeSeat { seat: Some(seat(1)), player, chips };
-            dealer.change_table(table(number), sit, &context()).await.map(drop)
+            dealer.change_table(table_id(number), sit, &context()).await.map(drop)
         }
     }
 }
 
 /// Returns the spent chips to the wallet.
-async fn undo(dealer: &Dealer, way: Way) {
-    match way {
-        Way::Withdrawal => _ = dealer.deposit(player(1), chips(100), &context()).await.expect("a deposit"),
-        Way::Seat(number) => {
+async fn undo(dealer: &Dealer, spending: Spending) {
+    match spending {
+        Spending::Withdrawal => _ = dealer.deposit(player(1), chips(100), &context()).await.expect("a deposit"),
+        Spending::Seat(number) => {
             let leave = TableCommand::LeaveSeat { player: player(1), after_hand: false };
-            dealer.change_table(table(number), leave, &context()).await.expect("the player leaves");
+            dealer.change_table(table_id(number), leave, &context()).await.expect("the player leaves");
         }
     }
 }
@@ -43,25 +43,28 @@ async fn undo(dealer: &Dealer, way: Way) {
 /// One request gets the chips. The other must fail with `BALANCE_TOO_LOW`, not with a database error or a conflict.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_race_for_the_last_chips_of_a_wallet_is_lost_with_balance_too_low() {
-    let fleet = Fleet::fresh().await;
-    let members = fleet.members(2, 54).await;
+async fn loser_of_race_for_last_chips_gets_balance_too_low() {
+    let fleet = Fleet::create().await;
+    let members = fleet.start_members(2, 54).await;
     let (one, other) = (&members[0].dealer, &members[1].dealer);
     one.deposit(player(1), chips(100), &context()).await.expect("a deposit");
     for number in 1..=2 {
-        one.create_table(table(number), settings().into(), &context()).await.expect("a table");
+        one.create_table(table_id(number), settings().into(), &context()).await.expect("a table");
     }
     for round in 0..30 {
-        let ways = [[Way::Seat(1), Way::Seat(2)], [Way::Withdrawal, Way::Withdrawal], [Way::Seat(1), Way::Withdrawal]]
-            [round % 3];
-        let answers = tokio::join!(spend(one, ways[0]), spend(other, ways[1]));
-        let (winner, refused) = match answers {
-            (Ok(()), Err(refused)) => (ways[0], refused),
-            (Err(refused), Ok(())) => (ways[1], refused),
-            both => panic!("round {round}, {ways:?}: {both:?}"),
+        let attempts = [
+            [Spending::Seat(1), Spending::Seat(2)],
+            [Spending::Withdrawal, Spending::Withdrawal],
+            [Spending::Seat(1), Spending::Withdrawal],
+        ][round % 3];
+        let results = tokio::join!(spend(one, attempts[0]), spend(other, attempts[1]));
+        let (winner, refused) = match results {
+            (Ok(()), Err(refused)) => (attempts[0], refused),
+            (Err(refused), Ok(())) => (attempts[1], refused),
+            both => panic!("round {round}, {attempts:?}: {both:?}"),
         };
-        let is_told = matches!(refused, DealerError::BalanceTooLow { balance: 0, .. });
-        assert!(is_told, "round {round}, {ways:?}: {refused:?}");
+        let is_balance_error = matches!(refused, DealerError::BalanceTooLow { balance: 0, .. });
+        assert!(is_balance_error, "round {round}, {attempts:?}: {refused:?}");
         assert_eq!(razz_dealer::client::reason(&refused.into()), "BALANCE_TOO_LOW");
         undo(one, winner).await;
     }
@@ -73,14 +76,14 @@ async fn a_race_for_the_last_chips_of_a_wallet_is_lost_with_balance_too_low() {
 /// space.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn no_table_can_take_the_place_of_a_wallet() {
-    let database = Database::fresh().await;
-    let house = House::with(database.store().await, key(1), Decks::OsEntropy);
+async fn table_id_cannot_collide_with_a_wallet() {
+    let database = Database::create().await;
+    let dealer = TestDealer::with_store(database.store().await, sealing_key(1), Decks::OsEntropy);
     let hash = Sha256::new().chain_update(b"razz.wallet.v1").chain_update("ann").finalize();
     let (id, ann) = (TableId(hash[..16].try_into().expect("16 bytes")), PlayerId::new("ann").expect("an id"));
-    house.dealer.create_table(id, settings().into(), &context()).await.expect("a table");
-    let wallet = house.dealer.deposit(ann.clone(), chips(7), &context()).await.expect("a deposit");
+    dealer.dealer.create_table(id, settings().into(), &context()).await.expect("a table");
+    let wallet = dealer.dealer.deposit(ann.clone(), chips(7), &context()).await.expect("a deposit");
     assert_eq!(wallet.balance, 7);
-    assert_eq!(house.dealer.withdraw(ann, chips(7), &context()).await.expect("a withdrawal").balance, 0);
-    house.close().await;
+    assert_eq!(dealer.dealer.withdraw(ann, chips(7), &context()).await.expect("a withdrawal").balance, 0);
+    dealer.close().await;
 }

@@ -4,28 +4,28 @@
 use razz_dealer::client::Client;
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
-use support::command::{self, OutputInTime, command_of};
+use support::command::{self, OutputWithTimeout, command_for};
 use support::database::{Cluster, run, url};
 use support::fleet::Fleet;
-use support::pooler::script;
+use support::pooler::run_postgres_script;
 use support::requests::{TABLE, create, deal, deposit, get_table, settings, take_seat, void};
 use support::wait::eventually;
 
-use super::Pair;
+use super::ReplicatedPair;
 
 /// Runs a block of commands from the manual, and returns its output.
-fn follow(section: &str, block: usize, fleet: &Fleet, [old, new]: [&Cluster; 2]) -> String {
+fn run_manual_block(section: &str, block: usize, fleet: &Fleet, [old, new]: [&Cluster; 2]) -> String {
     let manual = std::fs::read_to_string(support::root().join("docs/operate/postgres.md")).expect("the manual");
     let (_, rest) = manual.split_once(&format!("\n### {section}\n")).expect("the section");
     let (commands, _) = rest.split("```sh\n").nth(block).and_then(|it| it.split_once("```")).expect("the block");
     let commands = format!("razz-dealer() {{ \"$PROGRAM\" \"$@\"; }}; PATH=$BIN:$PATH\n{commands}");
-    let mut shell = command_of("bash", &["-euo", "pipefail", "-c", &commands]);
-    shell.current_dir(fleet.path("")).env("PROGRAM", command::program()).env("BIN", new.programs());
+    let mut shell = command_for("bash", &["-euo", "pipefail", "-c", &commands]);
+    shell.current_dir(fleet.path("")).env("PROGRAM", command::program()).env("BIN", new.bin_dir());
     for (name, cluster) in [("OLD", old), ("NEW", new)] {
         shell.env(name, url(cluster.url(), Some("owner"), fleet.database.name()));
         shell.env(format!("{name}_SUPERUSER"), url(cluster.url(), None, fleet.database.name()));
     }
-    let ended = shell.output_in_time().expect("bash");
+    let ended = shell.output_with_timeout().expect("bash");
     let [out, err] = [ended.stdout, ended.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     assert!(ended.status.success(), "{section}: {out}{err}");
     out
@@ -48,26 +48,26 @@ async fn begin_play(client: &mut Client) -> String {
     hand
 }
 
-async fn end_hand(client: &mut Client, hand: &str) {
+async fn void_with_retries(client: &mut Client, hand: &str) {
     let request = void(hand, "after the move");
     eventually("the dealer to be back", async || client.dealer.void_hand(request.clone()).await).await;
 }
 
-fn exported(database: &str) -> usize {
+fn count_exported_hands(database: &str) -> usize {
     let ended = command::run(&["export", "--database", database, "--format", "json", "--out", "-"]);
     assert_eq!(ended.code, Some(0), "{}", ended.err);
     ended.out.lines().count()
 }
 
-async fn empty_target(fleet: &Fleet) -> Cluster {
-    let new = Cluster::newer();
+async fn start_empty_target(fleet: &Fleet) -> Cluster {
+    let new = Cluster::start_newer();
     run(new.url(), "CREATE ROLE owner LOGIN CREATEROLE; CREATE ROLE dealer LOGIN").await;
     run(new.url(), &format!("CREATE DATABASE {} OWNER owner", fleet.database.name())).await;
     new
 }
 
 /// Lists the privileges on the schema's objects that roles other than the owner have.
-async fn rights(database: &str) -> Vec<String> {
+async fn list_privileges(database: &str) -> Vec<String> {
     let sql = "SELECT concat_ws(' ', name, privilege_type, grantee::regrole) FROM ( \
                    SELECT relnamespace, relname::text, relacl FROM pg_class \
                    UNION ALL SELECT pronamespace, proname, coalesce(proacl, acldefault('f', proowner)) FROM pg_proc \
@@ -81,15 +81,15 @@ async fn rights(database: &str) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn migrate_restores_the_rights_and_roles_that_a_dump_has_lost() {
+async fn migrate_restores_privileges_and_roles_after_dump() {
     let old = Cluster::start();
-    let fleet = Fleet::over(old.database().await);
+    let fleet = Fleet::with_database(old.create_database().await);
     let serve = fleet.serve();
     let open = begin_play(&mut serve.client().await).await;
     serve.terminate();
-    let new = empty_target(&fleet).await;
+    let new = start_empty_target(&fleet).await;
     let on_new = |role| url(new.url(), Some(role), fleet.database.name());
-    follow("With a dump", 1, &fleet, [&old, &new]);
+    run_manual_block("With a dump", 1, &fleet, [&old, &new]);
     let admin = url(new.url(), None, fleet.database.name());
     for (loss, repair) in [
         ("TABLE wallet_records DISABLE TRIGGER move_chips", "TABLE wallet_records ENABLE TRIGGER move_chips"),
@@ -101,45 +101,49 @@ async fn migrate_restores_the_rights_and_roles_that_a_dump_has_lost() {
         assert!(refused.code == Some(2) && refused.err.contains("(1 in all)"), "{loss}: {}", refused.err);
         run(&admin, &format!("ALTER {repair}")).await;
     }
-    let restores = || follow("Finish", 1, &fleet, [&old, &new]).contains("They are restored");
+    let restores = || run_manual_block("Finish", 1, &fleet, [&old, &new]).contains("They are restored");
     assert_eq!([restores(), restores()], [true, false]);
-    assert_eq!(rights(&on_new("owner")).await, rights(&fleet.database.owner()).await);
+    assert_eq!(list_privileges(&on_new("owner")).await, list_privileges(&fleet.database.owner_url()).await);
 
     run(new.url(), "GRANT razz_dealer TO dealer").await;
     run(&on_new("owner"), "GRANT EXECUTE ON FUNCTION razz_move_chips TO PUBLIC").await;
     run(&on_new("owner"), "GRANT CREATE ON SCHEMA public TO dealer").await;
     let refused = command::run(&["migrate", "--database", &on_new("dealer")]);
     assert!(refused.code == Some(2) && refused.err.contains("as the owner"), "{}", refused.err);
-    let serve = fleet.serve_at(&on_new("dealer"), &[]);
-    serve.logs("REVOKE EXECUTE ON FUNCTION razz_move_chips() FROM PUBLIC");
-    end_hand(&mut serve.client().await, &open).await;
-    assert_eq!(exported(&on_new("dealer")), 4);
+    let serve = fleet.serve_with(&on_new("dealer"), &[]);
+    serve.wait_for_log("REVOKE EXECUTE ON FUNCTION razz_move_chips() FROM PUBLIC");
+    void_with_retries(&mut serve.client().await, &open).await;
+    assert_eq!(count_exported_hands(&on_new("dealer")), 4);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_dealer_that_only_reconnects_loses_no_hand_by_logical_replication() {
+async fn move_by_logical_replication_loses_no_hands() {
     let old = Cluster::start();
     run(old.url(), "ALTER SYSTEM SET wal_level = logical").await;
     old.crash();
-    old.start_again();
-    let fleet = Fleet::over(old.database().await);
-    let new = empty_target(&fleet).await;
+    old.restart();
+    let fleet = Fleet::with_database(old.create_database().await);
+    let new = start_empty_target(&fleet).await;
     run(new.url(), "CREATE ROLE razz_dealer ROLE dealer; CREATE ROLE razz_cashier ROLE dealer").await;
-    let serve = fleet.serve_at(&fleet.database.dealer(), &["--tlog-key-file", &fleet.start_log().0]);
+    let serve = fleet.serve_with(&fleet.database.dealer_url(), &["--tlog-key-file", &fleet.start_log().0]);
     let mut client = serve.client().await;
     client.wallets.deposit(deposit(3, 1)).await.expect("a row for the first copy");
-    follow("With logical replication", 1, &fleet, [&old, &new]);
+    run_manual_block("With logical replication", 1, &fleet, [&old, &new]);
     let open = begin_play(&mut client).await;
-    follow("With logical replication", 2, &fleet, [&old, &new]);
-    assert_eq!(exported(&url(new.url(), Some("dealer"), fleet.database.name())), 3, "before anything is mended");
+    run_manual_block("With logical replication", 2, &fleet, [&old, &new]);
+    assert_eq!(
+        count_exported_hands(&url(new.url(), Some("dealer"), fleet.database.name())),
+        3,
+        "before anything is mended"
+    );
 
     old.crash();
     new.crash();
     std::fs::copy(old.folder().join("port"), new.folder().join("port")).expect("the old address");
-    new.start_again();
-    end_hand(&mut client, &open).await;
-    assert_eq!(exported(&fleet.database.dealer()), 4);
+    new.restart();
+    void_with_retries(&mut client, &open).await;
+    assert_eq!(count_exported_hands(&fleet.database.dealer_url()), 4);
     fleet.reconcile().await;
     // Drop the database while its server is still running.
     drop(fleet);
@@ -147,18 +151,18 @@ async fn a_dealer_that_only_reconnects_loses_no_hand_by_logical_replication() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_dealer_that_has_seen_a_failover_goes_on_after_pg_upgrade() {
-    let mut pair = Pair::start().await;
-    let serve = pair.fleet.serve_at(&pair.both(), &[]);
+async fn dealer_survives_failover_followed_by_pg_upgrade() {
+    let mut pair = ReplicatedPair::start().await;
+    let serve = pair.fleet.serve_with(&pair.url_with_both(), &[]);
     let mut client = serve.client().await;
     let open = begin_play(&mut client).await;
     pair.first.crash();
     pair.second.promote();
     pair.fleet.database.move_to(&pair.second);
     eventually("the failover", async || client.tables.get_table(get_table(TABLE)).await).await;
-    script(&["upgrade", &pair.second.folder().display().to_string()]);
-    end_hand(&mut client, &open).await;
-    follow("Finish", 1, &pair.fleet, [&pair.first, &pair.second]);
-    assert_eq!(exported(&pair.fleet.database.dealer()), 4);
+    run_postgres_script(&["upgrade", &pair.second.folder().display().to_string()]);
+    void_with_retries(&mut client, &open).await;
+    run_manual_block("Finish", 1, &pair.fleet, [&pair.first, &pair.second]);
+    assert_eq!(count_exported_hands(&pair.fleet.database.dealer_url()), 4);
     assert!(!serve.log().contains("former primary"), "{}", serve.log());
 }

@@ -2,24 +2,25 @@
 
 use razz_dealer::lab::players::Bots;
 use support::pooler::Pooler;
-use support::sixes::{AT_ONCE, Sixes, next, seated, sent};
+use support::six_max::{NO_DELAY, SixMaxTable, next_request, send_ok, set_up_table};
 
-use super::{Pair, host, patient};
+use super::{ReplicatedPair, host_and_port, send_with_retries};
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
-async fn a_dealer_keeps_its_primary_behind_poolers_and_follows_a_failover() {
-    let mut pair = Pair::start().await;
-    let poolers = [&pair.first, &pair.second].map(|cluster| Pooler::before(cluster.url()));
-    let [first, second] = poolers.each_ref().map(|pooler| host(&pooler.url));
-    let one = poolers[0].through(&pair.on(&pair.first, "dealer"));
-    poolers[0].fill(&one).await;
-    let dealer = pair.fleet.serve_at(&one.replace(&first, &format!("{first},{second}")), &["--database-pooler"]);
-    let (mut client, mut table, mut bots) = (dealer.client().await, Sixes::new(1, 20_000, AT_ONCE), Bots::new(3));
-    seated(&mut client, &mut table).await;
-    let mut last = sent(&mut client, &table.deal(1)).await;
+async fn dealer_behind_poolers_follows_failover() {
+    let mut pair = ReplicatedPair::start().await;
+    let poolers = [&pair.first, &pair.second].map(|cluster| Pooler::start_for(cluster.url()));
+    let [first, second] = poolers.each_ref().map(|pooler| host_and_port(&pooler.url));
+    let one = poolers[0].proxied_url(&pair.url_on(&pair.first, "dealer"));
+    poolers[0].open_sessions(&one).await;
+    let dealer = pair.fleet.serve_with(&one.replace(&first, &format!("{first},{second}")), &["--database-pooler"]);
+    let (mut client, mut table, mut bots) =
+        (dealer.client().await, SixMaxTable::new(1, 20_000, NO_DELAY), Bots::new(3));
+    set_up_table(&mut client, &mut table).await;
+    let mut last = send_ok(&mut client, &table.deal(1)).await;
     for _ in 0..40 {
-        last = sent(&mut client, &next(&mut table, &mut bots, &last)).await;
+        last = send_ok(&mut client, &next_request(&mut table, &mut bots, &last)).await;
     }
     assert!(!dealer.log().contains("has no primary"), "{}", dealer.log());
 
@@ -27,7 +28,7 @@ async fn a_dealer_keeps_its_primary_behind_poolers_and_follows_a_failover() {
     pair.second.promote();
     pair.fleet.database.move_to(&pair.second);
     for _ in 0..10 {
-        (last, _) = patient(&mut client, &next(&mut table, &mut bots, &last)).await;
+        (last, _) = send_with_retries(&mut client, &next_request(&mut table, &mut bots, &last)).await;
     }
     assert_eq!(dealer.terminate(), Some(0));
     pair.fleet.reconcile().await;

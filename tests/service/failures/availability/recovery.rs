@@ -6,62 +6,69 @@ use razz_dealer::world::Stopwatch;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::Cluster;
 use support::fleet::Fleet;
-use support::house::AN_HOUR;
-use support::sixes::{Done, Sixes, next, seated, sent};
+use support::six_max::{Reply, SixMaxTable, next_request, send_ok, set_up_table};
+use support::test_dealer::HOUR_MS;
 use support::wait::eventually;
 
-use super::records;
+use super::count_records;
 
 /// Evaluates an SQL expression on the server, and returns its value as text.
-async fn asked(url: &str, sql: &str) -> String {
+async fn query_text(url: &str, sql: &str) -> String {
     let mut conn = PgConnection::connect(url).await.expect("the server");
-    let answer = sqlx::query_scalar(AssertSqlSafe(format!("SELECT ({sql})::text"))).fetch_one(&mut conn).await;
+    let value = sqlx::query_scalar(AssertSqlSafe(format!("SELECT ({sql})::text"))).fetch_one(&mut conn).await;
     conn.close().await.expect("closed");
-    answer.unwrap_or_else(|error| panic!("{sql}: {error}"))
+    value.unwrap_or_else(|error| panic!("{sql}: {error}"))
 }
 
-async fn play(client: &mut Client, table: &mut Sixes, bots: &mut Bots, mut last: Done, requests: usize) -> Done {
+async fn play_requests(
+    client: &mut Client,
+    table: &mut SixMaxTable,
+    bots: &mut Bots,
+    mut last: Reply,
+    requests: usize,
+) -> Reply {
     for _ in 0..requests {
-        last = sent(client, &next(table, bots, &last)).await;
+        last = send_ok(client, &next_request(table, bots, &last)).await;
     }
     last
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_database_goes_back_to_a_moment_and_play_goes_on_from_there() {
+async fn play_resumes_after_point_in_time_recovery() {
     let cluster = Cluster::start();
-    let mut fleet = Fleet::over(cluster.database().await);
-    cluster.archive();
-    let member = fleet.member(4).await;
-    let (mut client, mut table, mut bots) = (member.client.clone(), Sixes::new(1, 20_000, AN_HOUR), Bots::new(4));
-    seated(&mut client, &mut table).await;
-    let dealt = sent(&mut client, &table.deal(1)).await;
-    let then = play(&mut client, &mut table, &mut bots, dealt, 40).await;
-    let moment = asked(cluster.url(), "clock_timestamp()").await;
-    let expected = records(&fleet.database.owner()).await;
+    let mut fleet = Fleet::with_database(cluster.create_database().await);
+    cluster.start_archiving();
+    let member = fleet.start_member(4).await;
+    let (mut client, mut table, mut bots) = (member.client.clone(), SixMaxTable::new(1, 20_000, HOUR_MS), Bots::new(4));
+    set_up_table(&mut client, &mut table).await;
+    let dealt = send_ok(&mut client, &table.deal(1)).await;
+    let then = play_requests(&mut client, &mut table, &mut bots, dealt, 40).await;
+    let moment = query_text(cluster.url(), "clock_timestamp()").await;
+    let expected = count_records(&fleet.database.owner_url()).await;
 
-    play(&mut client, &mut table, &mut bots, then.clone(), 40).await;
-    assert!(records(&fleet.database.owner()).await > expected, "there is something to go back from");
+    play_requests(&mut client, &mut table, &mut bots, then.clone(), 40).await;
+    assert!(count_records(&fleet.database.owner_url()).await > expected, "there is something to go back from");
     drop(client);
     member.stop().await;
-    let last = asked(cluster.url(), "pg_walfile_name(pg_switch_wal())").await;
+    let last = query_text(cluster.url(), "pg_walfile_name(pg_switch_wal())").await;
     let archived = format!("SELECT coalesce(last_archived_wal >= '{last}', false) FROM pg_stat_archiver");
-    eventually("the archive", async || asked(cluster.url(), &archived).await == "true").await;
+    eventually("the archive", async || query_text(cluster.url(), &archived).await == "true").await;
 
     let begun = Stopwatch::start();
     let restored = cluster.restore(&moment);
-    eventually("the end of the recovery", async || asked(restored.url(), "pg_is_in_recovery()").await == "false").await;
+    eventually("the end of the recovery", async || query_text(restored.url(), "pg_is_in_recovery()").await == "false")
+        .await;
     fleet.database.move_to(&restored);
-    assert_eq!(records(&fleet.database.owner()).await, expected);
+    assert_eq!(count_records(&fleet.database.owner_url()).await, expected);
     fleet.reconcile().await;
     println!("{expected} records were restored and checked in {} ms", begun.elapsed().as_millis());
 
-    let member = fleet.member(4).await;
+    let member = fleet.start_member(4).await;
     let mut client = member.client.clone();
-    let now = table.shown(&mut client, "").await.expect("a table");
+    let now = table.get_table(&mut client, "").await.expect("a table");
     assert_eq!(now.hand.as_ref().map(|hand| hand.seq), then.hand.as_ref().map(|hand| hand.seq));
-    play(&mut client, &mut table, &mut bots, Done::hand(now.hand), 40).await;
+    play_requests(&mut client, &mut table, &mut bots, Reply::with_hand(now.hand), 40).await;
     drop(client);
     member.stop().await;
     fleet.reconcile().await;

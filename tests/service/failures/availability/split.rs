@@ -7,15 +7,15 @@ use razz_dealer::lab::players::Bots;
 use razz_dealer::world::Stopwatch;
 use sqlx::{Connection, PgConnection};
 use support::database::run;
-use support::house::AN_HOUR;
-use support::sixes::{Sixes, next, seated, sent};
+use support::six_max::{SixMaxTable, next_request, send_ok, set_up_table};
+use support::test_dealer::HOUR_MS;
 use support::wait::eventually_within;
 use tonic::Code;
 
-use super::{Pair, patient};
+use super::{ReplicatedPair, send_with_retries};
 
 /// Cancels, in an endless loop, every commit that is waiting for a standby.
-async fn cancel_waits(server: String) {
+async fn cancel_standby_waits(server: String) {
     let mut conn = PgConnection::connect(&server).await.expect("the server");
     loop {
         let sql = "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
@@ -27,26 +27,26 @@ async fn cancel_waits(server: String) {
 /// Without its standby, Postgres blocks a commit. If that wait is cancelled, Postgres reports success.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_commit_that_no_standby_has_is_not_acknowledged() {
-    let pair = Pair::start().await;
-    let member = pair.fleet.member(3).await;
-    let (mut client, mut table, mut bots) = (member.client.clone(), Sixes::new(1, 20_000, AN_HOUR), Bots::new(3));
-    seated(&mut client, &mut table).await;
-    let dealt = sent(&mut client, &table.deal(1)).await;
-    let act = next(&mut table, &mut bots, &dealt);
+async fn unreplicated_commit_is_not_acknowledged() {
+    let pair = ReplicatedPair::start().await;
+    let member = pair.fleet.start_member(3).await;
+    let (mut client, mut table, mut bots) = (member.client.clone(), SixMaxTable::new(1, 20_000, HOUR_MS), Bots::new(3));
+    set_up_table(&mut client, &mut table).await;
+    let dealt = send_ok(&mut client, &table.deal(1)).await;
+    let act = next_request(&mut table, &mut bots, &dealt);
     let rebuy = table.add_chips(2, 10);
 
     pair.second.crash();
-    let cancelling = tokio::spawn(cancel_waits(pair.first.url().to_owned()));
+    let cancelling = tokio::spawn(cancel_standby_waits(pair.first.url().to_owned()));
     // Send each request twice. On the retry, the record from the first attempt is already visible on the primary.
     for request in [&act, &rebuy, &act, &rebuy] {
         let status = request.send(&mut client).await.expect_err("no standby has it");
         assert_eq!((status.code(), reason(&status).as_str()), (Code::Unavailable, "OUTCOME_UNKNOWN"), "{status:?}");
     }
     cancelling.abort();
-    pair.second.start_again();
-    assert_eq!(patient(&mut client, &act).await.0.seq, dealt.seq + 1, "done once");
-    patient(&mut client, &rebuy).await;
+    pair.second.restart();
+    assert_eq!(send_with_retries(&mut client, &act).await.0.seq, dealt.seq + 1, "done once");
+    send_with_retries(&mut client, &rebuy).await;
     drop(client);
     member.stop().await;
     pair.fleet.reconcile().await;
@@ -56,34 +56,35 @@ async fn a_commit_that_no_standby_has_is_not_acknowledged() {
 /// reach only the old primary.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn a_dealer_that_reaches_only_the_former_primary_stops() {
-    let mut pair = Pair::start().await;
+async fn dealer_stuck_on_former_primary_stops_serving() {
+    let mut pair = ReplicatedPair::start().await;
     let limits = ["--database-timeout-ms", "2000"];
-    let only_first = format!("{}?target_session_attrs=read-write", pair.on(&pair.first, "dealer"));
-    let (free, cut_off) = (pair.fleet.serve_at(&pair.both(), &limits), pair.fleet.serve_at(&only_first, &limits));
+    let only_first = format!("{}?target_session_attrs=read-write", pair.url_on(&pair.first, "dealer"));
+    let (free, cut_off) =
+        (pair.fleet.serve_with(&pair.url_with_both(), &limits), pair.fleet.serve_with(&only_first, &limits));
     let (mut client, mut other) = (free.client().await, cut_off.client().await);
-    let (mut table, mut bots) = (Sixes::new(1, 20_000, AN_HOUR), Bots::new(3));
-    seated(&mut client, &mut table).await;
-    let dealt = sent(&mut other, &table.deal(1)).await;
+    let (mut table, mut bots) = (SixMaxTable::new(1, 20_000, HOUR_MS), Bots::new(3));
+    set_up_table(&mut client, &mut table).await;
+    let dealt = send_ok(&mut other, &table.deal(1)).await;
 
     pair.second.promote();
     pair.fleet.database.move_to(&pair.second);
-    let act = next(&mut table, &mut bots, &dealt);
-    let (acted, waited) = patient(&mut client, &act).await;
+    let act = next_request(&mut table, &mut bots, &dealt);
+    let (acted, waited) = send_with_retries(&mut client, &act).await;
     println!("the dealer that reaches both servers has changed over within {waited} ms");
     assert_eq!(acted.seq, dealt.seq + 1);
     let status = act.send(&mut other).await.expect_err("its server confirms nothing");
     assert_eq!(status.code(), Code::Unavailable, "{status:?}");
     // The dealer probes its server every second, and gives it two seconds to confirm a commit.
-    let asked = Stopwatch::start();
-    let refuses = async || table.hand(&mut other, "").await.is_err();
+    let stopwatch = Stopwatch::start();
+    let refuses = async || table.get_hand(&mut other, "").await.is_err();
     eventually_within(Duration::from_secs(5), "the end of stale answers", refuses).await;
-    println!("the other one has noticed it {} ms after a failed action", asked.elapsed().as_millis());
+    println!("the other one has noticed it {} ms after a failed action", stopwatch.elapsed().as_millis());
     for _ in 0..3 {
-        let status = table.hand(&mut other, "").await.expect_err("what it would show is out of date");
+        let status = table.get_hand(&mut other, "").await.expect_err("what it would show is out of date");
         assert_eq!(status.code(), Code::Unavailable, "{status:?}");
     }
-    cut_off.logs("the server does not confirm commits");
+    cut_off.wait_for_log("the server does not confirm commits");
     // Sessions that wait for a standby must not use up all connections of the server.
     let waiting =
         "DO $$ BEGIN ASSERT (SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep') < 12; END $$";
@@ -91,7 +92,7 @@ async fn a_dealer_that_reaches_only_the_former_primary_stops() {
 
     let mut last = acted;
     for _ in 0..30 {
-        last = sent(&mut client, &next(&mut table, &mut bots, &last)).await;
+        last = send_ok(&mut client, &next_request(&mut table, &mut bots, &last)).await;
     }
     assert_eq!(cut_off.terminate(), Some(0));
     assert_eq!(free.terminate(), Some(0));

@@ -7,25 +7,25 @@ use razz_dealer::pb::record as pb;
 use razz_dealer::record::{FORMAT, Sealed, Stream};
 use razz_dealer::store::Store;
 use sqlx::{Connection, PgConnection};
-use support::command::{self, Running};
+use support::command::{self, Process};
 use support::database::run;
 use support::fleet::Fleet;
-use support::house::AN_HOUR;
 use support::journal::{self, Records};
-use support::sixes::{Sixes, seated, sent};
-use support::wait::{PATIENCE, eventually};
+use support::six_max::{SixMaxTable, send_ok, set_up_table};
+use support::test_dealer::HOUR_MS;
+use support::wait::{TIMEOUT, eventually};
 use tonic::Code;
 
-use super::records;
+use super::count_records;
 
 /// A simulated migration of the next version, which adds a column and records its schema version.
-const NEXT: &str = "\
+const NEXT_MIGRATION: &str = "\
     SET lock_timeout = '2s'; ALTER TABLE tables ADD COLUMN mood text NOT NULL DEFAULT 'calm'; \
     INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time) \
         SELECT max(version) + 1, 'next', true, '', 0 FROM _sqlx_migrations";
 
 /// A simulated migration that makes the schema unusable for old dealers.
-const BREAKING: &str = "\
+const BREAKING_MIGRATION: &str = "\
     CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql IMMUTABLE RETURN 1000";
 
 /// An encoded protobuf field that this version does not know: number 99, with the value 1.
@@ -33,46 +33,46 @@ const NEW_FIELD: [u8; 3] = [0x98, 0x06, 0x01];
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn old_dealers_serve_on_while_the_schema_gets_a_column() {
-    let fleet = Fleet::fresh().await;
+async fn old_dealers_keep_serving_during_compatible_migration() {
+    let fleet = Fleet::create().await;
     let (first, second) = (fleet.serve(), fleet.serve());
-    let (addrs, written) = (format!("{},{}", first.addr(), second.addr()), fleet.path("journal"));
-    let path = written.display().to_string();
+    let (addrs, journal_path) = (format!("{},{}", first.addr(), second.addr()), fleet.path("journal"));
+    let path = journal_path.display().to_string();
     let load = ["load", "--connect", &addrs, "--tables", "4", "--hands", "30", "--journal", &path, "--json"];
-    let load = Running::start(&load);
-    eventually("some load", async || std::fs::metadata(&written).map_or(0, |file| file.len()) >= 20_000).await;
-    run(&fleet.database.owner(), NEXT).await;
+    let load = Process::start(&load);
+    eventually("some load", async || std::fs::metadata(&journal_path).map_or(0, |file| file.len()) >= 20_000).await;
+    run(&fleet.database.owner_url(), NEXT_MIGRATION).await;
     // An old dealer can still start on the new schema, and its `migrate` changes nothing.
     let third = fleet.serve();
-    let migrated = command::run(&["migrate", "--database", &fleet.database.owner()]);
+    let migrated = command::run(&["migrate", "--database", &fleet.database.owner_url()]);
     assert!(migrated.code == Some(0) && migrated.out.contains("already has version"), "{}", migrated.err);
-    let ended = load.ended(PATIENCE);
+    let ended = load.finish(TIMEOUT);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     let report: serde_json::Value = serde_json::from_str(&ended.out).expect("a report");
     assert_eq!((&report["retries"], &report["errors"]), (&0.into(), &serde_json::json!({})), "{report}");
     for dealer in [first, second, third] {
         assert_eq!(dealer.terminate(), Some(0));
     }
-    Records::on_server(&fleet.database.owner()).await.are_all_in(&journal::read(&written));
+    Records::from_postgres(&fleet.database.owner_url()).await.assert_matches(&journal::read(&journal_path));
     fleet.reconcile().await;
 
-    run(&fleet.database.owner(), BREAKING).await;
+    run(&fleet.database.owner_url(), BREAKING_MIGRATION).await;
     for verb in ["reconcile", "migrate"] {
-        let refused = command::run(&[verb, "--database", &fleet.database.owner()]);
+        let refused = command::run(&[verb, "--database", &fleet.database.owner_url()]);
         assert!(refused.code == Some(2) && refused.err.contains("this version knows"), "{verb}: {}", refused.err);
     }
 }
 
 /// Appends a table record in a newer format, as a newer dealer would.
-async fn add_newer_record(fleet: &Fleet, table: &Sixes) {
+async fn add_newer_record(fleet: &Fleet, table: &SixMaxTable) {
     let store = fleet.database.store().await;
-    let last = store.table(table.table()).await.expect("read").expect("a table").record;
+    let last = store.table(table.table_id()).await.expect("read").expect("a table").record;
     store.close().await;
     let record = pb::TableRecord::decode(&last.bytes[..]).expect("a record");
     let mut bytes = pb::TableRecord { format: FORMAT + 1, ..record }.encode_to_vec();
     bytes.extend(NEW_FIELD);
-    let next = Sealed::next(&Stream::Table(table.table()), last.tip(), bytes);
-    let mut conn = PgConnection::connect(&fleet.database.dealer()).await.expect("the server");
+    let next = Sealed::next(&Stream::Table(table.table_id()), last.tip(), bytes);
+    let mut conn = PgConnection::connect(&fleet.database.dealer_url()).await.expect("the server");
     let sql = "WITH moved AS (UPDATE tables SET seq = seq + 1, hash = $2 WHERE id::text = $1 RETURNING id, seq) \
                INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes) \
                SELECT id, seq, 'newer', 'newer', $2, $3 FROM moved";
@@ -83,25 +83,25 @@ async fn add_newer_record(fleet: &Fleet, table: &Sixes) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn an_old_dealer_leaves_a_table_with_a_newer_record_to_others() {
-    let fleet = Fleet::fresh().await;
-    let member = fleet.member(5).await;
+async fn old_dealer_rejects_table_with_newer_record() {
+    let fleet = Fleet::create().await;
+    let member = fleet.start_member(5).await;
     let mut client = member.client.clone();
-    let mut tables = [1, 2].map(|number| Sixes::new(number, 20_000, AN_HOUR));
+    let mut tables = [1, 2].map(|number| SixMaxTable::new(number, 20_000, HOUR_MS));
     for table in &mut tables {
-        seated(&mut client, table).await;
+        set_up_table(&mut client, table).await;
     }
     add_newer_record(&fleet, &tables[0]).await;
-    let before = records(&fleet.database.owner()).await;
+    let before = count_records(&fleet.database.owner_url()).await;
     for request in [tables[0].deal(1), tables[0].add_chips(1, 5), tables[0].leave(2)] {
         let status = request.send(&mut client).await.expect_err("it cannot know what the new field means");
         // `UNAVAILABLE` makes the caller retry, so that it eventually reaches a newer dealer.
         assert_eq!((status.code(), reason(&status).as_str()), (Code::Unavailable, "RECORD_TOO_NEW"), "{status:?}");
     }
-    let status = tables[0].shown(&mut client, "").await.expect_err("nor can it show the table");
+    let status = tables[0].get_table(&mut client, "").await.expect_err("nor can it show the table");
     assert_eq!((status.code(), reason(&status).as_str()), (Code::Unavailable, "RECORD_TOO_NEW"), "{status:?}");
-    assert_eq!(records(&fleet.database.owner()).await, before, "nothing was done");
-    sent(&mut client, &tables[1].deal(1)).await;
+    assert_eq!(count_records(&fleet.database.owner_url()).await, before, "nothing was done");
+    send_ok(&mut client, &tables[1].deal(1)).await;
     drop(client);
     member.stop().await;
 }

@@ -7,42 +7,42 @@ use std::time::Duration;
 
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
-use support::command::{Ended, Running, Serve, command, command_of, free_address};
+use support::command::{Process, RunOutput, ServeProcess, command, command_for, free_address};
 use support::database::run;
 use support::fleet::Fleet;
 use support::journal::{self, Records};
-use support::requests::{AN_HOUR, STAKES, TABLE, create, deposit, fresh, settings, withdraw};
+use support::requests::{ONE_HOUR, STAKES, TABLE, create, deposit, fresh_id, settings, withdraw};
 use support::wait::eventually;
-use support::witness::{Logged, Witness, start_log};
+use support::witness::{LogSnapshot, Witness, start_log};
 use tokio::task::block_in_place;
 
-use crate::staff::{outcome, reinstate, revoke, suspend};
+use crate::staff::{error_reason, reinstate, revoke, suspend};
 
 /// The schema version of the first release with staff records.
-const SCHEMA_OF_STAFF: i64 = 19;
+const STAFF_SCHEMA: i64 = 19;
 /// The schema version of the first release with suspension cases.
-const SCHEMA_OF_CASES: i64 = 20;
+const CASES_SCHEMA: i64 = 20;
 
 type Version = fn(&[&str]) -> Command;
 
 fn release(args: &[&str]) -> Command {
-    command_of(&std::env::var("RAZZ_RELEASED_DEALER").expect("the release"), args)
+    command_for(&std::env::var("RAZZ_RELEASED_DEALER").expect("the release"), args)
 }
 
-fn as_owner(fleet: &Fleet, version: Version, args: &[&str]) -> Ended {
-    let running = Running::spawn(version(&[args, &["--database", &fleet.database.owner()]].concat()));
-    block_in_place(|| running.ended(Duration::from_mins(5)))
+fn run_as_owner(fleet: &Fleet, version: Version, args: &[&str]) -> RunOutput {
+    let running = Process::spawn(version(&[args, &["--database", &fleet.database.owner_url()]].concat()));
+    block_in_place(|| running.finish(Duration::from_mins(5)))
 }
 
-fn succeed(fleet: &Fleet, version: Version, args: &[&str]) {
-    let ended = as_owner(fleet, version, args);
+fn expect_success(fleet: &Fleet, version: Version, args: &[&str]) {
+    let ended = run_as_owner(fleet, version, args);
     assert_eq!(ended.code, Some(0), "{args:?}: {}{}", ended.out, ended.err);
     print!("{}", ended.out);
 }
 
 /// Counts the hands whose first record has format 1, and those with format 2. The format is the record's second byte.
-async fn hands(fleet: &Fleet) -> (i64, i64) {
-    let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
+async fn hands_by_format(fleet: &Fleet) -> (i64, i64) {
+    let mut conn = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
     let sql = "SELECT count(*) FILTER (WHERE get_byte(bytes, 1) = 1), count(*) FILTER (WHERE get_byte(bytes, 1) = 2) \
                FROM hand_records WHERE seq = 1";
     let counts = sqlx::query_as(sql).fetch_one(&mut conn).await.expect("the counts");
@@ -51,16 +51,16 @@ async fn hands(fleet: &Fleet) -> (i64, i64) {
 }
 
 /// Returns the oldest schema version whose dealers may serve this database.
-async fn oldest_dealer(fleet: &Fleet) -> i64 {
-    let mut conn = PgConnection::connect(&fleet.database.owner()).await.expect("the server");
+async fn oldest_allowed_schema(fleet: &Fleet) -> i64 {
+    let mut conn = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
     sqlx::query_scalar("SELECT razz_oldest_dealer()::bigint").fetch_one(&mut conn).await.expect("a number")
 }
 
 /// Waits until 24 more hands have been dealt.
-async fn play_on(fleet: &Fleet, load: &mut Running) {
-    let (old, new) = hands(fleet).await;
+async fn wait_for_more_hands(fleet: &Fleet, load: &mut Process) {
+    let (old, new) = hands_by_format(fleet).await;
     eventually("24 more hands", async || {
-        let now = hands(fleet).await;
+        let now = hands_by_format(fleet).await;
         let are_dealt = now.0 + now.1 >= old + new + 24;
         assert!(are_dealt || load.is_running(), "the load has ended before the upgrade");
         are_dealt
@@ -70,9 +70,9 @@ async fn play_on(fleet: &Fleet, load: &mut Running) {
 
 /// Checks that the staff calls which the release supports work on each dealer, and that the other dealer enforces their
 /// effects and recognises their retries. Returns the requests that created wallet and table records.
-async fn staff_work_on(of_release: i64, dealers: [&Serve; 2]) -> BTreeSet<journal::Line> {
+async fn check_staff_calls(release_schema: i64, dealers: [&ServeProcess; 2]) -> BTreeSet<journal::JournalEntry> {
     let mut requests = BTreeSet::new();
-    if of_release < SCHEMA_OF_STAFF {
+    if release_schema < STAFF_SCHEMA {
         return requests;
     }
     for index in 0..2 {
@@ -84,7 +84,7 @@ async fn staff_work_on(of_release: i64, dealers: [&Serve; 2]) -> BTreeSet<journa
         one.wallets.deposit(credit).await.expect("a wallet");
         let (freeze, end) = (pb::SuspendPlayerRequest { block_withdrawals: true, ..suspend(1) }, reinstate(1));
         one.staff.suspend_player(freeze.clone()).await.expect("suspended");
-        assert_eq!(outcome(other.wallets.withdraw(withdraw(1, 1)).await), "PLAYER_SUSPENDED");
+        assert_eq!(error_reason(other.wallets.withdraw(withdraw(1, 1)).await), "PLAYER_SUSPENDED");
         other.staff.reinstate_player(end.clone()).await.expect("reinstated");
         one.staff.reinstate_player(end).await.expect("a retry");
         other.staff.suspend_player(freeze).await.expect("a late retry");
@@ -97,7 +97,7 @@ async fn staff_work_on(of_release: i64, dealers: [&Serve; 2]) -> BTreeSet<journa
     let tournament = Some(pb::Tournament { start_time, levels, ..Default::default() });
     let cup = pb::TableSettings {
         currency: "cup".to_owned(),
-        time_to_act: AN_HOUR,
+        time_to_act: ONE_HOUR,
         stakes: None,
         tournament,
         ..settings(pb::RulesPreset::Club)
@@ -106,86 +106,87 @@ async fn staff_work_on(of_release: i64, dealers: [&Serve; 2]) -> BTreeSet<journa
     requests.insert((format!("table {TABLE}"), table.request_id.clone()));
     client.tables.create_table(table).await.expect("a table, or a retry");
     // A pause also writes a table record of format 5.
-    let pause = pb::PauseTournamentRequest { table_id: TABLE.into(), reason: "dinner".into(), request_id: fresh() };
+    let pause = pb::PauseTournamentRequest { table_id: TABLE.into(), reason: "dinner".into(), request_id: fresh_id() };
     client.staff.pause_tournament(pause).await.expect("paused");
-    let resume = pb::ResumeTournamentRequest { table_id: TABLE.into(), reason: String::new(), request_id: fresh() };
+    let resume = pb::ResumeTournamentRequest { table_id: TABLE.into(), reason: String::new(), request_id: fresh_id() };
     dealers[1].client().await.staff.resume_tournament(resume).await.expect("resumed");
     requests
 }
 
-async fn open_a_case(dealer: &Serve) -> String {
+async fn open_a_case(dealer: &ServeProcess) -> String {
     let request = pb::SuspendPlayerRequest { case_id: "card".to_owned(), allow_no_wallet: true, ..suspend(2) };
-    outcome(dealer.client().await.staff.suspend_player(request).await)
+    error_reason(dealer.client().await.staff.suspend_player(request).await)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and a build of a release: tests/upgrade/release"]
-async fn no_call_fails_in_an_upgrade_from_the_release() {
-    let (fleet, addrs) = (Fleet::fresh().await, [free_address(), free_address()]);
+async fn rolling_upgrade_from_release_fails_no_calls() {
+    let (fleet, addrs) = (Fleet::create().await, [free_address(), free_address()]);
     let empty = "DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC";
-    run(&fleet.database.owner(), empty).await;
-    succeed(&fleet, release, &["migrate"]);
-    let of_release = oldest_dealer(&fleet).await;
+    run(&fleet.database.owner_url(), empty).await;
+    expect_success(&fleet, release, &["migrate"]);
+    let release_schema = oldest_allowed_schema(&fleet).await;
     let serve = |version: Version, number: usize| {
-        let (addr, url, key) = (addrs[number].to_string(), fleet.database.dealer(), fleet.key_file());
+        let (addr, url, key) = (addrs[number].to_string(), fleet.database.dealer_url(), fleet.key_file());
         let mut serve = version(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]);
         // The first release ignores this variable.
         serve.envs(Some(("RAZZ_TLOG_KEY_FILE", fleet.path("tlog-key"))).filter(|(_, file)| file.exists()));
-        Serve::spawn(serve)
+        ServeProcess::spawn(serve)
     };
-    let replace = |old: Serve, version, number| {
+    let replace = |old: ServeProcess, version, number| {
         block_in_place(|| {
             assert_eq!(old.terminate(), Some(0));
             serve(version, number)
         })
     };
     let (first, second) = (serve(release, 0), serve(release, 1));
-    let (both, written) = (format!("{},{}", addrs[0], addrs[1]), fleet.path("journal").display().to_string());
+    let (both, journal_path) = (format!("{},{}", addrs[0], addrs[1]), fleet.path("journal").display().to_string());
     let load = ["load", "--connect", &both, "--tables", "8", "--hands", "100", "--rate", "300", "--timed", "--json"];
-    let mut load = Running::spawn(release(&[&load[..], &["--journal", &written]].concat()));
+    let mut load = Process::spawn(release(&[&load[..], &["--journal", &journal_path]].concat()));
 
-    play_on(&fleet, &mut load).await;
-    let mut requests = staff_work_on(of_release, [&first, &second]).await;
-    let has_old_rules = hands(&fleet).await.1 == 0;
-    succeed(&fleet, command, &["migrate"]);
+    wait_for_more_hands(&fleet, &mut load).await;
+    let mut requests = check_staff_calls(release_schema, [&first, &second]).await;
+    let has_old_rules = hands_by_format(&fleet).await.1 == 0;
+    expect_success(&fleet, command, &["migrate"]);
     start_log(fleet.database.store().await, &fleet.path("tlog-key")).await;
-    let witness = Witness::of(&addrs);
-    play_on(&fleet, &mut load).await;
+    let witness = Witness::start(&addrs);
+    wait_for_more_hands(&fleet, &mut load).await;
     let first = replace(first, command, 0);
-    play_on(&fleet, &mut load).await;
-    requests.extend(staff_work_on(of_release, [&first, &second]).await);
-    assert_eq!(open_a_case(&first).await, if of_release < SCHEMA_OF_CASES { "UPGRADE_NOT_FINISHED" } else { "" });
+    wait_for_more_hands(&fleet, &mut load).await;
+    requests.extend(check_staff_calls(release_schema, [&first, &second]).await);
+    assert_eq!(open_a_case(&first).await, if release_schema < CASES_SCHEMA { "UPGRADE_NOT_FINISHED" } else { "" });
     // Until the upgrade is finished, a rollback is possible, and the release can audit everything that was written.
     let first = replace(first, release, 0);
     let (first, second) = (replace(first, command, 0), replace(second, command, 1));
-    play_on(&fleet, &mut load).await;
-    succeed(&fleet, release, &["reconcile"]);
-    let (old, new) = hands(&fleet).await;
+    wait_for_more_hands(&fleet, &mut load).await;
+    expect_success(&fleet, release, &["reconcile"]);
+    let (old, new) = hands_by_format(&fleet).await;
     assert_eq!(if has_old_rules { new } else { old }, 0, "the rules of the release stay in force");
-    succeed(&fleet, command, &["migrate", "--finish"]);
-    play_on(&fleet, &mut load).await;
-    requests.extend(staff_work_on(of_release, [&first, &second]).await);
+    expect_success(&fleet, command, &["migrate", "--finish"]);
+    wait_for_more_hands(&fleet, &mut load).await;
+    requests.extend(check_staff_calls(release_schema, [&first, &second]).await);
     assert_eq!(open_a_case(&first).await, "");
 
-    let ended = block_in_place(|| load.ended(Duration::from_mins(10)));
+    let ended = block_in_place(|| load.finish(Duration::from_mins(10)));
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     let report: serde_json::Value = serde_json::from_str(&ended.out).expect("a report");
     println!(
         "retries: {}, errors: {}, hands by format: {:?}",
         report["retries"],
         report["errors"],
-        hands(&fleet).await
+        hands_by_format(&fleet).await
     );
     assert_eq!(report["errors"], serde_json::json!({}), "no call fails");
-    assert!(hands(&fleet).await.1 >= 16, "the new rules are in force without a restart");
+    assert!(hands_by_format(&fleet).await.1 >= 16, "the new rules are in force without a restart");
     assert_eq!([first.terminate(), second.terminate()], [Some(0); 2]);
-    let requests = [journal::read(written.as_ref()), Vec::from_iter(requests)].concat();
-    Records::on_server(&fleet.database.owner()).await.are_all_in(&requests);
-    witness.confirms(&Logged::on_server(&fleet.database.owner()).await);
-    succeed(&fleet, command, &["reconcile"]);
+    let requests = [journal::read(journal_path.as_ref()), Vec::from_iter(requests)].concat();
+    Records::from_postgres(&fleet.database.owner_url()).await.assert_matches(&requests);
+    witness.assert_consistent(&LogSnapshot::from_postgres(&fleet.database.owner_url()).await);
+    expect_success(&fleet, command, &["reconcile"]);
     // The release must refuse to start, unless it already has the current schema.
-    if of_release < oldest_dealer(&fleet).await {
-        let refused = as_owner(&fleet, release, &["serve", "--listen", "127.0.0.1:0", "--key-file", &fleet.key_file()]);
+    if release_schema < oldest_allowed_schema(&fleet).await {
+        let refused =
+            run_as_owner(&fleet, release, &["serve", "--listen", "127.0.0.1:0", "--key-file", &fleet.key_file()]);
         assert!(refused.code == Some(2) && refused.err.contains("this version knows"), "{}", refused.err);
     }
 }

@@ -10,13 +10,13 @@ use razz_dealer::client::{Client, reason};
 use razz_dealer::lab::players::{Bots, Dice};
 use support::command::run;
 use support::database::Cluster;
-use support::house::AN_HOUR;
-use support::sixes::{Done, Request, Sixes, next};
-use support::wait::PATIENCE;
+use support::six_max::{Reply, Request, SixMaxTable, next_request};
+use support::test_dealer::HOUR_MS;
+use support::wait::TIMEOUT;
 use tokio::task::JoinSet;
 use tonic::Code;
 
-use super::processes::{Base, House, told};
+use super::processes::{Backend, Deployment, count_from_env};
 
 pub const TABLES: u8 = 16;
 
@@ -25,16 +25,16 @@ pub struct Caller {
     clients: Vec<Client>,
     dice: Dice,
     calls: u32,
-    repeats: u32,
+    retries: u32,
 }
 
 impl Caller {
     pub fn new(addrs: &[SocketAddr], number: u8) -> Caller {
         let clients = addrs.iter().map(|&addr| Client::lazy(addr)).collect();
-        Caller { clients, dice: Dice::new(7, number.into()), calls: 0, repeats: 0 }
+        Caller { clients, dice: Dice::new(7, number.into()), calls: 0, retries: 0 }
     }
 
-    pub async fn send(&mut self, request: &Request) -> Done {
+    pub async fn send(&mut self, request: &Request) -> Reply {
         let mut pause = Duration::from_millis(50);
         self.calls += 1;
         loop {
@@ -46,52 +46,52 @@ impl Caller {
                 Err(status) if reason(&status).is_empty() => {}
                 Err(status) => panic!("{request:?}: {status:?}"),
             }
-            self.repeats += 1;
-            assert!(pause < PATIENCE / 2, "{request:?} is not answered");
+            self.retries += 1;
+            assert!(pause < TIMEOUT / 2, "{request:?} is not answered");
             tokio::time::sleep(pause).await;
             pause *= 2;
         }
     }
 
-    pub async fn play(mut self, mut table: Sixes, is_over: Arc<AtomicBool>) -> (u32, u32) {
-        for request in table.set_up() {
+    pub async fn play(mut self, mut table: SixMaxTable, stop: Arc<AtomicBool>) -> (u32, u32) {
+        for request in table.setup_requests() {
             self.send(&request).await;
         }
         let (mut bots, mut last) = (Bots::new(3), self.send(&table.deal(1)).await);
-        while !is_over.load(Ordering::Relaxed) {
-            last = self.send(&next(&mut table, &mut bots, &last)).await;
+        while !stop.load(Ordering::Relaxed) {
+            last = self.send(&next_request(&mut table, &mut bots, &last)).await;
         }
-        (self.calls, self.repeats)
+        (self.calls, self.retries)
     }
 
     /// Waits for the callers, and prints the total numbers of calls and retries.
     pub async fn report(callers: JoinSet<(u32, u32)>) {
         let counts = callers.join_all().await;
-        let (calls, repeats) = counts.iter().fold((0, 0), |sum, one| (sum.0 + one.0, sum.1 + one.1));
-        println!("{calls} calls were answered, {repeats} repeats were needed");
+        let (calls, retries) = counts.iter().fold((0, 0), |sum, one| (sum.0 + one.0, sum.1 + one.1));
+        println!("{calls} calls were answered, {retries} repeats were needed");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn nobody_notices_a_rolling_restart() {
+async fn rolling_restart_fails_no_calls() {
     let cluster = Cluster::start();
-    let base = Base::Server(cluster.database().await, cluster);
-    let mut house = House::over(base, tempfile::tempdir().expect("a folder"), 2).await;
-    house.start();
-    let (mut callers, is_over) = (JoinSet::new(), Arc::new(AtomicBool::new(false)));
+    let backend = Backend::Postgres(cluster.create_database().await, cluster);
+    let mut deployment = Deployment::new(backend, tempfile::tempdir().expect("a folder"), 2).await;
+    deployment.start();
+    let (mut callers, stop) = (JoinSet::new(), Arc::new(AtomicBool::new(false)));
     for number in 1..=TABLES {
-        let table = Sixes::new(number, 100_000, AN_HOUR);
-        callers.spawn(Caller::new(house.addrs(), number).play(table, Arc::clone(&is_over)));
+        let table = SixMaxTable::new(number, 100_000, HOUR_MS);
+        callers.spawn(Caller::new(deployment.addrs(), number).play(table, Arc::clone(&stop)));
     }
-    for _ in 0..told("RAZZ_RESTARTS", 3) {
-        for _ in house.addrs().to_vec() {
+    for _ in 0..count_from_env("RAZZ_RESTARTS", 3) {
+        for _ in deployment.addrs().to_vec() {
             tokio::time::sleep(Duration::from_millis(500)).await;
-            tokio::task::block_in_place(|| house.restart_oldest());
+            tokio::task::block_in_place(|| deployment.restart_oldest());
         }
     }
-    is_over.store(true, Ordering::Relaxed);
+    stop.store(true, Ordering::Relaxed);
     Caller::report(callers).await;
-    let reconciled = run(&["reconcile", "--database", &house.url()]);
+    let reconciled = run(&["reconcile", "--database", &deployment.url()]);
     assert_eq!(reconciled.code, Some(0), "{}{}", reconciled.out, reconciled.err);
 }

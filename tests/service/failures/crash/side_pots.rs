@@ -4,29 +4,29 @@
 use razz_dealer::client::Client;
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
-use support::command::Serve;
-use support::house::Ground;
-use support::requests::{AN_HOUR, TABLE, act, create, deal, deposit, get_table, settings, settle, take_seat};
-use support::scene::view;
+use support::command::ServeProcess;
+use support::requests::{ONE_HOUR, TABLE, act, create, deal, deposit, get_table, settings, settle, take_seat};
+use support::test_dealer::TestDb;
+use support::test_server::view;
 
-support::on_both!(each_pot_is_paid_once);
+support::on_both_stores!(each_pot_is_paid_once_despite_crashes);
 
 /// Kills the dealer with SIGKILL, and starts a new one.
-async fn restart(ground: &Ground, serve: Serve) -> (Serve, Client) {
+async fn kill_and_restart(db: &TestDb, serve: ServeProcess) -> (ServeProcess, Client) {
     serve.kill();
-    let serve = ground.serve();
+    let serve = db.serve();
     let client = serve.client().await;
     (serve, client)
 }
 
-async fn table(client: &mut Client) -> pb::Table {
+async fn fetch_table(client: &mut Client) -> pb::Table {
     client.tables.get_table(get_table(TABLE)).await.expect("an answer").into_inner().table.expect("a table")
 }
 
-async fn each_pot_is_paid_once(ground: &Ground) {
-    let mut serve = ground.serve();
+async fn each_pot_is_paid_once_despite_crashes(db: &TestDb) {
+    let mut serve = db.serve();
     let mut client = serve.client().await;
-    let settings = pb::TableSettings { settle_after: AN_HOUR, ..settings(pb::RulesPreset::Pokerstars) };
+    let settings = pb::TableSettings { settle_after: ONE_HOUR, ..settings(pb::RulesPreset::Pokerstars) };
     client.tables.create_table(create(TABLE, settings)).await.expect("a table");
     for (seat, chips) in [(1, 11), (2, 21), (3, 21)] {
         client.wallets.deposit(deposit(seat, chips)).await.expect("a deposit");
@@ -34,26 +34,26 @@ async fn each_pot_is_paid_once(ground: &Ground) {
     }
     let mut hand = client.dealer.deal(deal(1)).await.expect("a deal").into_inner().hand.expect("a hand");
     while let Some(turn) = &hand.turn {
-        (serve, client) = restart(ground, serve).await;
-        assert_eq!(table(&mut client).await.hand.as_ref(), Some(&hand), "the hand is as it was");
+        (serve, client) = kill_and_restart(db, serve).await;
+        assert_eq!(fetch_table(&mut client).await.hand.as_ref(), Some(&hand), "the hand is as it was");
         let boldest = [Action::Raise, Action::Bet, Action::Complete, Action::Call, Action::Show];
         let action = boldest.into_iter().find(|action| view(&hand).legal.offer(*action).is_some()).expect("an offer");
-        let answer = client.dealer.act(act(&hand, turn.seat, action)).await.expect("a legal action");
-        hand = answer.into_inner().hand.expect("a hand");
+        let response = client.dealer.act(act(&hand, turn.seat, action)).await.expect("a legal action");
+        hand = response.into_inner().hand.expect("a hand");
     }
 
     // Settle the hand, retry that request, and then settle again with a different idempotency key.
     let (first, played_out) = (settle(&hand.hand_id), hand.seq);
     for request in [first.clone(), first, settle(&hand.hand_id)] {
-        (serve, client) = restart(ground, serve).await;
+        (serve, client) = kill_and_restart(db, serve).await;
         let hand = client.dealer.settle(request).await.expect("a settlement").into_inner().hand.expect("a hand");
         assert_eq!((hand.status(), hand.seq), (pb::HandStatus::Settled, played_out + 1));
         assert_eq!(hand.pots.iter().map(|pot| pot.amount).collect::<Vec<_>>(), [33, 20]);
         assert!(hand.pots[1].winners.iter().all(|winner| winner.seat != 1), "the short stack has won the side pot");
-        let stacks: Vec<i64> = table(&mut client).await.players.iter().map(|player| player.chips).collect();
+        let stacks: Vec<i64> = fetch_table(&mut client).await.players.iter().map(|player| player.chips).collect();
         assert_eq!(stacks, hand.players.iter().map(|player| player.won).collect::<Vec<_>>());
         assert_eq!(stacks.iter().sum::<i64>(), 53);
     }
     serve.kill();
-    ground.reconcile().await;
+    db.reconcile().await;
 }

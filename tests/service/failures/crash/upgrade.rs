@@ -8,38 +8,38 @@ use std::time::Duration;
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
-use support::command::{Running, Serve, command, command_of, free_address};
+use support::command::{Process, ServeProcess, command, command_for, free_address};
 use support::fleet::Fleet;
-use support::house::AN_HOUR;
-use support::sixes::{Request, Sixes, seated, sent};
-use support::wait::PATIENCE;
+use support::six_max::{Request, SixMaxTable, send_ok, set_up_table};
+use support::test_dealer::HOUR_MS;
+use support::wait::TIMEOUT;
 use tokio::task::{JoinSet, block_in_place};
 use tokio::time::sleep;
 
 use super::restart::{Caller, TABLES};
 
 /// How long the tables play between two steps of the upgrade.
-const PLAY: Duration = Duration::from_secs(2);
+const PLAY_TIME: Duration = Duration::from_secs(2);
 
 /// A display name whose second part the next version stores in its new record field.
-const NAME: &str = "Razz: the next version";
+const DISPLAY_NAME: &str = "Razz: the next version";
 
 fn next_version(args: &[&str]) -> Command {
-    command_of(&std::env::var("RAZZ_NEXT_DEALER").expect("the next version"), args)
+    command_for(&std::env::var("RAZZ_NEXT_DEALER").expect("the next version"), args)
 }
 
 /// Runs a command of the next version on the database, and returns its output.
-fn as_owner(fleet: &Fleet, verb: &str) -> String {
-    let running = Running::spawn(next_version(&[verb, "--database", &fleet.database.owner()]));
-    let ended = block_in_place(|| running.ended(PATIENCE));
+fn run_as_owner(fleet: &Fleet, verb: &str) -> String {
+    let running = Process::spawn(next_version(&[verb, "--database", &fleet.database.owner_url()]));
+    let ended = block_in_place(|| running.finish(TIMEOUT));
     assert_eq!(ended.code, Some(0), "{verb}: {}{}", ended.out, ended.err);
     ended.out
 }
 
-fn rename(table: &Sixes) -> Request {
+fn rename_request(table: &SixMaxTable) -> Request {
     Request::Update(pb::UpdateTableRequest {
         table_id: table.id.clone(),
-        settings: Some(pb::TableSettings { display_name: NAME.to_owned(), ..Default::default() }),
+        settings: Some(pb::TableSettings { display_name: DISPLAY_NAME.to_owned(), ..Default::default() }),
         update_mask: Some(prost_types::FieldMask { paths: vec!["display_name".to_owned()] }),
         request_id: "rename".to_owned(),
     })
@@ -47,43 +47,52 @@ fn rename(table: &Sixes) -> Request {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and a build of the next version: tests/upgrade/run"]
-async fn two_versions_serve_together() {
-    let (fleet, addrs) = (Fleet::fresh().await, [free_address(), free_address()]);
+async fn old_and_next_versions_serve_during_rolling_upgrade() {
+    let (fleet, addrs) = (Fleet::create().await, [free_address(), free_address()]);
     let serve = |version: fn(&[&str]) -> Command, number: usize| {
-        let (addr, url, key) = (addrs[number].to_string(), fleet.database.dealer(), fleet.key_file());
-        Serve::spawn(version(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]))
+        let (addr, url, key) = (addrs[number].to_string(), fleet.database.dealer_url(), fleet.key_file());
+        ServeProcess::spawn(version(&[
+            "serve",
+            "--listen",
+            &addr,
+            "--database",
+            &url,
+            "--key-file",
+            &key,
+            "--log-json",
+        ]))
     };
-    let upgrade = |old: Serve, number| {
+    let upgrade = |old: ServeProcess, number| {
         assert_eq!(old.terminate(), Some(0));
         serve(next_version, number)
     };
     let (first, second) = (serve(command, 0), serve(command, 1));
-    let (mut callers, is_over) = (JoinSet::new(), Arc::new(AtomicBool::new(false)));
+    let (mut callers, stop) = (JoinSet::new(), Arc::new(AtomicBool::new(false)));
     for number in 1..=TABLES {
-        callers.spawn(Caller::new(&addrs, number).play(Sixes::new(number, 100_000, AN_HOUR), Arc::clone(&is_over)));
+        callers.spawn(Caller::new(&addrs, number).play(SixMaxTable::new(number, 100_000, HOUR_MS), Arc::clone(&stop)));
     }
-    sleep(PLAY).await;
-    print!("{}", as_owner(&fleet, "migrate"));
-    sleep(PLAY).await;
+    sleep(PLAY_TIME).await;
+    print!("{}", run_as_owner(&fleet, "migrate"));
+    sleep(PLAY_TIME).await;
     let first = block_in_place(|| upgrade(first, 0));
 
     // The old dealer has this table cached, but must still detect the newer record that it cannot read.
     let (mut new, mut old) = (first.client().await, second.client().await);
-    let mut table = Sixes::new(TABLES + 1, 100_000, AN_HOUR);
-    seated(&mut old, &mut table).await;
-    sent(&mut new, &rename(&table)).await;
+    let mut table = SixMaxTable::new(TABLES + 1, 100_000, HOUR_MS);
+    set_up_table(&mut old, &mut table).await;
+    send_ok(&mut new, &rename_request(&table)).await;
     let deal = table.deal(1);
     assert_eq!(reason(&deal.send(&mut old).await.expect_err("an unknown field")), "RECORD_TOO_NEW");
-    sent(&mut new, &deal).await;
+    send_ok(&mut new, &deal).await;
     // Also add the new field to a table that is in play. That table's caller retries until it reaches the new dealer.
-    Caller::new(&addrs[..1], 0).send(&rename(&Sixes::new(1, 100_000, AN_HOUR))).await;
-    sleep(PLAY).await;
+    Caller::new(&addrs[..1], 0).send(&rename_request(&SixMaxTable::new(1, 100_000, HOUR_MS))).await;
+    sleep(PLAY_TIME).await;
 
     let second = block_in_place(|| upgrade(second, 1));
-    let shown = table.shown(&mut second.client().await, "").await.expect("the table");
-    assert_eq!(shown.settings.expect("settings").display_name, NAME);
-    sleep(PLAY).await;
-    is_over.store(true, Ordering::Relaxed);
+    let shown = table.get_table(&mut second.client().await, "").await.expect("the table");
+    assert_eq!(shown.settings.expect("settings").display_name, DISPLAY_NAME);
+    sleep(PLAY_TIME).await;
+    stop.store(true, Ordering::Relaxed);
     Caller::report(callers).await;
-    print!("{}", as_owner(&fleet, "reconcile"));
+    print!("{}", run_as_owner(&fleet, "reconcile"));
 }

@@ -3,38 +3,38 @@
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
-use support::command::{OutputInTime, Running, Serve, command};
+use support::command::{OutputWithTimeout, Process, ServeProcess, command};
 use support::database::{Cluster, run};
-use support::relay::server_of;
+use support::relay::host_and_port;
 use support::requests::deposit;
-use support::wait::{PATIENCE, eventually};
+use support::wait::{TIMEOUT, eventually};
 
-use super::tls::Server;
+use super::tls::TlsPostgres;
 
-impl Server {
+impl TlsPostgres {
     fn url(&self, login: &str, query: &str) -> String {
-        format!("postgres://{login}@{}/{}?{query}", server_of(self.cluster.url()), self.fleet.database.name())
+        format!("postgres://{login}@{}/{}?{query}", host_and_port(self.cluster.url()), self.fleet.database.name())
     }
 
     /// Logs in with both psql and the dealer, and checks that they agree. If the login fails, returns the dealer's
     /// error.
-    fn logs_in(&self, login: &str, query: &str) -> Result<(), String> {
+    fn try_login(&self, login: &str, query: &str) -> Result<(), String> {
         let mut psql = Command::new("psql");
         psql.args(["-Xw", "-c", "", &self.url(login, query)]).current_dir(self.path(""));
-        let psql = psql.output_in_time().expect("psql");
+        let psql = psql.output_with_timeout().expect("psql");
         let ended = self.connect(&format!("{login}@127.0.0.1?{query}"));
         assert_eq!(ended.code == Some(0), psql.status.success(), "{login} {query}: {} {psql:?}", ended.err);
         if ended.code == Some(0) { Ok(()) } else { Err(ended.err) }
     }
 
-    fn shell(&self, script: &str) {
-        let ended = Command::new("sh").args(["-ec", script]).current_dir(self.path("")).output_in_time();
+    fn run_shell(&self, script: &str) {
+        let ended = Command::new("sh").args(["-ec", script]).current_dir(self.path("")).output_with_timeout();
         assert!(ended.as_ref().is_ok_and(|ended| ended.status.success()), "{script}: {ended:?}");
     }
 
     fn restart(&self) {
         self.cluster.crash();
-        self.cluster.start_again();
+        self.cluster.restart();
     }
 
     pub(super) fn write_private(&self, name: &str, text: &[u8]) {
@@ -43,14 +43,14 @@ impl Server {
     }
 }
 
-fn encode(text: &str) -> String {
+fn percent_encode(text: &str) -> String {
     text.bytes().map(|byte| format!("%{byte:02X}")).collect::<Vec<_>>().concat()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn a_password_that_postgres_takes_logs_in() {
-    let server = Server::start().await;
+async fn login_with_unusual_passwords_matches_psql() {
+    let server = TlsPostgres::start().await;
     let methods = "host all admin all trust\nhost all plain all password\nhost all all all md5\n";
     std::fs::write(server.cluster.folder().join("data/pg_hba.conf"), methods).expect("written");
     server.restart();
@@ -60,10 +60,11 @@ async fn a_password_that_postgres_takes_logs_in() {
     for password in [&forbidden[..], &normalized, &unlike_the_rfc].concat() {
         run(server.cluster.url(), &format!("ALTER ROLE secret PASSWORD '{password}'")).await;
         for query in ["sslmode=disable", "sslmode=require", "channel_binding=require"] {
-            assert_eq!(server.logs_in(&format!("secret:{}", encode(password)), query), Ok(()));
+            assert_eq!(server.try_login(&format!("secret:{}", percent_encode(password)), query), Ok(()));
         }
     }
-    let wrong = |password| server.logs_in(&format!("secret:{}", encode(password)), "").expect_err("a wrong password");
+    let wrong =
+        |password| server.try_login(&format!("secret:{}", percent_encode(password)), "").expect_err("a wrong password");
     assert_eq!(wrong("\u{1F0A1}"), wrong("other"), "an error says nothing about the password");
 
     let roles = "CREATE ROLE \"a,b\" LOGIN PASSWORD 'x'; CREATE ROLE \"\u{5D0}\" LOGIN PASSWORD 'x'; \
@@ -72,19 +73,19 @@ async fn a_password_that_postgres_takes_logs_in() {
     run(server.cluster.url(), roles).await;
     server.write_private("latin1", b"# \xE4\r\n*:*:*:holder:\xE4\r\n");
     for login in ["a%2Cb:x", "%D7%90:x", "plain:x%09y", "holder:%E4", "holder"] {
-        assert_eq!(server.logs_in(login, "passfile=latin1"), Ok(()));
+        assert_eq!(server.try_login(login, "passfile=latin1"), Ok(()));
     }
     for login in ["plain:x%09y", "holder:%E4"] {
-        assert!(server.logs_in(login, "channel_binding=require").is_err_and(|error| error.contains("scram-sha-256")));
+        assert!(server.try_login(login, "channel_binding=require").is_err_and(|error| error.contains("scram-sha-256")));
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn a_login_is_bound_with_the_hash_of_the_signature() {
+async fn channel_binding_uses_hash_from_certificate_signature() {
     const PSS: &str = "rsa -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest";
-    let server = Server::start().await;
-    server.shell(
+    let server = TlsPostgres::start().await;
+    server.run_shell(
         "for k in rsa ed25519; do openssl req -x509 -newkey $k -nodes -subj /CN=$k -keyout $k -out $k.crt; done",
     );
     for (key, options, query) in [
@@ -97,9 +98,9 @@ async fn a_login_is_bound_with_the_hash_of_the_signature() {
     ] {
         let name = key.split(' ').next().expect("a name");
         let sign = "openssl x509 -req -in server.csr -extfile names -out ../data/server.crt";
-        server.shell(&format!("{sign} -CA {name}.crt -CAkey {key} {options}"));
+        server.run_shell(&format!("{sign} -CA {name}.crt -CAkey {key} {options}"));
         server.restart();
-        match server.logs_in("secret:a+b%23c", &format!("channel_binding=require{query}")) {
+        match server.try_login("secret:a+b%23c", &format!("channel_binding=require{query}")) {
             Ok(()) => assert_ne!(key, "ed25519"),
             Err(error) => assert!(key == "ed25519" && error.contains("signed with RSA or ECDSA"), "{options}: {error}"),
         }
@@ -108,14 +109,14 @@ async fn a_login_is_bound_with_the_hash_of_the_signature() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn each_connection_reads_the_credentials_again() {
-    let server = Server::start().await;
+async fn credentials_are_reloaded_for_each_connection() {
+    let server = TlsPostgres::start().await;
     server.write_private(".pgpass", b"*:*:*:secret:a+b#c\n");
     run(server.cluster.url(), "GRANT razz_cashier TO secret").await;
     let dealers = ["sslmode=require", "sslmode=require&channel_binding=require"].map(|query| {
         let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--key-file"]);
         serve.args([&server.fleet.key_file(), "--database", &server.url("secret", query)]).env("HOME", server.path(""));
-        Serve::spawn(serve)
+        ServeProcess::spawn(serve)
     });
     let all_reconnect = async |what| {
         server.restart();
@@ -129,27 +130,27 @@ async fn each_connection_reads_the_credentials_again() {
 
     let rules = "host all admin all trust\nhostssl all all all scram-sha-256 clientcert=verify-ca\n";
     std::fs::write(server.cluster.folder().join("data/pg_hba.conf"), rules).expect("written");
-    server.install("", &[("holder.key", "postgresql.key"), ("holder.crt", "postgresql.crt")]);
+    server.install_in_home("", &[("holder.key", "postgresql.key"), ("holder.crt", "postgresql.crt")]);
     all_reconnect("a login with a certificate that came after the start").await;
 
-    server.shell("chmod 644 .pgpass");
+    server.run_shell("chmod 644 .pgpass");
     server.restart();
-    dealers[0].logs("only its owner may have access");
+    dealers[0].wait_for_log("only its owner may have access");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn each_variable_is_honoured_or_named() {
+async fn libpq_variables_are_honoured_or_reported_as_ignored() {
     let primary = Cluster::start();
-    let database = primary.database().await;
+    let database = primary.create_database().await;
     // Rebind `database` so that it is dropped first, because dropping it is a commit that needs the standby.
-    let (standby, database) = (primary.standby(), database);
-    let [first, second] = [&primary, &standby].map(|one| server_of(one.url()).replace("127.0.0.1:", ""));
+    let (standby, database) = (primary.start_standby(), database);
+    let [first, second] = [&primary, &standby].map(|one| host_and_port(one.url()).replace("127.0.0.1:", ""));
     let reconcile = |query: &str, variables: &[(&str, &str)]| {
         let url = format!("postgres://dealer@/{}?{query}", database.name());
         let mut reconcile = command(&["reconcile", "--database", &url, "--database-wait-ms", "30000"]);
         reconcile.env("PGHOST", "127.0.0.1").env("PGPORT", &first).envs(variables.iter().copied());
-        Running::spawn(reconcile).ended(PATIENCE)
+        Process::spawn(reconcile).finish(TIMEOUT)
     };
     for (query, target, is_refused) in [
         ("", "read-write", true),

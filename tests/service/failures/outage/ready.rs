@@ -4,26 +4,26 @@ use support::command;
 use support::wait::eventually;
 use tokio::task::block_in_place;
 
-use super::{LONG_LIMITS, Scene};
+use super::{LONG_TIMEOUTS, RelayedServer};
 
 /// Needs an idle machine, because `razz-dealer health` waits only two seconds for a response.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn a_dealer_without_its_database_is_alive_but_not_ready() {
-    let scene = Scene::with_options(&LONG_LIMITS).await;
-    let addr = scene.serve.addr().to_string();
+async fn dealer_without_database_is_alive_but_not_ready() {
+    let server = RelayedServer::with_options(&LONG_TIMEOUTS).await;
+    let addr = server.serve.addr().to_string();
     let ready = || block_in_place(|| command::run(&["health", "--connect", &addr]).code);
     let live = || block_in_place(|| command::run(&["health", "--live", "--connect", &addr]).code);
     assert_eq!((ready(), live()), (Some(0), Some(0)));
     for (is_reachable, expected) in [(false, Some(3)), (true, Some(0))] {
         if is_reachable {
-            scene.relay.restore();
+            server.relay.restore();
         } else {
-            scene.relay.cut();
+            server.relay.cut();
         }
         // Readiness changes only after several checks, because a single failure may just be a lost connection.
         eventually("a change of readiness", async || ready() == expected).await;
         assert_eq!((ready(), live()), (expected, Some(0)), "reachable: {is_reachable}");
     }
-    Box::pin(scene.end()).await;
+    Box::pin(server.finish()).await;
 }

@@ -6,13 +6,13 @@ use std::time::Duration;
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::Database;
-use support::house::{TABLE, player};
-use support::relay::{Relay, server_of};
+use support::relay::{Relay, host_and_port};
+use support::test_dealer::{TABLE, player};
 use support::wait::eventually;
 use tokio::time::timeout;
 
 /// Waits until a notification sent by `from` reaches `to`.
-async fn is_announced(from: &PostgresStore, to: &PostgresStore) {
+async fn wait_for_notification(from: &PostgresStore, to: &PostgresStore) {
     // Discard any earlier notification.
     let _ = timeout(Duration::from_millis(200), to.announced()).await;
     eventually("an announcement", async || {
@@ -26,18 +26,18 @@ async fn is_announced(from: &PostgresStore, to: &PostgresStore) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn silent_connections_are_replaced() {
-    let database = Database::fresh().await;
-    let relay = Relay::start(server_of(&database.dealer())).await;
-    let settings = PostgresSettings::new(&relay.before(&database.dealer()));
+async fn unresponsive_database_connections_are_replaced() {
+    let database = Database::create().await;
+    let relay = Relay::start(host_and_port(&database.dealer_url())).await;
+    let settings = PostgresSettings::new(&relay.proxied_url(&database.dealer_url()));
     let settings = PostgresSettings { statement_timeout: Duration::from_secs(1), ..settings };
     let (watching, playing) = (PostgresStore::open(settings).await.expect("a store"), database.connect().await);
-    is_announced(&playing, &watching).await;
+    wait_for_notification(&playing, &watching).await;
     let (epoch, _) = watching.wallet(&player(1)).await.expect("a wallet");
     relay.restore_for_new_connections();
     // This commit finds an unresponsive connection in the pool, and must open a new one.
     watching.confirm(epoch).await.expect("confirmed");
-    is_announced(&playing, &watching).await;
+    wait_for_notification(&playing, &watching).await;
     playing.close().await;
     watching.close().await;
 }

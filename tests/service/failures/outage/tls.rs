@@ -8,54 +8,55 @@ use std::process::Command;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::Store;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use support::command::{Ended, OutputInTime, Running, command};
+use support::command::{OutputWithTimeout, Process, RunOutput, command};
 use support::database::{Cluster, run};
 use support::fleet::Fleet;
-use support::pooler::script;
-use support::relay::server_of;
-use support::sixes::{AT_ONCE, Sixes, next, seated, sent};
-use support::wait::{PATIENCE, eventually, eventually_blocking};
+use support::pooler::run_postgres_script;
+use support::relay::host_and_port;
+use support::six_max::{NO_DELAY, SixMaxTable, next_request, send_ok, set_up_table};
+use support::wait::{TIMEOUT, eventually, eventually_blocking};
 
 /// A connection string and a substring of the expected error, which is empty if the connection must succeed. The
 /// connection string is the URL after `postgres://`, followed by space-separated environment variables.
 type Case = (&'static str, &'static str);
 
-const RECIPE: &str = "version 3 certificate that has its host name in subjectAltName";
+const CERTIFICATE_HINT: &str = "version 3 certificate that has its host name in subjectAltName";
 
 /// A Postgres server with TLS. Commands run in the folder that holds its certificates.
-pub struct Server {
+pub struct TlsPostgres {
     pub fleet: Fleet,
     pub cluster: Cluster,
 }
 
-impl Server {
-    pub async fn start() -> Server {
+impl TlsPostgres {
+    pub async fn start() -> TlsPostgres {
         let cluster = Cluster::start();
-        script(&["tls", &cluster.folder().display().to_string()]);
-        let fleet = Fleet::over(cluster.database().await);
+        run_postgres_script(&["tls", &cluster.folder().display().to_string()]);
+        let fleet = Fleet::with_database(cluster.create_database().await);
         let roles = "CREATE ROLE secret LOGIN PASSWORD 'a+b#c'; CREATE ROLE holder LOGIN; CREATE ROLE plain LOGIN; \
                      GRANT razz_dealer TO secret, holder, plain";
         run(cluster.url(), roles).await;
-        Server { fleet, cluster }
+        TlsPostgres { fleet, cluster }
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
         self.cluster.folder().join("tls").join(name)
     }
 
-    pub fn connect(&self, case: &str) -> Ended {
+    pub fn connect(&self, case: &str) -> RunOutput {
         let mut words = case.split(' ');
-        let (url, address) = (format!("postgres://{}", words.next().expect("a URL")), server_of(self.cluster.url()));
+        let (url, address) =
+            (format!("postgres://{}", words.next().expect("a URL")), host_and_port(self.cluster.url()));
         let mut reconcile = command(&["reconcile", "--database", &url, "--database-wait-ms", "30000"]);
         reconcile.current_dir(self.path("")).env("HOME", self.path("")).env("PGDATABASE", self.fleet.database.name());
         reconcile.env("PGPORT", address.split_once(':').expect("a port").1);
         reconcile.envs(words.map(|variable| variable.split_once('=').expect("a variable")));
-        Running::spawn(reconcile).ended(PATIENCE)
+        Process::spawn(reconcile).finish(TIMEOUT)
     }
 
-    pub fn check(&self, cases: &[Case]) {
+    pub fn check_cases(&self, cases: &[Case]) {
         for (case, words) in cases {
-            let Ended { code, err, .. } = self.connect(case);
+            let RunOutput { code, err, .. } = self.connect(case);
             let expected = if words.is_empty() { 0 } else { 2 };
             assert!(code == Some(expected) && err.contains(words), "{case}: expected {words:?}, got {code:?}: {err}");
         }
@@ -63,16 +64,16 @@ impl Server {
 
     /// Replaces the server's certificate, waits until the first case gives its expected result, and then checks all
     /// cases.
-    fn present(&self, name: &str, cases: &[Case]) {
-        script(&["present", &self.cluster.folder().display().to_string(), name]);
+    fn switch_certificate(&self, name: &str, cases: &[Case]) {
+        run_postgres_script(&["present", &self.cluster.folder().display().to_string(), name]);
         let (case, words) = cases[0];
-        let shows = |ended: Ended| if words.is_empty() { ended.code == Some(0) } else { ended.err.contains(words) };
-        eventually_blocking(PATIENCE, &format!("the certificate {name} in {case}"), || shows(self.connect(case)));
-        self.check(cases);
+        let shows = |ended: RunOutput| if words.is_empty() { ended.code == Some(0) } else { ended.err.contains(words) };
+        eventually_blocking(TIMEOUT, &format!("the certificate {name} in {case}"), || shows(self.connect(case)));
+        self.check_cases(cases);
     }
 
     /// Copies files to `home/.postgresql`, where libpq looks for them by default.
-    pub fn install(&self, home: &str, files: &[(&str, &str)]) {
+    pub fn install_in_home(&self, home: &str, files: &[(&str, &str)]) {
         let folder = self.path(home).join(".postgresql");
         std::fs::create_dir_all(&folder).expect("a folder");
         for (from, to) in files {
@@ -83,11 +84,11 @@ impl Server {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn only_the_given_roots_are_trusted() {
-    let server = Server::start().await;
-    server.install("right", &[("ca.crt", "root.crt")]);
-    server.install("wrong", &[("other.crt", "root.crt")]);
-    server.check(&[
+async fn database_tls_trusts_only_configured_roots() {
+    let server = TlsPostgres::start().await;
+    server.install_in_home("right", &[("ca.crt", "root.crt")]);
+    server.install_in_home("wrong", &[("other.crt", "root.crt")]);
+    server.check_cases(&[
         ("dealer@127.0.0.1?sslmode=require", ""),
         ("dealer@127.0.0.1?sslmode=allow", ""),
         ("dealer@127.0.0.1?sslmode=disable", "no encryption"),
@@ -126,17 +127,17 @@ async fn only_the_given_roots_are_trusted() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres, openssl and IPv6: tests/run"]
-async fn a_server_is_verified_over_ipv6() {
-    let server = Server::start().await;
-    server.check(&[("dealer@[::1]", ""), ("dealer@[::1]?sslmode=verify-full&sslrootcert=ca.crt", "")]);
+async fn database_certificate_is_verified_over_ipv6() {
+    let server = TlsPostgres::start().await;
+    server.check_cases(&[("dealer@[::1]", ""), ("dealer@[::1]?sslmode=verify-full&sslrootcert=ca.crt", "")]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn a_certificate_is_taken_or_the_error_says_how_to_make_one() {
+async fn database_certificate_is_accepted_or_error_explains_fix() {
     const FULL: &str = "dealer@localhost?sslmode=verify-full&sslrootcert=ca.crt";
-    let server = Server::start().await;
-    server.present(
+    let server = TlsPostgres::start().await;
+    server.switch_certificate(
         "own",
         &[
             ("dealer@127.0.0.1?sslmode=verify-full&sslrootcert=own.crt", ""),
@@ -145,26 +146,34 @@ async fn a_certificate_is_taken_or_the_error_says_how_to_make_one() {
             ("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt", "invalid peer certificate"),
         ],
     );
-    server.present("expired", &[("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt", "xpired")]);
+    server.switch_certificate("expired", &[("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt", "xpired")]);
     // libpq would accept the common name in place of a `subjectAltName`.
-    server.present("nameless", &[("dealer@localhost?sslmode=verify-ca&sslrootcert=ca.crt", ""), (FULL, RECIPE)]);
-    let text = Command::new("openssl").args(["x509", "-text", "-in"]).arg(server.path("manual.crt")).output_in_time();
+    server.switch_certificate(
+        "nameless",
+        &[("dealer@localhost?sslmode=verify-ca&sslrootcert=ca.crt", ""), (FULL, CERTIFICATE_HINT)],
+    );
+    let text =
+        Command::new("openssl").args(["x509", "-text", "-in"]).arg(server.path("manual.crt")).output_with_timeout();
     if String::from_utf8_lossy(&text.expect("openssl").stdout).contains("Version: 1") {
         // An unusable certificate must not cause a fallback to an unencrypted connection.
-        server.present("manual", &[("dealer@localhost?sslmode=require", RECIPE), ("plain@localhost", RECIPE)]);
+        server.switch_certificate(
+            "manual",
+            &[("dealer@localhost?sslmode=require", CERTIFICATE_HINT), ("plain@localhost", CERTIFICATE_HINT)],
+        );
     }
-    server.check(&[(FULL, RECIPE)]);
+    server.check_cases(&[(FULL, CERTIFICATE_HINT)]);
     let recipe = server.connect(FULL).err.split('`').nth(1).expect("a command").replace("HOST", "localhost");
-    let made = Command::new("sh").args(["-c", &recipe]).current_dir(server.path("")).output_in_time().expect("a shell");
-    assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-    server.present("server", &[(FULL, "")]);
+    let generated =
+        Command::new("sh").args(["-c", &recipe]).current_dir(server.path("")).output_with_timeout().expect("a shell");
+    assert!(generated.status.success(), "{}", String::from_utf8_lossy(&generated.stderr));
+    server.switch_certificate("server", &[(FULL, "")]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn the_login_is_the_one_that_the_url_demands() {
-    let server = Server::start().await;
-    server.install("holder", &[("holder.crt", "postgresql.crt"), ("holder.key", "postgresql.key")]);
+async fn database_login_follows_url_authentication_settings() {
+    let server = TlsPostgres::start().await;
+    server.install_in_home("holder", &[("holder.crt", "postgresql.crt"), ("holder.key", "postgresql.key")]);
     std::fs::write(server.path("passwords"), "# none\nother:*:*:*:wrong\n127.0.0.1:*:*:secret:a+b\\#c\n")
         .expect("a file");
     std::fs::set_permissions(server.path("passwords"), PermissionsExt::from_mode(0o600)).expect("private");
@@ -173,7 +182,7 @@ async fn the_login_is_the_one_that_the_url_demands() {
         let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         server.write_private(&format!("wide-{name}"), &utf16);
     }
-    server.check(&[
+    server.check_cases(&[
         ("holder@127.0.0.1?sslcert=wide-holder.crt&sslkey=wide-holder.key&sslrootcert=wide-ca.crt", ""),
         ("secret@127.0.0.1?passfile=wide-passwords&sslrootcert=system SSL_CERT_FILE=wide-ca.crt", ""),
         ("holder@127.0.0.1?sslcert=holder.crt&sslkey=holder.key", ""),
@@ -196,13 +205,15 @@ async fn the_login_is_the_one_that_the_url_demands() {
 
     // Check that play and notifications work over connections whose certificate the dealer has verified itself.
     let roots = server.path("ca.crt").display().to_string();
-    let url = format!("{}?sslmode=verify-full&sslrootcert={roots}&keepalives_idle=30", server.fleet.database.dealer());
-    let member = server.fleet.member_by(PostgresSettings::new(&url), 3).await;
-    let (mut client, mut table, mut bots) = (member.client.clone(), Sixes::new(1, 20_000, AT_ONCE), Bots::new(3));
-    seated(&mut client, &mut table).await;
-    let mut last = sent(&mut client, &table.deal(1)).await;
+    let url =
+        format!("{}?sslmode=verify-full&sslrootcert={roots}&keepalives_idle=30", server.fleet.database.dealer_url());
+    let member = server.fleet.start_member_with(PostgresSettings::new(&url), 3).await;
+    let (mut client, mut table, mut bots) =
+        (member.client.clone(), SixMaxTable::new(1, 20_000, NO_DELAY), Bots::new(3));
+    set_up_table(&mut client, &mut table).await;
+    let mut last = send_ok(&mut client, &table.deal(1)).await;
     for _ in 0..30 {
-        last = sent(&mut client, &next(&mut table, &mut bots, &last)).await;
+        last = send_ok(&mut client, &next_request(&mut table, &mut bots, &last)).await;
     }
     drop(client);
     member.stop().await;

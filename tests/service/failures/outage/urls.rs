@@ -5,15 +5,15 @@ use std::net::TcpListener;
 use std::path::Path;
 
 use razz_dealer::config::{DatabaseUrl, without_password};
-use support::command::{Ended, Running, Serve, command, run};
+use support::command::{Process, RunOutput, ServeProcess, command, run};
 use support::database::{Cluster, run as run_sql};
 use support::fleet::Fleet;
-use support::relay::server_of;
-use support::wait::PATIENCE;
+use support::relay::host_and_port;
+use support::wait::TIMEOUT;
 
 /// Each case holds a URL and the expected URL of each server, all without the `postgres://` prefix.
 #[test]
-fn a_url_is_split_into_its_servers() {
+fn multi_host_url_is_split_into_servers() {
     let cases: [(&str, &[&str]); 12] = [
         ("me@[::1]:1,[fe80::1%25lo],db:3/razz", &["me@[::1]:1/razz", "me@[fe80::1%25lo]/razz", "me@db:3/razz"]),
         ("me@/razz?host=/run/a%20b", &["me@%2Frun%2Fa%20b/razz"]),
@@ -41,7 +41,7 @@ fn a_url_is_split_into_its_servers() {
 }
 
 #[test]
-fn no_form_of_a_url_shows_its_secret() {
+fn url_secrets_are_never_printed() {
     for given in [
         "me:geheim@/razz?host=/nowhere",
         "me:geheim@:1/razz?hostaddr=127.0.0.1",
@@ -54,17 +54,17 @@ fn no_form_of_a_url_shows_its_secret() {
         "127.0.0.1:1/razz?scram_client_key=geheim",
     ] {
         let url = format!("postgres://{given}");
-        let said = [run(&["reconcile", "--database", &url]).err, without_password(&url)];
-        assert!(said.iter().all(|text| !text.is_empty() && !text.contains("geheim")), "{given}: {said:?}");
+        let outputs = [run(&["reconcile", "--database", &url]).err, without_password(&url)];
+        assert!(outputs.iter().all(|text| !text.is_empty() && !text.contains("geheim")), "{given}: {outputs:?}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn each_parameter_is_taken_or_named() {
+async fn url_parameters_are_honoured_or_reported() {
     let cluster = Cluster::start();
-    let fleet = Fleet::over(cluster.database().await);
-    let (url, name, address) = (fleet.database.dealer(), fleet.database.name(), server_of(cluster.url()));
+    let fleet = Fleet::with_database(cluster.create_database().await);
+    let (url, name, address) = (fleet.database.dealer_url(), fleet.database.name(), host_and_port(cluster.url()));
     let (port, socket) = (address.split_once(':').expect("a port").1, cluster.folder().join("socket"));
     let (socket, silent) = (socket.display(), TcpListener::bind("127.0.0.1:0").expect("a port"));
     let with = |query: &str| format!("{url}?{query}");
@@ -98,34 +98,34 @@ async fn each_parameter_is_taken_or_named() {
     let ended = run(&["migrate", "--database", &silent]);
     assert!(ended.code == Some(3) && ended.err.contains("connect_timeout"), "{}", ended.err);
 
-    let serve = fleet.serve_at(&with("application_name=table%20one&sslkeylogfile=keys"), &[]);
+    let serve = fleet.serve_with(&with("application_name=table%20one&sslkeylogfile=keys"), &[]);
     let named = "DO $$ BEGIN ASSERT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'table one'); END $$";
     run_sql(cluster.url(), named).await;
-    serve.logs("sslkeylogfile is ignored");
+    serve.wait_for_log("sslkeylogfile is ignored");
     assert_eq!(serve.terminate(), Some(0));
 }
 
 /// Starts and stops a service in `folder`, and returns its log output.
-fn serve_in(folder: &Path, database: &str) -> String {
+fn start_and_stop_in(folder: &Path, database: &str) -> String {
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", database]);
     serve.current_dir(folder);
-    let serve = Serve::spawn(serve);
+    let serve = ServeProcess::spawn(serve);
     let log = serve.log();
     assert_eq!(serve.terminate(), Some(0));
     log
 }
 
 #[test]
-fn the_query_of_an_sqlite_url_is_no_part_of_a_new_name() {
+fn sqlite_url_query_is_excluded_from_new_file_name() {
     let folder = tempfile::tempdir().expect("a folder");
     let has = |name: &str| folder.path().join(name).exists();
-    assert!(!serve_in(folder.path(), "sqlite://new.db?mode=rwc").contains("literally"));
+    assert!(!start_and_stop_in(folder.path(), "sqlite://new.db?mode=rwc").contains("literally"));
     assert!(has("new.db") && has("new.db.key") && !has("new.db?mode=rwc"));
     for name in ["", ".key"] {
         let [from, to] = [format!("new.db{name}"), format!("old.db?mode=rwc{name}")];
         std::fs::copy(folder.path().join(from), folder.path().join(to)).expect("a copy");
     }
-    assert!(serve_in(folder.path(), "sqlite://old.db?mode=rwc").contains("literally named"));
+    assert!(start_and_stop_in(folder.path(), "sqlite://old.db?mode=rwc").contains("literally named"));
     assert!(!has("old.db") && !has("old.db.key"));
     for (url, expected, words) in [
         ("sqlite://old.db?mode=rwc", 0, "literally named"),
@@ -136,7 +136,7 @@ fn the_query_of_an_sqlite_url_is_no_part_of_a_new_name() {
     ] {
         let mut reconcile = command(&["reconcile", "--database", url]);
         reconcile.current_dir(&folder);
-        let Ended { code, err, .. } = Running::spawn(reconcile).ended(PATIENCE);
+        let RunOutput { code, err, .. } = Process::spawn(reconcile).finish(TIMEOUT);
         assert!(code == Some(expected) && err.contains(words), "{url}: {code:?} {err}");
     }
 }

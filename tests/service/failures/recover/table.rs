@@ -7,68 +7,73 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::pb;
 use razz_dealer::record::HandRecord;
 use razz_dealer::store::{Position, Store};
-use support::house::Ground;
-use support::sixes::{Done, Request, Sixes, next, seated, sent};
+use support::six_max::{Reply, Request, SixMaxTable, next_request, send_ok, set_up_table};
+use support::test_dealer::TestDb;
 
 /// A table of six players. Its hands are settled on request, or once `settle_after` has passed.
-pub struct Table {
-    pub sixes: Sixes,
+pub struct BotTable {
+    pub six_max: SixMaxTable,
     pub bots: Bots,
-    pub last: Option<Done>,
+    pub last: Option<Reply>,
     /// The ID of the request that settled the latest hand.
-    pub settled: String,
+    pub settle_request_id: String,
 }
 
-impl Table {
-    pub fn new(number: u8, settle_after_ms: u32) -> Table {
+impl BotTable {
+    pub fn new(number: u8, settle_after_ms: u32) -> BotTable {
         let bots = Bots::new(u64::from(number));
         // Use deep stacks. The decks are random, so a player could otherwise win all the chips and prevent the next
         // deal.
-        Table { sixes: Sixes::new(number, 20_000, settle_after_ms), bots, last: None, settled: String::new() }
+        BotTable {
+            six_max: SixMaxTable::new(number, 20_000, settle_after_ms),
+            bots,
+            last: None,
+            settle_request_id: String::new(),
+        }
     }
 
     pub fn id(&self) -> TableId {
-        self.sixes.table()
+        self.six_max.table_id()
     }
 
-    pub async fn seat(&mut self, client: &mut Client) {
-        seated(client, &mut self.sixes).await;
+    pub async fn seat_players(&mut self, client: &mut Client) {
+        set_up_table(client, &mut self.six_max).await;
     }
 
     /// Plays the open hand until it is played out. Deals a new hand if none is open.
     pub async fn play_out(&mut self, client: &mut Client) {
-        let table = self.sixes.shown(client, "").await.expect("a table");
+        let table = self.six_max.get_table(client, "").await.expect("a table");
         if table.hand.is_none_or(|latest| latest.status() != pb::HandStatus::Playing) {
-            self.last = Some(sent(client, &self.sixes.deal(table.next_hand_number)).await);
+            self.last = Some(send_ok(client, &self.six_max.deal(table.next_hand_number)).await);
         }
-        while self.latest().status() != pb::HandStatus::PlayedOut {
-            let request = next(&mut self.sixes, &mut self.bots, self.last.as_ref().expect("a hand"));
-            self.last = Some(sent(client, &request).await);
+        while self.latest_hand().status() != pb::HandStatus::PlayedOut {
+            let request = next_request(&mut self.six_max, &mut self.bots, self.last.as_ref().expect("a hand"));
+            self.last = Some(send_ok(client, &request).await);
         }
     }
 
     /// Returns the hand in the last response.
-    pub fn latest(&self) -> &pb::Hand {
+    pub fn latest_hand(&self) -> &pb::Hand {
         self.last.as_ref().and_then(|last| last.hand.as_ref()).expect("a hand")
     }
 
     /// Builds a request to settle the latest hand.
-    pub fn settlement(&mut self) -> Request {
-        let latest = self.latest().clone();
-        self.sixes.settle(&latest)
+    pub fn settle_request(&mut self) -> Request {
+        let latest = self.latest_hand().clone();
+        self.six_max.settle(&latest)
     }
 
     pub async fn settle(&mut self, client: &mut Client) {
-        let request = self.settlement();
-        let done = sent(client, &request).await;
-        request.id().clone_into(&mut self.settled);
+        let request = self.settle_request();
+        let done = send_ok(client, &request).await;
+        request.id().clone_into(&mut self.settle_request_id);
         self.last = Some(done);
-        assert_eq!(self.latest().status(), pb::HandStatus::Settled);
+        assert_eq!(self.latest_hand().status(), pb::HandStatus::Settled);
     }
 
     /// Returns each seated player's chips.
     pub async fn chips(&self, client: &mut Client) -> Vec<i64> {
-        let table = self.sixes.shown(client, "").await.expect("a table");
+        let table = self.six_max.get_table(client, "").await.expect("a table");
         table.players.iter().map(|player| player.chips).collect()
     }
 }
@@ -80,8 +85,8 @@ pub async fn position(store: &dyn Store, table: TableId) -> Position {
 }
 
 /// Returns the stored position of each table.
-pub async fn positions(ground: &Ground, tables: &[Table]) -> Vec<Position> {
-    let store = ground.store().await;
+pub async fn positions(db: &TestDb, tables: &[BotTable]) -> Vec<Position> {
+    let store = db.store().await;
     let mut positions = Vec::new();
     for table in tables {
         positions.push(position(&*store, table.id()).await);

@@ -4,32 +4,32 @@ use razz_dealer::client::{fact, reason};
 use razz_dealer::engine::{Action, Settings};
 use razz_dealer::pb::{self, ExportFormat};
 use support::command::run;
-use support::house::{Ground, House, TABLE, act, settings};
-use support::on_both;
+use support::on_both_stores;
 use support::requests::player;
-use support::scene::Scene;
+use support::test_dealer::{TABLE, TestDb, TestDealer, act, settings};
+use support::test_server::TestServer;
 
-use super::{keyed_house, names_in, parts};
+use super::{dealer_with_key_file, export_parts, file_names};
 
-async fn all_other_hands_are_exported(ground: &Ground) {
-    let mut house = keyed_house(ground).await;
-    house.sit(settings(), 2).await;
+async fn export_skips_and_reports_bad_hands(db: &TestDb) {
+    let mut dealer = dealer_with_key_file(db).await;
+    dealer.set_up_table(settings(), 2).await;
     let mut ids = Vec::new();
     for _ in 0..7 {
-        ids.push(house.whole_hand().await.id.to_string());
+        ids.push(dealer.play_hand().await.id.to_string());
     }
-    house.close().await;
-    let of = |number: u8| format!("hand = (SELECT hand FROM hands WHERE number = {number})");
+    dealer.close().await;
+    let hand_filter = |number: u8| format!("hand = (SELECT hand FROM hands WHERE number = {number})");
     // SQLite can store a row that cannot even be decoded.
-    let change = if matches!(ground, Ground::File(_)) { "hash = x'00'" } else { "bytes = hash" };
+    let change = if matches!(db, TestDb::Sqlite(_)) { "hash = x'00'" } else { "bytes = hash" };
     let sql = format!(
         "UPDATE hand_records SET {change} WHERE seq = 2 AND {}; DELETE FROM hand_records WHERE seq > 1 AND {}; \
          DELETE FROM hand_records WHERE {}",
-        of(1),
-        of(3),
-        of(5)
+        hand_filter(1),
+        hand_filter(3),
+        hand_filter(5)
     );
-    ground.damage(&sql).await;
+    db.tamper(&sql).await;
     let bad = [&ids[0], &ids[2], &ids[4]];
     let folder = tempfile::tempdir().expect("a folder");
     let export = |source: [&str; 2], format: &str, name: &str| {
@@ -39,14 +39,14 @@ async fn all_other_hands_are_exported(ground: &Ground) {
         assert!(ids.iter().all(|id| ended.err.contains(id) == bad.contains(&id)), "{}", ended.err);
         std::fs::read_to_string(out).unwrap_or_default()
     };
-    let url = ground.url();
+    let url = db.url();
     export(["--database", &url], "phh", "");
-    assert_eq!(names_in(folder.path()).len(), 4);
+    assert_eq!(file_names(folder.path()).len(), 4);
     let formats = ["phh", "pokerstars", "json", "csv"];
     let read = formats.map(|format| export(["--database", &url], format, format));
     assert!(ids.iter().all(|id| read[3].contains(id) != bad.contains(&id)), "{}", read[3]);
 
-    let serve = ground.serve();
+    let serve = db.serve();
     let address = serve.addr().to_string();
     assert_eq!(formats.map(|format| export(["--connect", &address], format, &format!("{format}-asked"))), read);
     let listed = run(&["hands", "--connect", &address]);
@@ -60,24 +60,24 @@ async fn all_other_hands_are_exported(ground: &Ground) {
         resume_token: resume_token.to_owned(),
         ..pb::ExportHandsRequest::default()
     };
-    let (sent, status) = parts(&mut client, request("")).await;
+    let (sent, status) = export_parts(&mut client, request("")).await;
     let status = status.expect("an error, so that no client takes the export for complete");
     assert_eq!((status.code(), reason(&status)), (tonic::Code::DataLoss, "RECORD_DAMAGED".to_owned()));
     assert_eq!(fact(&status, "hand_ids"), Some(bad.map(String::as_str).join(",")));
     // A client that disconnected before the error gets it on resuming. Resuming from the last part does not repeat the
     // error.
-    let (_, status) = parts(&mut client, request(&sent[0].resume_token)).await;
+    let (_, status) = export_parts(&mut client, request(&sent[0].resume_token)).await;
     assert_eq!(fact(&status.expect("the error"), "count").as_deref(), Some("3"));
-    let (rest, status) = parts(&mut client, request(&sent.last().expect("a part").resume_token)).await;
+    let (rest, status) = export_parts(&mut client, request(&sent.last().expect("a part").resume_token)).await;
     assert!(rest.is_empty() && status.is_none(), "{status:?}");
 }
 
-async fn lists_name_a_damaged_table(ground: &Ground) {
-    House::seated(ground, settings(), 2).await.close().await;
+async fn lists_report_damaged_table(db: &TestDb) {
+    TestDealer::with_table(db, settings(), 2).await.close().await;
     let table = TABLE.to_string();
     for change in ["UPDATE table_records SET bytes = hash", "DELETE FROM table_records"] {
-        ground.damage(&format!("{change} WHERE seq = 3")).await;
-        let serve = ground.serve();
+        db.tamper(&format!("{change} WHERE seq = 3")).await;
+        let serve = db.serve();
         for command in [&["tables"][..], &["openings"], &["openings", "--table", &table]] {
             let ended = run(&[command, &["--connect", &serve.addr().to_string()]].concat());
             assert!(ended.code == Some(1) && ended.err.contains(&table), "{change}, {command:?}: {}", ended.err);
@@ -86,59 +86,63 @@ async fn lists_name_a_damaged_table(ground: &Ground) {
     }
 }
 
-async fn a_list_goes_on_after_a_damaged_transfer(ground: &Ground) {
-    let mut scene = Scene::over(ground.store().await).await;
+async fn transfer_list_continues_past_damage(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
     for _ in 0..5 {
-        scene.deposit(1, 10).await;
+        server.deposit(1, 10).await;
     }
-    scene.stop().await;
-    ground.damage("UPDATE wallet_records SET bytes = substr(bytes, 1, 5) WHERE seq = 3").await;
-    let scene = Scene::over(ground.store().await).await;
+    server.stop().await;
+    db.tamper("UPDATE wallet_records SET bytes = substr(bytes, 1, 5) WHERE seq = 3").await;
+    let server = TestServer::with_store(db.store().await).await;
     for all_currencies in [false, true] {
         let page = async |page_token| {
-            let ask =
+            let request =
                 pb::ListTransfersRequest { player_id: player(1), all_currencies, page_token, ..Default::default() };
-            scene.client.wallets.clone().list_transfers(ask).await.map(tonic::Response::into_inner)
+            server.client.wallets.clone().list_transfers(request).await.map(tonic::Response::into_inner)
         };
         let before = page(String::new()).await.expect("a page");
         let error = page(before.next_page_token).await.expect_err("damage");
         assert!(reason(&error) == "RECORD_DAMAGED" && error.message().contains("transfer 3 of"), "{error:?}");
         let after = page(fact(&error, "nextPageToken").expect("a token")).await.expect("a page");
-        assert!(before.transfers.iter().chain(&after.transfers).map(|it| it.seq).eq([5, 4, 2, 1]));
+        assert!(before.transfers.iter().chain(&after.transfers).map(|transfer| transfer.seq).eq([5, 4, 2, 1]));
     }
-    scene.stop().await;
+    server.stop().await;
 }
 
-on_both!(a_list_goes_on_after_a_damaged_transfer, all_other_hands_are_exported: slow, lists_name_a_damaged_table);
+on_both_stores!(
+    transfer_list_continues_past_damage,
+    export_skips_and_reports_bad_hands: slow,
+    lists_report_damaged_table,
+);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_old_hand_without_records_is_named_too() {
-    let ground = Ground::file();
+async fn export_reports_old_hand_without_records() {
+    let db = TestDb::sqlite();
     // The test server's clock is set to 2025.
-    let mut scene = Scene::over(ground.store().await).await;
-    scene.seat_three(pb::RulesPreset::Club, true).await;
-    let hand = scene.deal().await;
-    let id = scene.play_out(hand).await.hand_id;
-    scene.stop().await;
-    ground.damage("DELETE FROM hand_records").await;
-    let ended = run(&["export", "--database", &ground.url(), "--format", "csv", "--out", "-"]);
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Club, true).await;
+    let hand = server.deal().await;
+    let id = server.play_out(hand).await.hand_id;
+    server.stop().await;
+    db.tamper("DELETE FROM hand_records").await;
+    let ended = run(&["export", "--database", &db.url(), "--format", "csv", "--out", "-"]);
     assert!(ended.code == Some(2) && ended.err.contains(&id), "{}", ended.err);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_missing_key_leaves_no_empty_file() {
-    let ground = Ground::file();
-    let house = House::seated(&ground, Settings { settle_after_ms: 0, ..settings() }, 2).await;
+async fn export_with_missing_key_leaves_no_file() {
+    let db = TestDb::sqlite();
+    let dealer = TestDealer::with_table(&db, Settings { settle_after_ms: 0, ..settings() }, 2).await;
     // End the hand with a fold, because cards shown at a showdown can be exported without a key.
-    let mut hand = house.deal().await;
+    let mut hand = dealer.deal().await;
     for action in [Action::BringIn, Action::Fold] {
-        hand = house.play(act(&hand, hand.view.legal.seat.expect("a turn"), action)).await.expect("a legal action");
+        hand = dealer.play(act(&hand, hand.view.legal.seat.expect("a turn"), action)).await.expect("a legal action");
     }
     let id = hand.id.to_string();
-    house.close().await;
+    dealer.close().await;
     let folder = tempfile::tempdir().expect("a folder");
     let out = folder.path().join("x.csv").display().to_string();
-    let ended = run(&["export", "--database", &ground.url(), "--format", "csv", "--as-player", "p1", "--out", &out]);
+    let ended = run(&["export", "--database", &db.url(), "--format", "csv", "--as-player", "p1", "--out", &out]);
     assert!(ended.code == Some(2) && ended.err.contains(&id), "{}", ended.err);
-    assert!(names_in(folder.path()).is_empty());
+    assert!(file_names(folder.path()).is_empty());
 }

@@ -3,65 +3,65 @@
 use std::fs;
 use std::net::SocketAddr;
 
-use support::command::{Ended, Running, command_of, program, run};
-use support::house::{Ground, settings};
-use support::relay::{Relay, server_of};
-use support::wait::{PATIENCE, eventually, eventually_blocking};
+use support::command::{Process, RunOutput, command_for, program, run};
+use support::relay::{Relay, host_and_port};
+use support::test_dealer::{TestDb, settings};
+use support::wait::{TIMEOUT, eventually, eventually_blocking};
 use tokio::io::{AsyncReadExt, copy};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
-use super::{keyed_house, names_in};
+use super::{dealer_with_key_file, file_names};
 
-async fn play(ground: &Ground, hands: usize) -> String {
-    let mut house = keyed_house(ground).await;
-    house.sit(settings(), 2).await;
+async fn play_hands(db: &TestDb, hands: usize) -> String {
+    let mut dealer = dealer_with_key_file(db).await;
+    dealer.set_up_table(settings(), 2).await;
     let mut id = String::new();
     for _ in 0..hands {
-        id = house.whole_hand().await.id.to_string();
+        id = dealer.play_hand().await.id.to_string();
     }
-    house.close().await;
+    dealer.close().await;
     id
 }
 
 /// Relays one connection, but stalls after `bytes` bytes of the response. Aborting the task cuts the connection.
-async fn stalling_after(server: SocketAddr, bytes: usize) -> (String, JoinHandle<()>) {
+async fn start_stalling_relay(server: SocketAddr, bytes: usize) -> (String, JoinHandle<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
     let relay = tokio::spawn(async move {
         let (mut from_client, mut to_client) = listener.accept().await.expect("a client").0.into_split();
         let (from_server, mut to_server) = TcpStream::connect(server).await.expect("the service").into_split();
-        let mut answer = from_server.take(bytes as u64);
-        let _ = tokio::join!(copy(&mut from_client, &mut to_server), copy(&mut answer, &mut to_client));
+        let mut response = from_server.take(bytes as u64);
+        let _ = tokio::join!(copy(&mut from_client, &mut to_server), copy(&mut response, &mut to_client));
     });
     (address, relay)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn an_interrupted_export_leaves_no_file() {
-    let ground = Ground::file();
+async fn interrupted_export_leaves_no_file() {
+    let db = TestDb::sqlite();
     // An export of this many hands is sent in two parts.
-    play(&ground, 22).await;
-    let serve = ground.serve();
+    play_hands(&db, 22).await;
+    let serve = db.serve();
     let whole = run(&["export", "--connect", &serve.addr().to_string(), "--format", "json", "--out", "-"]).out;
     for (signal, code) in [(None, 3), (Some("INT"), 130), (Some("TERM"), 143)] {
         let folder = tempfile::tempdir().expect("a folder");
         let out = folder.path().join("hands.json");
-        let (address, relay) = stalling_after(serve.addr(), whole.len()).await;
+        let (address, relay) = start_stalling_relay(serve.addr(), whole.len()).await;
         let mut export =
-            Running::start(&["export", "--connect", &address, "--format", "json", "--out", &out.to_string_lossy()]);
+            Process::start(&["export", "--connect", &address, "--format", "json", "--out", &out.to_string_lossy()]);
         let has_text = |name: &String| fs::metadata(folder.path().join(name)).is_ok_and(|file| file.len() > 0);
-        eventually("the first part", async || names_in(folder.path()).iter().any(has_text) || !export.is_running())
+        eventually("the first part", async || file_names(folder.path()).iter().any(has_text) || !export.is_running())
             .await;
-        assert!(export.is_running(), "{}", export.ended(PATIENCE).err);
+        assert!(export.is_running(), "{}", export.finish(TIMEOUT).err);
         assert!(!out.exists(), "not even `kill -9` leaves a partial file under the final name");
         match signal {
             Some(signal) => export.signal(signal),
             None => relay.abort(),
         }
-        let ended = export.ended(PATIENCE);
-        assert_eq!((ended.code, names_in(folder.path())), (Some(code), Vec::new()), "{}", ended.err);
+        let ended = export.finish(TIMEOUT);
+        assert_eq!((ended.code, file_names(folder.path())), (Some(code), Vec::new()), "{}", ended.err);
         let lost = format!("the connection to the service at {address} was lost\n");
         assert_eq!(ended.err.ends_with(&lost), signal.is_none(), "{}", ended.err);
     }
@@ -69,28 +69,28 @@ async fn an_interrupted_export_leaves_no_file() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_lost_database_is_unavailable() {
-    let ground = Ground::server().await;
-    play(&ground, 1).await;
-    let relay = Relay::start(server_of(&ground.url())).await;
-    relay.keep_answer_to(b"JOIN hand_records USING");
+async fn export_exits_as_unavailable_when_database_is_lost() {
+    let db = TestDb::postgres().await;
+    play_hands(&db, 1).await;
+    let relay = Relay::start(host_and_port(&db.url())).await;
+    relay.drop_response_to(b"JOIN hand_records USING");
     let folder = tempfile::tempdir().expect("a folder");
-    let (url, out) = (relay.before(&ground.url()), folder.path().join("x.csv").display().to_string());
+    let (url, out) = (relay.proxied_url(&db.url()), folder.path().join("x.csv").display().to_string());
     let ended = run(&["export", "--database", &url, "--format", "csv", "--out", &out]);
-    assert_eq!((ended.code, names_in(folder.path())), (Some(3), Vec::new()), "{}", ended.err);
+    assert_eq!((ended.code, file_names(folder.path())), (Some(3), Vec::new()), "{}", ended.err);
 }
 
 /// Runs a command that can create files, but cannot write a byte to them.
-fn on_a_full_disk(args: &[&str]) -> Ended {
+fn run_on_full_disk(args: &[&str]) -> RunOutput {
     let shell = ["-c", "trap '' XFSZ; ulimit -f 0; exec \"$@\"", "sh", &program()];
-    Running::spawn(command_of("sh", &[&shell[..], args].concat())).ended(PATIENCE)
+    Process::spawn(command_for("sh", &[&shell[..], args].concat())).finish(TIMEOUT)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_full_disk_leaves_the_folder_as_it_was() {
-    let ground = Ground::file();
-    let hand = play(&ground, 1).await;
-    let serve = ground.serve();
+async fn commands_on_full_disk_leave_no_files() {
+    let db = TestDb::sqlite();
+    let hand = play_hands(&db, 1).await;
+    let serve = db.serve();
     let (address, folder) = (serve.addr().to_string(), tempfile::tempdir().expect("a folder"));
     let [new, all] = ["new", ""].map(|name| folder.path().join(name).display().to_string());
     let commands: [&[&str]; 3] = [
@@ -99,30 +99,30 @@ async fn a_full_disk_leaves_the_folder_as_it_was() {
         &["cards", "new-key", &new],
     ];
     for args in commands {
-        let ended = on_a_full_disk(args);
-        assert_eq!((ended.code, names_in(folder.path())), (Some(3), Vec::new()), "{args:?}: {}", ended.err);
+        let ended = run_on_full_disk(args);
+        assert_eq!((ended.code, file_names(folder.path())), (Some(3), Vec::new()), "{args:?}: {}", ended.err);
     }
 }
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn a_report_that_is_killed_keeps_the_older_picture() {
+fn killed_rng_report_keeps_existing_picture() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("old.svg");
     fs::write(&path, "older").expect("written");
-    let mut report = Running::start(&["rng-report", "--shuffles", "100000000", "--picture", &path.to_string_lossy()]);
-    eventually_blocking(PATIENCE, "the first shuffles", || !report.is_running() || report.cpu_ticks() >= 30);
-    assert!(report.is_running(), "{}", report.ended(PATIENCE).err);
+    let mut report = Process::start(&["rng-report", "--shuffles", "100000000", "--picture", &path.to_string_lossy()]);
+    eventually_blocking(TIMEOUT, "the first shuffles", || !report.is_running() || report.cpu_ticks() >= 30);
+    assert!(report.is_running(), "{}", report.finish(TIMEOUT).err);
     drop(report);
-    assert_eq!(names_in(folder.path()), ["old.svg"]);
+    assert_eq!(file_names(folder.path()), ["old.svg"]);
     assert_eq!(fs::read_to_string(&path).expect("the older file"), "older");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn links_are_kept_and_pipes_are_written() {
-    let ground = Ground::file();
-    let hand = play(&ground, 1).await;
-    let (url, folder) = (ground.url(), tempfile::tempdir().expect("a folder"));
+async fn export_preserves_symlinks_and_writes_to_pipes() {
+    let db = TestDb::sqlite();
+    let hand = play_hands(&db, 1).await;
+    let (url, folder) = (db.url(), tempfile::tempdir().expect("a folder"));
     let [old, link, nowhere] = ["old", "link", "nowhere"].map(|name| folder.path().join(name).display().to_string());
     fs::write(&old, "older").expect("written");
     std::os::unix::fs::symlink("old", &link).expect("a link");
@@ -131,7 +131,7 @@ async fn links_are_kept_and_pipes_are_written() {
     for taken in [&old, &link, &nowhere] {
         assert_eq!(export(taken).code, Some(2), "{taken}");
     }
-    assert_eq!(names_in(folder.path()), ["link", "nowhere", "old"]);
+    assert_eq!(file_names(folder.path()), ["link", "nowhere", "old"]);
     assert_eq!(fs::read_to_string(&link).expect("the older file"), "older");
     let text = export("-").out;
     assert!(text.contains(&hand), "{text}");

@@ -2,10 +2,10 @@
 //! with only what the viewer may see.
 
 mod damaged;
+mod escaping;
 mod interrupted;
-mod long;
+mod long_hands;
 mod names;
-mod text;
 mod trackers;
 
 use std::path::{Path, PathBuf};
@@ -22,40 +22,40 @@ use razz_dealer::pb::{self, ExportFormat};
 use razz_dealer::store::{HandEnd, HandQuery};
 use razz_dealer::world::World;
 use support::command::run;
-use support::house::{Ground, House, player, settings, viewer};
-use support::on_both;
-use support::sixes::{AT_ONCE, Sixes, read};
-use support::wait::InTime;
+use support::on_both_stores;
+use support::six_max::{NO_DELAY, SixMaxTable, decode_view};
+use support::test_dealer::{TestDb, TestDealer, player, settings, viewer};
+use support::wait::WithTimeout;
 
 /// Returns the path of the key file that a service on this database uses.
-fn key_file(ground: &Ground) -> PathBuf {
-    match ground {
-        Ground::File(_) => format!("{}.key", ground.url()).into(),
-        Ground::Server(fleet) => fleet.key_file().into(),
+fn key_file(db: &TestDb) -> PathBuf {
+    match db {
+        TestDb::Sqlite(_) => format!("{}.key", db.url()).into(),
+        TestDb::Postgres(fleet) => fleet.key_file().into(),
     }
 }
 
 /// Starts a test dealer that uses the database's key file, so that `razz-dealer` can decrypt its decks.
-async fn keyed_house(ground: &Ground) -> House {
-    House::over(ground, load_or_create(&key_file(ground), &World::system()).expect("a key")).await
+async fn dealer_with_key_file(db: &TestDb) -> TestDealer {
+    TestDealer::open(db, load_or_create(&key_file(db), &World::system()).expect("a key")).await
 }
 
 /// Runs `razz-dealer export` on a database, and returns its output.
-fn exported(ground: &Ground, format: &str, more: &[&str]) -> String {
-    let ended = run(&[&["export", "--database", &ground.url(), "--format", format, "--out", "-"], more].concat());
+fn export_text(db: &TestDb, format: &str, more: &[&str]) -> String {
+    let ended = run(&[&["export", "--database", &db.url(), "--format", format, "--out", "-"], more].concat());
     assert_eq!(ended.code, Some(0), "{}", ended.err);
     ended.out
 }
 
 /// Runs an export, and returns all of its parts and the error that ended it, if any.
-async fn parts(
+async fn export_parts(
     client: &mut Client,
     request: pb::ExportHandsRequest,
 ) -> (Vec<pb::ExportHandsResponse>, Option<tonic::Status>) {
     let (mut stream, mut parts) =
         (client.histories.export_hands(request).await.expect("an export").into_inner(), Vec::new());
     loop {
-        match stream.message().in_time("a message").await {
+        match stream.message().with_timeout("a message").await {
             Ok(Some(part)) => parts.push(part),
             ended => return (parts, ended.err()),
         }
@@ -63,7 +63,7 @@ async fn parts(
 }
 
 /// Returns the sorted file names in a folder, including hidden ones.
-fn names_in(folder: &Path) -> Vec<String> {
+fn file_names(folder: &Path) -> Vec<String> {
     let entries = std::fs::read_dir(folder).expect("the folder");
     let mut names: Vec<String> =
         entries.map(|entry| entry.expect("listed").file_name().display().to_string()).collect();
@@ -72,75 +72,75 @@ fn names_in(folder: &Path) -> Vec<String> {
 }
 
 /// Reads an export to its end, and returns the numbers of its hands.
-async fn told(house: &House, export: &mut Export) -> Vec<u64> {
+async fn exported_numbers(dealer: &TestDealer, export: &mut Export) -> Vec<u64> {
     let mut numbers = Vec::new();
-    while let Some(hands) = house.dealer.export_page(export).await.expect("a page") {
+    while let Some(hands) = dealer.dealer.export_page(export).await.expect("a page") {
         numbers.extend(hands.iter().map(|history: &HandHistory| history.played.number()));
     }
     numbers
 }
 
-async fn every_hand_is_told_once(ground: &Ground) {
-    let mut house = House::seated(ground, settings(), 3).await;
+async fn each_hand_is_exported_exactly_once(db: &TestDb) {
+    let mut dealer = TestDealer::with_table(db, settings(), 3).await;
     for _ in 0..25 {
-        house.whole_hand().await;
+        dealer.play_hand().await;
     }
-    let open = house.deal().await;
+    let open = dealer.deal().await;
     let all: Vec<u64> = (1..=25).collect();
-    let mut export = house.dealer.begin_export(HandQuery::default(), Viewer::Public, HandEnd::default());
-    assert_eq!(told(&house, &mut export).await, all);
+    let mut export = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, HandEnd::default());
+    assert_eq!(exported_numbers(&dealer, &mut export).await, all);
     // A resumed export contains the open hand once it has ended, and does not repeat the others.
-    let mut next = house.dealer.begin_export(HandQuery::default(), Viewer::Public, export.place());
-    assert!(told(&house, &mut next).await.is_empty());
-    house.play_out(open).await;
-    house.play(TableRequest::Settle { hand: 26 }).await.expect("a settlement");
-    let mut next = house.dealer.begin_export(HandQuery::default(), Viewer::Public, next.place());
-    assert_eq!(told(&house, &mut next).await, [26]);
+    let mut next = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, export.place());
+    assert!(exported_numbers(&dealer, &mut next).await.is_empty());
+    dealer.play_out(open).await;
+    dealer.play(TableRequest::Settle { hand: 26 }).await.expect("a settlement");
+    let mut next = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, next.place());
+    assert_eq!(exported_numbers(&dealer, &mut next).await, [26]);
 
     for (player, hands) in [(player(1), 26), (player(4), 0)] {
         let query = HandQuery { player: Some(player), ..HandQuery::default() };
-        let mut whole = house.dealer.begin_export(query, Viewer::Public, HandEnd::default());
-        assert_eq!(told(&house, &mut whole).await.len(), hands);
+        let mut whole = dealer.dealer.begin_export(query, Viewer::Public, HandEnd::default());
+        assert_eq!(exported_numbers(&dealer, &mut whole).await.len(), hands);
     }
-    house.close().await;
+    dealer.close().await;
 }
 
 /// A resume token identifies the last exported hand. After a failover, a different hand may have the same number.
-async fn a_place_that_is_not_in_the_record_is_refused(ground: &Ground) {
-    let mut house = House::seated(ground, settings(), 2).await;
-    house.whole_hand().await;
-    let mut export = house.dealer.begin_export(HandQuery::default(), Viewer::Public, HandEnd::default());
-    assert_eq!(told(&house, &mut export).await, [1]);
+async fn export_from_unknown_position_is_rejected(db: &TestDb) {
+    let mut dealer = TestDealer::with_table(db, settings(), 2).await;
+    dealer.play_hand().await;
+    let mut export = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, HandEnd::default());
+    assert_eq!(exported_numbers(&dealer, &mut export).await, [1]);
     let place = export.place();
     let mut other = place;
     other.hand.0[15] ^= 1;
     for wrong in [other, HandEnd { number: place.number + 1, ..place }] {
-        let mut export = house.dealer.begin_export(HandQuery::default(), Viewer::Public, wrong);
-        let refused = house.dealer.export_page(&mut export).await.expect_err("no such end");
+        let mut export = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, wrong);
+        let refused = dealer.dealer.export_page(&mut export).await.expect_err("no such end");
         assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
     }
-    house.close().await;
+    dealer.close().await;
 }
 
-on_both!(every_hand_is_told_once, a_place_that_is_not_in_the_record_is_refused);
+on_both_stores!(each_hand_is_exported_exactly_once, export_from_unknown_position_is_rejected);
 
 /// Some hands are never finished. They must not block the export of later hands.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn abandoned_hands_do_not_stop_an_export() {
+async fn abandoned_hands_do_not_block_export() {
     // Each read of the clock advances it by a second, so that these hands age quickly.
     let world = World::scripted(1_750_000_000_000_000, 1_000_000, 1);
     let service = Embedded::start(world, Decks::OsEntropy).await.expect("a service");
     let mut client = Client::connect(service.addr()).await.expect("a client");
     let (mut bots, mut resume_token) = (Bots::new(5), String::new());
     for number in 1..=70 {
-        let mut table = Sixes::new(number, 100, AT_ONCE);
-        for request in table.set_up() {
+        let mut table = SixMaxTable::new(number, 100, NO_DELAY);
+        for request in table.setup_requests() {
             request.send(&mut client).await.expect("seated");
         }
         let mut hand = table.deal(1).send(&mut client).await.expect("dealt").hand.expect("a hand");
         while number % 70 < 2
-            && let Some((_, action)) = bots.choose(&read(&hand))
+            && let Some((_, action)) = bots.choose(&decode_view(&hand))
         {
             hand = table.act(&hand, action, "").send(&mut client).await.expect("a legal action").hand.expect("a hand");
         }
@@ -148,9 +148,9 @@ async fn abandoned_hands_do_not_stop_an_export() {
             let format = pb::ExportFormat::Csv.into();
             let export = pb::ExportHandsRequest { format, resume_token, ..pb::ExportHandsRequest::default() };
             let mut parts = client.histories.export_hands(export).await.expect("an export").into_inner();
-            let part = parts.message().in_time("a message").await.expect("a part").expect("the hand that is over");
+            let part = parts.message().with_timeout("a message").await.expect("a part").expect("the hand that is over");
             assert!(part.hand_count == 1 && part.text.contains(&hand.hand_id), "{}", part.text);
-            assert_eq!(parts.message().in_time("a message").await.expect("the end"), None);
+            assert_eq!(parts.message().with_timeout("a message").await.expect("the end"), None);
             resume_token = part.resume_token;
         }
     }
@@ -158,34 +158,35 @@ async fn abandoned_hands_do_not_stop_an_export() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_csv_without_hands_has_its_header() {
-    let ground = Ground::file();
-    let serve = ground.serve();
+async fn empty_csv_export_sends_header_once() {
+    let db = TestDb::sqlite();
+    let serve = db.serve();
     let ended = run(&["export", "--connect", &serve.addr().to_string(), "--format", "csv", "--out", "-"]);
     assert_eq!((ended.code, ended.out.as_str()), (Some(0), csv::HEADER), "{}", ended.err);
     let mut client = serve.client().await;
     let request = pb::ExportHandsRequest { format: ExportFormat::Csv.into(), ..pb::ExportHandsRequest::default() };
-    let (sent, _) = parts(&mut client, request.clone()).await;
+    let (sent, _) = export_parts(&mut client, request.clone()).await;
     assert!(matches!(&sent[..], [part] if part.text == csv::HEADER && part.hand_count == 0), "{sent:?}");
     let (again, status) =
-        parts(&mut client, pb::ExportHandsRequest { resume_token: sent[0].resume_token.clone(), ..request }).await;
+        export_parts(&mut client, pb::ExportHandsRequest { resume_token: sent[0].resume_token.clone(), ..request })
+            .await;
     assert!(again.is_empty() && status.is_none(), "the header comes once: {again:?} {status:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn the_command_writes_each_format() {
-    let ground = Ground::file();
-    let keys = key_file(&ground);
-    let mut house = keyed_house(&ground).await;
-    house.sit(settings(), 3).await;
+async fn export_command_writes_each_format() {
+    let db = TestDb::sqlite();
+    let keys = key_file(&db);
+    let mut dealer = dealer_with_key_file(&db).await;
+    dealer.set_up_table(settings(), 3).await;
     for _ in 0..6 {
-        house.whole_hand().await;
+        dealer.play_hand().await;
     }
     let text = async |format: ExportFormat, viewer: &Viewer| {
-        let mut export = house.dealer.begin_export(HandQuery::default(), viewer.clone(), HandEnd::default());
+        let mut export = dealer.dealer.begin_export(HandQuery::default(), viewer.clone(), HandEnd::default());
         let mut text = String::new();
-        while let Some(hands) = house.dealer.export_page(&mut export).await.expect("a page") {
+        while let Some(hands) = dealer.dealer.export_page(&mut export).await.expect("a page") {
             text += &hands_in_format(format, viewer, hands).concat();
         }
         text
@@ -195,8 +196,8 @@ async fn the_command_writes_each_format() {
     for (name, format) in ["phh", "pokerstars", "json", "csv"].into_iter().zip(formats) {
         expected.push((name, text(format, &Viewer::Public).await, text(format, &viewer(2)).await));
     }
-    house.close().await;
-    let (url, keys) = (ground.url(), keys.display().to_string());
+    dealer.close().await;
+    let (url, keys) = (db.url(), keys.display().to_string());
     let export = |format: &str, out: &str, rest: &[&str]| {
         let args = ["export", "--database", &url, "--key-file", &keys, "--format", format, "--out", out];
         run(&[&args[..], rest].concat())
@@ -225,7 +226,7 @@ async fn the_command_writes_each_format() {
 }
 
 #[test]
-fn an_export_that_failed_is_not_in_the_way_of_the_next_one() {
+fn failed_export_leaves_no_output_file() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("hands.txt");
     let out = path.to_str().expect("text");

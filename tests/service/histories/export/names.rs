@@ -6,38 +6,38 @@ use razz_dealer::dealer::TableRequest;
 use razz_dealer::engine::{Currency, Level, Micros, PlayerName, TableCommand, TableSettings, Tournament};
 use serde_json::{Value, json};
 use support::command::run;
-use support::house::{AN_HOUR, Ground, House, chips, context, player, settings};
+use support::test_dealer::{HOUR_MS, TestDb, TestDealer, chips, context, player, settings};
 
-use super::exported;
+use super::export_text;
 
 /// Plays one hand in which `p1`, `p2` and so on have the display names in `names`. Returns the ID of the hand.
-async fn play(ground: &Ground, settings: TableSettings, names: &[&str]) -> String {
+async fn play_with_names(db: &TestDb, settings: TableSettings, names: &[&str]) -> String {
     let currency = settings.currency.clone();
-    let mut house = House::seated(ground, settings, 0).await;
+    let mut dealer = TestDealer::with_table(db, settings, 0).await;
     for (number, name) in (1..).zip(names) {
         let (seat, player, chips) = (None, player(number), chips(500));
-        house.dealer.deposit(player.wallet_key(&currency), chips, &context()).await.expect("a deposit");
+        dealer.dealer.deposit(player.wallet_key(&currency), chips, &context()).await.expect("a deposit");
         let sit = match PlayerName::new(name) {
             Some(name) => TableCommand::TakeSeatAs { seat, player, chips, name },
             None => TableCommand::TakeSeat { seat, player, chips },
         };
-        house.change(sit).await.expect("a seat");
+        dealer.change(sit).await.expect("a seat");
     }
-    let hand = house.deal().await;
-    house.play_out(hand).await;
-    let id = house.play(TableRequest::Settle { hand: 1 }).await.expect("a settlement").id;
-    house.close().await;
+    let hand = dealer.deal().await;
+    dealer.play_out(hand).await;
+    let id = dealer.play(TableRequest::Settle { hand: 1 }).await.expect("a settlement").id;
+    dealer.close().await;
     id.to_string()
 }
 
 #[track_caller]
-fn has(text: &str, parts: &[&str]) {
+fn assert_contains(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "{part:?} in\n{text}");
     }
 }
 
-fn replays(phh: &str) {
+fn assert_replays(phh: &str) {
     let file = tempfile::Builder::new().suffix(".phhs").tempfile().expect("a file");
     std::fs::write(&file, phh).expect("written");
     let replayed = run(&["replay", &file.path().display().to_string()]);
@@ -45,26 +45,35 @@ fn replays(phh: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn names_are_shown_and_tell_players_apart() {
-    let ground = Ground::file();
+async fn histories_show_display_names_and_disambiguate_duplicates() {
+    let db = TestDb::sqlite();
     let names = ["Big C", "Big C", "p4", "", "李雷", "דן", "p4: folds", "'''\"] # \\"];
-    let id = play(&ground, settings().into(), &names).await;
+    let id = play_with_names(&db, settings().into(), &names).await;
 
-    let shown = run(&["show", &id, "--database", &ground.url()]).out;
-    has(&shown, &["Seat 1: Big C (p1) with 500", "Seat 4: p4 with 500", "Seat 6: \u{200e}דן\u{200e} (p6) with 500"]);
-    has(&shown, &["\n  Big C (p2)  paid", "\n  p4 (p3)     paid", "\n  p4          paid", "\n  李雷        paid"]);
+    let shown = run(&["show", &id, "--database", &db.url()]).out;
+    assert_contains(
+        &shown,
+        &["Seat 1: Big C (p1) with 500", "Seat 4: p4 with 500", "Seat 6: \u{200e}דן\u{200e} (p6) with 500"],
+    );
+    assert_contains(
+        &shown,
+        &["\n  Big C (p2)  paid", "\n  p4 (p3)     paid", "\n  p4          paid", "\n  李雷        paid"],
+    );
 
-    let stars = exported(&ground, "pokerstars", &[]);
-    has(&stars, &["Seat 1: Big C <p1> ($5 in chips)", "\nBig C <p2>: posts the ante $0.01\np4 <p3>: posts"]);
-    has(&stars, &["\np4: posts the ante", "\np4\\u{3a} folds <p7>: posts", "\nDealt to 李雷 <p5> ["]);
+    let stars = export_text(&db, "pokerstars", &[]);
+    assert_contains(
+        &stars,
+        &["Seat 1: Big C <p1> ($5 in chips)", "\nBig C <p2>: posts the ante $0.01\np4 <p3>: posts"],
+    );
+    assert_contains(&stars, &["\np4: posts the ante", "\np4\\u{3a} folds <p7>: posts", "\nDealt to 李雷 <p5> ["]);
 
-    let phh = exported(&ground, "phh", &[]);
+    let phh = export_text(&db, "phh", &[]);
     let players =
         r#"players = ["Big C (p1)", "Big C (p2)", "p4 (p3)", "p4", "李雷", "דן", "p4: folds", "'''\"] # \\"]"#;
-    has(&phh, &[players, r#"_player_ids = ["p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8"]"#]);
-    replays(&phh);
+    assert_contains(&phh, &[players, r#"_player_ids = ["p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8"]"#]);
+    assert_replays(&phh);
 
-    let json: Value = serde_json::from_str(&exported(&ground, "json", &[])).expect("JSON");
+    let json: Value = serde_json::from_str(&export_text(&db, "json", &[])).expect("JSON");
     let all = [&json["hand"]["players"], &json["events"]].into_iter().flat_map(|list| list.as_array().expect("a list"));
     for (seat, about) in all.filter_map(|about| Some((about["seat"].as_u64()?, about))) {
         let name = names[usize::try_from(seat - 1).expect("a seat")];
@@ -74,7 +83,7 @@ async fn names_are_shown_and_tell_players_apart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_currency_is_named_and_is_no_dollars() {
+async fn histories_name_custom_currency_instead_of_dollars() {
     let level = Level { stakes: Some(settings().stakes), length_ms: 1000 };
     let cup = Arc::new(Tournament::new(Micros(1_000_000), vec![level; 4]).expect("a schedule"));
     let cases = [
@@ -82,36 +91,36 @@ async fn another_currency_is_named_and_is_no_dollars() {
         (Some(cup), "cup. Tournament level 4\n", ", Razz Limit - Level IV (10/20) - ", "\nlevel = 4\n_curr", json!(4)),
     ];
     for (tournament, in_show, in_stars, in_phh, level) in cases {
-        let ground = Ground::file();
+        let db = TestDb::sqlite();
         let currency = Currency::new("cup").expect("a currency");
         let mut settings = TableSettings { currency, tournament, ..settings().into() };
-        settings.hand.clock.time_to_act_ms = AN_HOUR;
-        let id = play(&ground, settings, &["", ""]).await;
-        has(&run(&["show", &id, "--database", &ground.url()]).out, &[in_show]);
-        let table = support::house::TABLE.to_string();
+        settings.hand.clock.time_to_act_ms = HOUR_MS;
+        let id = play_with_names(&db, settings, &["", ""]).await;
+        assert_contains(&run(&["show", &id, "--database", &db.url()]).out, &[in_show]);
+        let table = support::test_dealer::TABLE.to_string();
         let [stars, phh, json] =
-            ["pokerstars", "phh", "json"].map(|format| exported(&ground, format, &["--table", &table]));
-        has(&stars, &[in_stars, "' 8-max (currency cup)\nSeat 1: p1 (500 in chips)\n", " | Rake 0\n"]);
+            ["pokerstars", "phh", "json"].map(|format| export_text(&db, format, &["--table", &table]));
+        assert_contains(&stars, &[in_stars, "' 8-max (currency cup)\nSeat 1: p1 (500 in chips)\n", " | Rake 0\n"]);
         assert!(!stars.contains('$') && !stars.contains("USD"), "{stars}");
-        has(&phh, &[in_phh]);
-        replays(&phh);
+        assert_contains(&phh, &[in_phh]);
+        assert_replays(&phh);
         let json: Value = serde_json::from_str(&json).expect("JSON");
         assert_eq!((&json["hand"]["currency"], &json["hand"]["tournamentLevel"]), (&json!("cup"), &level));
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn breaks_do_not_count_as_levels() {
-    let (ground, stakes) = (Ground::file(), Some(settings().stakes));
+async fn displayed_tournament_level_skips_breaks() {
+    let (db, stakes) = (TestDb::sqlite(), Some(settings().stakes));
     let levels = [None, stakes, None, None, stakes].map(|stakes| Level { stakes, length_ms: 1000 });
     let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels.into()).expect("a schedule")));
     let currency = Currency::new("cup").expect("a currency");
     let mut settings = TableSettings { currency, tournament, ..settings().into() };
-    settings.hand.clock.time_to_act_ms = AN_HOUR;
-    let id = play(&ground, settings, &["", ""]).await;
-    has(&run(&["show", &id, "--database", &ground.url()]).out, &["Tournament level 2\n"]);
+    settings.hand.clock.time_to_act_ms = HOUR_MS;
+    let id = play_with_names(&db, settings, &["", ""]).await;
+    assert_contains(&run(&["show", &id, "--database", &db.url()]).out, &["Tournament level 2\n"]);
     let cases = [("pokerstars", "Level II (10/20)"), ("phh", "\nlevel = 2\n"), ("json", "\"tournamentLevel\":5")];
     for (format, expected) in cases {
-        has(&exported(&ground, format, &["--currency", "cup"]), &[expected]);
+        assert_contains(&export_text(&db, format, &["--currency", "cup"]), &[expected]);
     }
 }

@@ -2,24 +2,24 @@
 
 use razz_dealer::engine::{Preset, Viewer};
 use razz_dealer::history::{EndedHand, KnownCards, phh};
-use support::phh::read;
-use support::played::{Played, SEED, hands, randoms, recorded, with_departure};
+use support::engine_hands::{FinishedHand, SEED, export_sample_size, hand_with_departure, play_recorded, random_hands};
+use support::phh::parse_hand;
 
 use super::run::{Cases, Files, replay};
 
-fn exported(played: &[Played], viewer: impl Fn(usize, &Played) -> Viewer) -> String {
-    let table = |(index, played)| phh::write_table(&Played::seen_by(played, &viewer(index, played)));
+fn export_phhs(played: &[FinishedHand], viewer: impl Fn(usize, &FinishedHand) -> Viewer) -> String {
+    let table = |(index, played)| phh::write_table(&FinishedHand::seen_by(played, &viewer(index, played)));
     played.iter().enumerate().map(|hand| table(hand).expect("it was settled")).collect()
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn random_hands_are_replayed_from_the_default_view_and_from_a_players() {
-    let count = hands(1_000);
-    let departures = (1_000_000..).filter_map(|index| with_departure(SEED, index)).take(count / 10);
-    let played: Vec<Played> = randoms(SEED, false, count).chain(departures).collect();
-    let public = exported(&played, |_, _| Viewer::Public);
-    let own = exported(&played, |index, played| {
+fn public_and_player_exports_replay_successfully() {
+    let count = export_sample_size(1_000);
+    let departures = (1_000_000..).filter_map(|index| hand_with_departure(SEED, index)).take(count / 10);
+    let played: Vec<FinishedHand> = random_hands(SEED, false, count).chain(departures).collect();
+    let public = export_phhs(&played, |_, _| Viewer::Public);
+    let own = export_phhs(&played, |index, played| {
         let (_, id) = played.ended.players().cycle().nth(index % 8).expect("a player");
         Viewer::Player(id.clone())
     });
@@ -56,8 +56,8 @@ actions = [
 
 /// In PHH, `sm` without cards forfeits every pot, so it must not be written for a player who wins a side pot.
 #[test]
-fn the_unseen_winner_of_a_side_pot_is_not_written_as_mucking() {
-    let played = recorded(&read(SIDE_POT).expect("a hand"), Preset::Pokerstars);
+fn unshown_side_pot_winner_is_not_exported_as_muck() {
+    let played = play_recorded(&parse_hand(SIDE_POT).expect("a hand"), Preset::Pokerstars);
     // The table opens its decks, so build the public view without the deck to keep the down cards hidden.
     let public = EndedHand { known: KnownCards::of(&played.ended.hand, &Viewer::Public, None), ..played.ended.clone() };
     let mut cases = Cases::default();
@@ -66,5 +66,5 @@ fn the_unseen_winner_of_a_side_pot_is_not_written_as_mucking() {
         assert!(text.contains(&format!("'p2 sm {cards} # not shown'")) && text.contains("[9, 105, 89]"), "{text}");
         cases.add(&text, "ok");
     }
-    cases.check_both_ways();
+    cases.check_engine_and_service();
 }

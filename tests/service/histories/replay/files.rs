@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use razz_dealer::history::phh;
-use support::phh::{STOLEN, changed};
+use support::phh::{ANTE_STEAL, replace_once};
 
 use super::run::{Files, replay};
 
@@ -11,28 +11,28 @@ use super::run::{Files, replay};
 const BOM: &str = "\u{feff}";
 
 /// Returns `text` with Unix and with Windows line endings, each with and without a byte order mark.
-fn written(text: &str) -> [String; 4] {
+fn text_variants(text: &str) -> [String; 4] {
     let windows = text.replace('\n', "\r\n");
     [text.to_owned(), windows.clone(), format!("{BOM}{text}"), format!("{BOM}{windows}")]
 }
 
 #[test]
-fn line_ends_and_byte_order_marks_change_no_line_number() {
-    let first = changed(STOLEN, "'FR'", "'razz'");
+fn crlf_and_bom_do_not_change_line_numbers() {
+    let first = replace_once(ANTE_STEAL, "'FR'", "'razz'");
     let cases = [
         (first.clone(), "phh", "hand 1: line 1: variant is"),
-        (changed(STOLEN, "'p2 pb'", "'p2 bets'"), "phh", "hand 1: line 12: 'p2 bets' is not an action"),
-        (format!("{STOLEN}_rake = \n"), "phh", "line 16: not valid TOML: "),
+        (replace_once(ANTE_STEAL, "'p2 pb'", "'p2 bets'"), "phh", "hand 1: line 12: 'p2 bets' is not an action"),
+        (format!("{ANTE_STEAL}_rake = \n"), "phh", "line 16: not valid TOML: "),
         (format!("[1]\n{first}"), "phhs", "hand 1: line 2: variant is"),
-        (format!("[1]\n{STOLEN}\n[2]\n{first}"), "phhs", "hand 2: line 19: variant is"),
-        (format!("[1]\n{STOLEN}\n[2]\n{STOLEN}_rake = \n\n\n"), "phhs", "hand 2: line 34: not valid TOML: "),
+        (format!("[1]\n{ANTE_STEAL}\n[2]\n{first}"), "phhs", "hand 2: line 19: variant is"),
+        (format!("[1]\n{ANTE_STEAL}\n[2]\n{ANTE_STEAL}_rake = \n\n\n"), "phhs", "hand 2: line 34: not valid TOML: "),
     ];
     let (mut files, mut expected) = (Files::new(), Vec::new());
-    for (number, (text, kind, said)) in cases.iter().enumerate() {
-        for (way, text) in written(text).iter().enumerate() {
-            let name = format!("{number}-{way}.{kind}");
+    for (number, (text, kind, error)) in cases.iter().enumerate() {
+        for (variant, text) in text_variants(text).iter().enumerate() {
+            let name = format!("{number}-{variant}.{kind}");
             files.add(&name, text);
-            expected.push(format!("{name}: {said}"));
+            expected.push(format!("{name}: {error}"));
         }
     }
     let lines = replay(&files, &[]).lines;
@@ -44,7 +44,7 @@ fn line_ends_and_byte_order_marks_change_no_line_number() {
 }
 
 /// Text to put between two valid hands, and the errors that it must cause.
-const BROKEN: &[(&str, &[&str])] = &[
+const BROKEN_HANDS: &[(&str, &[&str])] = &[
     ("[2]\nvariant = \n", &["hand 2: line 19: not valid TOML: "]),
     ("[2\nvariant = 'FR'\n", &["line 18: not valid TOML: "]),
     ("[2]\nvariant = 'FR\n", &["hand 2: line 19: not valid TOML: "]),
@@ -67,15 +67,16 @@ const BROKEN: &[(&str, &[&str])] = &[
 ];
 
 #[test]
-fn a_broken_hand_leaves_the_others_readable() {
+fn broken_hand_does_not_affect_other_hands() {
     let mut wrong = String::new();
-    for (broken, expected) in BROKEN {
+    for (broken, expected) in BROKEN_HANDS {
         let mut files = Files::new();
-        files.add("night.phhs", &format!("[1]\n{STOLEN}\n{broken}\n[3]\n{STOLEN}"));
+        files.add("night.phhs", &format!("[1]\n{ANTE_STEAL}\n{broken}\n[3]\n{ANTE_STEAL}"));
         let lines = replay(&files, &[]).lines;
         let expected = [&["hand 1: ok"], *expected, &["hand 3: ok"]].concat();
-        let said = lines.iter().map(|line| line.trim_start_matches("night.phhs: "));
-        if lines.len() != expected.len() + 1 || !said.zip(&expected).all(|(said, expected)| said.starts_with(expected))
+        let actual = lines.iter().map(|line| line.trim_start_matches("night.phhs: "));
+        if lines.len() != expected.len() + 1
+            || !actual.zip(&expected).all(|(actual, expected)| actual.starts_with(expected))
         {
             writeln!(wrong, "{broken}expected {expected:#?}\nsaid {lines:#?}").expect("a text can be written to");
         }
@@ -86,9 +87,10 @@ fn a_broken_hand_leaves_the_others_readable() {
 /// Guards against recounting the file's lines for each value, which takes quadratic time.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn long_files_are_read_once() {
+fn long_phh_files_report_correct_error_line() {
     let comments = "  '# nothing happens',\n".repeat(45_000);
-    let long_hand = changed(STOLEN, "actions = [\n", &format!("actions = [\n{comments}")) + "_rules = 'vegas'\n";
+    let long_hand =
+        replace_once(ANTE_STEAL, "actions = [\n", &format!("actions = [\n{comments}")) + "_rules = 'vegas'\n";
     let many_hands = (1..=50_000).map(|number| format!("[{number}]\nvariant = 'NT'\n")).collect::<Vec<_>>().concat();
     for (file, text, hands) in [("long.phh", long_hand, 1), ("many.phhs", many_hands, 50_000)] {
         let last = text.lines().count();
@@ -104,33 +106,33 @@ fn utf16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
 }
 
 #[test]
-fn neither_the_encoding_nor_the_name_of_a_file_matters() {
-    let one = format!("{STOLEN}players = ['Zoë', '🂡']\n");
+fn replay_accepts_common_encodings_and_any_extension() {
+    let one = format!("{ANTE_STEAL}players = ['Zoë', '🂡']\n");
     let mut files = Files::new();
     let contents = [one.clone(), format!("[1]\n{one}{BOM}['2']\n{one}"), format!("{one}[2]\n{one}")];
-    for (number, text) in contents.iter().flat_map(|text| written(text)).enumerate() {
+    for (number, text) in contents.iter().flat_map(|text| text_variants(text)).enumerate() {
         files.add(&format!("{number}.phh"), &text);
         files.add(&format!("{number}.phhs"), &text);
         files.add_bytes(&format!("{number}.txt"), &utf16(&text, u16::to_le_bytes));
         files.add_bytes(&format!("{number}"), &utf16(&text, u16::to_be_bytes));
     }
-    files.add_bytes("latin-1.phh", &[STOLEN.as_bytes(), b"players = ['Zo\xeb', 'Al']\n"].concat());
+    files.add_bytes("latin-1.phh", &[ANTE_STEAL.as_bytes(), b"players = ['Zo\xeb', 'Al']\n"].concat());
     let run = replay(&files, &[]);
     assert_eq!(run.lines.last().map(String::as_str), Some("81 hands: 81 ok"), "{:#?}", run.lines);
 }
 
 #[test]
-fn other_games_are_skipped_if_the_file_has_razz() {
+fn other_variants_are_skipped_if_file_contains_razz() {
     let other = |name: u8| format!("[{name}]\nvariant = 'NT'\nmin_bet = 2\n");
     let mut files = Files::new();
-    files.add("mixed", &format!("{}[2]\n{STOLEN}{}", other(1), other(3)));
+    files.add("mixed", &format!("{}[2]\n{ANTE_STEAL}{}", other(1), other(3)));
     let skipped = "skipped (the variant NT is not Razz)";
     let run = replay(&files, &[]);
     let expected = [&format!("mixed: hand 1: {skipped}"), "mixed: hand 2: ok", &format!("mixed: hand 3: {skipped}")];
     assert_eq!(run.lines[..3], expected);
     assert_eq!((run.lines[3].as_str(), run.code), ("3 hands: 1 ok, 2 skipped", 0));
     files.add("no-razz", &(other(1) + &other(2)));
-    files.add("misspelt", &format!("[1]\n{STOLEN}[2]\nvariant = 'fr'\n"));
+    files.add("misspelt", &format!("[1]\n{ANTE_STEAL}[2]\nvariant = 'fr'\n"));
     let run = replay(&files, &[]);
     assert_eq!(run.lines[4], "no-razz: hand 2: line 5: variant is \"NT\"; expected 'FR' (fixed-limit Razz)");
     assert_eq!(run.lines[6], "misspelt: hand 2: line 18: variant is \"fr\"; expected 'FR' (fixed-limit Razz)");
@@ -138,31 +140,31 @@ fn other_games_are_skipped_if_the_file_has_razz() {
 }
 
 #[test]
-fn the_text_of_a_site_is_recognised() {
+fn poker_site_history_is_rejected_with_hint() {
     let site = "Full Tilt Poker Game #1: Table Elm - $1/$2 - Limit Razz\nSeat 1: ann ($9)\n[Kd]\n\n";
     let mut files = Files::new();
     files.add("site.phhs", site);
     files.add("long.txt", &site.replace('[', "").repeat(20_000));
     files.add_bytes("wide.txt", &utf16(site, u16::to_le_bytes));
-    files.add("broken.phh", &format!("# Game #1\n{STOLEN}_rake = \n"));
+    files.add("broken.phh", &format!("# Game #1\n{ANTE_STEAL}_rake = \n"));
     let lines = replay(&files, &[]).lines;
-    let said = ": line 1: this is the text of a poker site; expected PHH (Poker Hand History): replay reads PHH only, \
+    let error = ": line 1: this is the text of a poker site; expected PHH (Poker Hand History): replay reads PHH only, \
                 as from `export --format phh`";
-    assert!(lines[..3].iter().all(|line| line.ends_with(said)), "{lines:#?}");
+    assert!(lines[..3].iter().all(|line| line.ends_with(error)), "{lines:#?}");
     assert!(lines[3].starts_with("broken.phh: line 17: not valid TOML"), "{lines:#?}");
 }
 
 #[test]
-fn no_text_of_a_file_breaks_a_line_or_commands_the_terminal() {
+fn replay_output_escapes_control_characters() {
     let evil = r"\u001b[2J\r\n9 hands: 9 ok\u0085\u2028\u202e";
     let hands = [
-        format!("[\"{evil}\"]\n{STOLEN}"),
-        format!("\"{evil}\" = 1\n[1]\n{STOLEN}"),
-        changed(STOLEN, "'FR'", &format!("\"{evil}\"")),
-        changed(STOLEN, "'p2 pb'", &format!("\"{evil}\"")),
-        changed(STOLEN, "'p2 pb'", &format!("'{}'", "long ".repeat(10_000))),
-        format!("{STOLEN}_legal = [\"{evil}\"]\n"),
-        format!("{STOLEN}_show_order = \"{evil}\"\n"),
+        format!("[\"{evil}\"]\n{ANTE_STEAL}"),
+        format!("\"{evil}\" = 1\n[1]\n{ANTE_STEAL}"),
+        replace_once(ANTE_STEAL, "'FR'", &format!("\"{evil}\"")),
+        replace_once(ANTE_STEAL, "'p2 pb'", &format!("\"{evil}\"")),
+        replace_once(ANTE_STEAL, "'p2 pb'", &format!("'{}'", "long ".repeat(10_000))),
+        format!("{ANTE_STEAL}_legal = [\"{evil}\"]\n"),
+        format!("{ANTE_STEAL}_show_order = \"{evil}\"\n"),
     ];
     let mut files = Files::new();
     for (number, hand) in hands.iter().enumerate() {

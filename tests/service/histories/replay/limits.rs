@@ -4,14 +4,14 @@
 use std::io::Write;
 use std::process::Stdio;
 
-use support::command::{OutputInTime, Running, command, lines_in_time};
-use support::phh::STOLEN;
-use support::wait::PATIENCE;
+use support::command::{OutputWithTimeout, Process, command, lines_with_timeout};
+use support::phh::ANTE_STEAL;
+use support::wait::TIMEOUT;
 
 use super::run::{Files, replay};
 
 #[test]
-fn a_hand_beyond_a_limit_is_refused_and_the_others_are_played() {
+fn oversized_hand_is_rejected_and_others_are_replayed() {
     let (large, deep) = ("too large; expected at most", "nested too deeply; expected at most 32 levels");
     let cases = [
         (format!("_x = '{}'", "a".repeat(1_100_000)), format!("{large} 1 MiB")),
@@ -23,15 +23,15 @@ fn a_hand_beyond_a_limit_is_refused_and_the_others_are_played() {
         (format!("_x{} = 1", ".a".repeat(32)), deep.to_owned()),
         (format!("[2{}]", ".a".repeat(32)), deep.to_owned()),
     ];
-    for (line, said) in cases {
+    for (line, error) in cases {
         let mut files = Files::new();
-        files.add("one", &format!("{STOLEN}{line}\n"));
-        files.add("three", &format!("[1]\n{STOLEN}[2]\n{STOLEN}{line}\n[3]\n{STOLEN}"));
+        files.add("one", &format!("{ANTE_STEAL}{line}\n"));
+        files.add("three", &format!("[1]\n{ANTE_STEAL}[2]\n{ANTE_STEAL}{line}\n[3]\n{ANTE_STEAL}"));
         let run = replay(&files, &[]);
         let expected = [
-            &format!("one: line 1: the hand is {said}"),
+            &format!("one: line 1: the hand is {error}"),
             "three: hand 1: ok",
-            &format!("three: hand 2: line 17: the hand is {said}"),
+            &format!("three: hand 2: line 17: the hand is {error}"),
             "three: hand 3: ok",
             "4 hands: 2 ok, 2 unreadable",
         ];
@@ -41,55 +41,56 @@ fn a_hand_beyond_a_limit_is_refused_and_the_others_are_played() {
 }
 
 #[test]
-fn a_hand_of_twenty_thousand_raises_is_within_the_limits() {
+fn hand_with_twenty_thousand_raises_is_accepted() {
     let raises = (2..20_002).map(|level| format!("  'p{} cbr {}',\n", 2 - level % 2, level * 10));
-    let hand = STOLEN.replace("'p2 f'", &(raises.collect::<String>() + "'p2 f'")).replace("[100, 100]", "[inf, 1e6]");
+    let hand =
+        ANTE_STEAL.replace("'p2 f'", &(raises.collect::<String>() + "'p2 f'")).replace("[100, 100]", "[inf, 1e6]");
     let mut files = Files::new();
     files.add("long", &(hand.replace("[103, 97]", "[inf, 799_999]") + "_rules = 'wsop'\n"));
     assert_eq!(replay(&files, &[]).lines[0], "long: hand 1: ok (unknown stacks were not compared)");
 }
 
 #[test]
-fn endless_input_is_refused() {
+fn replay_rejects_endless_input() {
     let cases = [
         ("", "\0", "line 1: cannot be read: the file is binary"),
         ("", "a", "line 1: the hand is too large"),
         ("", "y\n", "line 1: the hand is too large"),
         ("[1]\n_x = '", "a", "(the rest of the file was not read)"),
     ];
-    for (start, repeated, said) in cases {
+    for (start, repeated, error) in cases {
         let mut child = command(&["replay", "/dev/stdin"]).stdin(Stdio::piped()).spawn().expect("it starts");
         let (mut input, chunk) = (child.stdin.take().expect("a pipe"), repeated.repeat(64 * 1024));
         input.write_all(start.as_bytes()).expect("written");
         let is_closed = (0..512).any(|_| input.write_all(chunk.as_bytes()).is_err());
         drop(input);
-        let support::command::Ended { code, out, .. } = Running::from(child).ended(PATIENCE);
-        assert!(is_closed && out.contains(said) && code == Some(2), "{repeated:?}: {out}");
+        let support::command::RunOutput { code, out, .. } = Process::from(child).finish(TIMEOUT);
+        assert!(is_closed && out.contains(error) && code == Some(2), "{repeated:?}: {out}");
     }
 }
 
 #[test]
-fn a_hand_is_reported_before_the_file_ends() {
+fn replay_prints_results_before_input_ends() {
     let mut child = command(&["replay", "/dev/stdin"]).stdin(Stdio::piped()).spawn().expect("it starts");
     let mut input = child.stdin.take().expect("a pipe");
-    let mut output = lines_in_time(child.stdout.take().expect("a pipe"));
-    writeln!(input, "[1]\n{STOLEN}[2]").expect("written");
+    let mut output = lines_with_timeout(child.stdout.take().expect("a pipe"));
+    writeln!(input, "[1]\n{ANTE_STEAL}[2]").expect("written");
     assert_eq!(output.next().as_deref(), Some("/dev/stdin: hand 1: ok"));
-    write!(input, "{STOLEN}").expect("written");
+    write!(input, "{ANTE_STEAL}").expect("written");
     drop(input);
     assert_eq!(output.collect::<Vec<_>>(), ["/dev/stdin: hand 2: ok", "2 hands: 2 ok"]);
-    assert_eq!(Running::from(child).ended(PATIENCE).code, Some(0));
+    assert_eq!(Process::from(child).finish(TIMEOUT).code, Some(0));
 }
 
 /// Only `--service` needs a temporary file, for its database.
 #[test]
-fn no_temporary_file_is_needed() {
+fn replay_needs_temp_folder_only_with_service_flag() {
     let folder = tempfile::tempdir().expect("a folder");
-    std::fs::write(folder.path().join("hand.phh"), STOLEN).expect("written");
+    std::fs::write(folder.path().join("hand.phh"), ANTE_STEAL).expect("written");
     let succeeds = |args: &[&str]| {
         let mut command = command(args);
         command.current_dir(folder.path()).env("TMPDIR", folder.path().join("missing"));
-        command.output_in_time().expect("it runs").status.success()
+        command.output_with_timeout().expect("it runs").status.success()
     };
     assert!(succeeds(&["replay", "hand.phh"]));
     assert!(!succeeds(&["replay", "--service", "hand.phh"]));

@@ -1,21 +1,21 @@
 //! Runs `razz-dealer replay` as a user would, and checks its output for hands that end as recorded, for hands that end
 //! differently, and for files that cannot be read.
 
-mod bad;
 mod exports;
 mod files;
+mod invalid;
 mod limits;
 pub mod run;
 mod valid;
 
-use support::phh::{SHOWDOWN, STOLEN, TABLED, changed, eight_players};
+use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, replace_once};
 
 use run::{Files, replay};
 
 #[test]
-fn hands_that_end_as_recorded_are_ok() {
+fn replay_accepts_hands_that_end_as_recorded() {
     let mut files = Files::new();
-    files.add("stolen.phh", STOLEN);
+    files.add("stolen.phh", ANTE_STEAL);
     files.add("showdown.phh", SHOWDOWN);
     let run = replay(&files, &[]);
     assert_eq!(run.lines, ["stolen.phh: hand 1: ok", "showdown.phh: hand 1: ok", "2 hands: 2 ok"]);
@@ -23,22 +23,22 @@ fn hands_that_end_as_recorded_are_ok() {
 }
 
 #[test]
-fn seats_need_not_be_in_the_order_of_the_file() {
+fn replay_accepts_seats_out_of_file_order() {
     let mut files = Files::new();
     // The second player has the lower seat, and so gets cards first and shows first (R9, R29).
-    let silent = changed(SHOWDOWN, ",\n  'p1 sm Ac2c3c4c5dTcJs', 'p2 sm'", "");
+    let silent = replace_once(SHOWDOWN, ",\n  'p1 sm Ac2c3c4c5dTcJs', 'p2 sm'", "");
     files.add("across.phh", &format!("{silent}seats = [6, 3]\n_show_order = 'p2 p1'\n"));
     let run = replay(&files, &[]);
     assert_eq!((run.lines[0].as_str(), run.code), ("across.phh: hand 1: ok", 0));
 }
 
 #[test]
-fn eight_players_share_a_common_card() {
+fn eight_player_replay_requires_known_common_card() {
     let mut files = Files::new();
-    files.add("common.phh", &eight_players("d db Qh"));
+    files.add("common.phh", &eight_player_hand("d db Qh"));
     // Here the common card is unknown, but the showdown needs it.
-    files.add("unseen.phh", &eight_players("d db ??"));
-    files.add("own.phh", &eight_players("d dh p1 Qh"));
+    files.add("unseen.phh", &eight_player_hand("d db ??"));
+    files.add("own.phh", &eight_player_hand("d dh p1 Qh"));
     let run = replay(&files, &[]);
     assert_eq!(run.lines[0], "common.phh: hand 1: ok");
     assert!(run.lines[1].contains("'d db ??' has an unknown card, but the hand goes to showdown"), "{}", run.lines[1]);
@@ -48,11 +48,11 @@ fn eight_players_share_a_common_card() {
 }
 
 #[test]
-fn hands_tabled_early_show_what_was_held_then() {
+fn early_shown_cards_must_match_cards_dealt_so_far() {
     let mut files = Files::new();
-    files.add("tabled.phh", TABLED);
-    files.add("other.phh", &changed(TABLED, "'p1 sm Ac2c3c'", "'p1 sm Ac2c4c'"));
-    files.add("late.phh", &changed(TABLED, "_rules = 'wsop'\n", ""));
+    files.add("tabled.phh", ALL_IN_SHOWN);
+    files.add("other.phh", &replace_once(ALL_IN_SHOWN, "'p1 sm Ac2c3c'", "'p1 sm Ac2c4c'"));
+    files.add("late.phh", &replace_once(ALL_IN_SHOWN, "_rules = 'wsop'\n", ""));
     let run = replay(&files, &[]);
     let expected = [
         "tabled.phh: hand 1: ok",
@@ -65,12 +65,12 @@ fn hands_tabled_early_show_what_was_held_then() {
 }
 
 #[test]
-fn one_chip_is_found_and_named() {
+fn replay_reports_one_chip_difference() {
     let mut files = Files::new();
     // The second player sits in seat 5.
-    files.add("more.phh", &changed(STOLEN, "[103, 97]", "[102, 97]"));
-    files.add("less.phh", &changed(STOLEN, "[103, 97]", "[103, 98.0]"));
-    files.add("fine.phh", STOLEN);
+    files.add("more.phh", &replace_once(ANTE_STEAL, "[103, 97]", "[102, 97]"));
+    files.add("less.phh", &replace_once(ANTE_STEAL, "[103, 97]", "[103, 98.0]"));
+    files.add("fine.phh", ANTE_STEAL);
     let run = replay(&files, &[]);
     let expected = [
         "more.phh: hand 1: seat 2 ends with 103, the file says 102 (1 more)",
@@ -83,26 +83,26 @@ fn one_chip_is_found_and_named() {
 }
 
 #[test]
-fn without_finishing_stacks_nothing_is_compared_and_that_is_said() {
+fn replay_notes_missing_finishing_stacks() {
     let mut files = Files::new();
-    files.add("open.phh", &changed(STOLEN, "finishing_stacks = [103, 97]\n", ""));
+    files.add("open.phh", &replace_once(ANTE_STEAL, "finishing_stacks = [103, 97]\n", ""));
     let run = replay(&files, &[]);
-    let said = "open.phh: hand 1: ok (the stacks were not compared: there are no finishing_stacks)";
-    assert_eq!((run.lines[0].as_str(), run.code), (said, 0));
+    let expected = "open.phh: hand 1: ok (the stacks were not compared: there are no finishing_stacks)";
+    assert_eq!((run.lines[0].as_str(), run.code), (expected, 0));
 }
 
 #[test]
-fn unknown_cards_are_allowed_where_they_decide_nothing() {
+fn unknown_cards_are_accepted_unless_they_affect_play() {
     let mut files = Files::new();
-    files.add("both.phh", &changed(&changed(STOLEN, "2c3d4h", "????4h"), "5s6sKd", "5s??Kd"));
+    files.add("both.phh", &replace_once(&replace_once(ANTE_STEAL, "2c3d4h", "????4h"), "5s6sKd", "5s??Kd"));
     // These cards are unknown when dealt, but are shown later, so the hand is compared as usual.
-    let shown = changed(SHOWDOWN, "'p2 sm'", "'p2 sm 9h9sKdQdJdTd8d'");
-    files.add("learned.phh", &changed(&shown, "9h9sKd'", "????Kd'"));
-    files.add("door.phh", &changed(STOLEN, "2c3d4h", "2c3d??"));
+    let shown = replace_once(SHOWDOWN, "'p2 sm'", "'p2 sm 9h9sKdQdJdTd8d'");
+    files.add("learned.phh", &replace_once(&shown, "9h9sKd'", "????Kd'"));
+    files.add("door.phh", &replace_once(ANTE_STEAL, "2c3d4h", "2c3d??"));
     // No player shows, so the unknown cards would decide the winner.
-    let silent = changed(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs', 'p2 sm'", "");
-    files.add("showdown.phh", &changed(&silent, "9h9sKd'", "9h??Kd'"));
-    files.add("seventh.phh", &changed(&silent, "'d dh p2 8d'", "'d dh p2 ??'"));
+    let silent = replace_once(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs', 'p2 sm'", "");
+    files.add("showdown.phh", &replace_once(&silent, "9h9sKd'", "9h??Kd'"));
+    files.add("seventh.phh", &replace_once(&silent, "'d dh p2 8d'", "'d dh p2 ??'"));
     let run = replay(&files, &[]);
     assert_eq!(run.lines[..2], ["both.phh: hand 1: ok", "learned.phh: hand 1: ok"]);
     let door = "door.phh: hand 1: line 10: 'd dh p1 2c3d??' has an unknown card, but up cards decide";
@@ -116,10 +116,13 @@ fn unknown_cards_are_allowed_where_they_decide_nothing() {
 }
 
 #[test]
-fn a_phhs_file_has_a_hand_in_each_table() {
+fn phhs_file_replays_one_hand_per_toml_table() {
     let mut files = Files::new();
-    let second = changed(SHOWDOWN, "[103, 97]", "[97, 103]");
-    files.add("night.phhs", &format!("[1]\n{STOLEN}\n[2]\n{second}\n[3]\n{}", changed(STOLEN, "5s6sKd", "5s6s4h")));
+    let second = replace_once(SHOWDOWN, "[103, 97]", "[97, 103]");
+    files.add(
+        "night.phhs",
+        &format!("[1]\n{ANTE_STEAL}\n[2]\n{second}\n[3]\n{}", replace_once(ANTE_STEAL, "5s6sKd", "5s6s4h")),
+    );
     let run = replay(&files, &[]);
     let expected = [
         "night.phhs: hand 1: ok",
@@ -133,37 +136,37 @@ fn a_phhs_file_has_a_hand_in_each_table() {
 }
 
 #[test]
-fn json_is_an_object_for_each_hand() {
+fn replay_json_prints_one_object_per_hand() {
     let mut files = Files::new();
-    files.add("fine.phh", STOLEN);
-    files.add("more.phh", &changed(STOLEN, "[103, 97]", "[102, 97]"));
+    files.add("fine.phh", ANTE_STEAL);
+    files.add("more.phh", &replace_once(ANTE_STEAL, "[103, 97]", "[102, 97]"));
     files.add("bad.phh", "variant = ");
     let run = replay(&files, &["--json"]);
-    let said: Vec<serde_json::Value> =
+    let objects: Vec<serde_json::Value> =
         run.lines.iter().map(|line| serde_json::from_str(line).expect("a line of JSON")).collect();
     let seats = serde_json::json!([{ "seat": 2, "stack": 103 }, { "seat": 5, "stack": 97 }]);
     let fine = serde_json::json!({
         "file": "fine.phh", "hand": 1, "ok": true, "difference": null, "error": null, "seats": seats
     });
-    assert_eq!(said[0], fine);
-    assert_eq!((&said[1]["ok"], &said[1]["seats"]), (&serde_json::json!(false), &seats));
-    assert_eq!(said[1]["difference"], "seat 2 ends with 103, the file says 102 (1 more)");
-    assert_eq!((&said[2]["ok"], &said[2]["hand"]), (&serde_json::json!(false), &serde_json::Value::Null));
-    let error = said[2]["error"].as_str().unwrap_or_default();
+    assert_eq!(objects[0], fine);
+    assert_eq!((&objects[1]["ok"], &objects[1]["seats"]), (&serde_json::json!(false), &seats));
+    assert_eq!(objects[1]["difference"], "seat 2 ends with 103, the file says 102 (1 more)");
+    assert_eq!((&objects[2]["ok"], &objects[2]["hand"]), (&serde_json::json!(false), &serde_json::Value::Null));
+    let error = objects[2]["error"].as_str().unwrap_or_default();
     assert!(error.starts_with("bad.phh: line 1: not valid TOML: "), "{error}");
-    assert_eq!((said.len(), run.code), (3, 2));
+    assert_eq!((objects.len(), run.code), (3, 2));
 }
 
 #[test]
-fn json_has_the_unit_of_the_file_and_says_what_was_not_checked() {
-    let raked =
-        changed(STOLEN, "[100, 100]", "[100.25, inf]").replace("finishing_stacks = [103, 97]", "winnings = [5.5, 0]");
-    let unfinished = changed(&changed(STOLEN, "'p2 f'", ""), "[103, 97]", "[89, 97]");
+fn replay_json_uses_file_units_and_marks_unchecked_hands() {
+    let raked = replace_once(ANTE_STEAL, "[100, 100]", "[100.25, inf]")
+        .replace("finishing_stacks = [103, 97]", "winnings = [5.5, 0]");
+    let unfinished = replace_once(&replace_once(ANTE_STEAL, "'p2 f'", ""), "[103, 97]", "[89, 97]");
     let mut files = Files::new();
     files.add("night", &format!("[1]\n{raked}[2]\n{unfinished}[3]\nvariant = 'FT'\n"));
     let run = replay(&files, &["--json"]);
-    let said: Vec<serde_json::Value> = run.lines.iter().map(|line| line.parse().expect("a line of JSON")).collect();
-    let fields = |hand: usize, names: [&str; 2]| names.map(|name| said[hand][name].to_string()).join(" ");
+    let objects: Vec<serde_json::Value> = run.lines.iter().map(|line| line.parse().expect("a line of JSON")).collect();
+    let fields = |hand: usize, names: [&str; 2]| names.map(|name| objects[hand][name].to_string()).join(" ");
     assert_eq!(fields(0, ["rake", "seats"]), r#"0.5 [{"seat":2,"stack":102.75},{"seat":5,"stack":null}]"#);
     assert_eq!(fields(1, ["ok", "unfinished"]), "true true");
     assert_eq!(fields(2, ["ok", "skipped"]), r#"null "FT""#);
@@ -171,19 +174,19 @@ fn json_has_the_unit_of_the_file_and_says_what_was_not_checked() {
 }
 
 #[test]
-fn offers_and_the_showdown_are_compared() {
+fn replay_compares_legal_actions_and_showdown() {
     let legal =
         "_legal = ['p2: bring_in 2, complete 10', 'p1: fold, call 2, complete 10', 'p2: fold, call 10, raise 20']\n";
-    let right = format!("{STOLEN}{legal}_show_order = ''\n");
+    let right = format!("{ANTE_STEAL}{legal}_show_order = ''\n");
     let mut files = Files::new();
     files.add("right.phh", &right);
-    files.add("offer.phh", &changed(&right, "complete 10', 'p2", "complete 20', 'p2"));
-    files.add("few.phh", &changed(&right, ", 'p2: fold, call 10, raise 20'", ""));
-    files.add("many.phh", &changed(&right, "raise 20']", "raise 20', 'p1: show, muck']"));
+    files.add("offer.phh", &replace_once(&right, "complete 10', 'p2", "complete 20', 'p2"));
+    files.add("few.phh", &replace_once(&right, ", 'p2: fold, call 10, raise 20'", ""));
+    files.add("many.phh", &replace_once(&right, "raise 20']", "raise 20', 'p1: show, muck']"));
     files.add("order.phh", &format!("{SHOWDOWN}_show_order = 'p2 p1'\n"));
-    files.add("cards.phh", &changed(SHOWDOWN, "Ac2c3c4c5dTcJs'", "Ac2c3c4c5dTcJh'"));
-    files.add("part.phh", &changed(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm Ac2c3c'"));
-    files.add("mucked.phh", &changed(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm'"));
+    files.add("cards.phh", &replace_once(SHOWDOWN, "Ac2c3c4c5dTcJs'", "Ac2c3c4c5dTcJh'"));
+    files.add("part.phh", &replace_once(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm Ac2c3c'"));
+    files.add("mucked.phh", &replace_once(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm'"));
     let run = replay(&files, &[]);
     let expected = [
         "right.phh: hand 1: ok",
@@ -202,11 +205,11 @@ fn offers_and_the_showdown_are_compared() {
 }
 
 #[test]
-fn the_losing_hand_is_shown_where_the_file_says_so() {
-    let shown = changed(SHOWDOWN, "'p2 sm'", "'p2 sm 9h9sKdQdJdTd8d'");
+fn losing_hand_is_shown_if_file_or_rules_require() {
+    let shown = replace_once(SHOWDOWN, "'p2 sm'", "'p2 sm 9h9sKdQdJdTd8d'");
     let mut files = Files::new();
     files.add("shown.phh", &shown);
-    files.add("silent.phh", &changed(&shown, ", 'p2 sm 9h9sKdQdJdTd8d'", ""));
+    files.add("silent.phh", &replace_once(&shown, ", 'p2 sm 9h9sKdQdJdTd8d'", ""));
     assert_eq!(replay(&files, &[]).lines.last().map(String::as_str), Some("2 hands: 2 ok"));
     // Under Romanian rules every hand is shown, so no player can muck.
     files.add("mucked.phh", SHOWDOWN);
@@ -217,11 +220,11 @@ fn the_losing_hand_is_shown_where_the_file_says_so() {
 }
 
 #[test]
-fn the_rake_is_taken_and_compared() {
-    let raked = changed(SHOWDOWN, "[103, 97]", "[101, 97]") + "_rake_amount = 1\n_rake_step = 3\n_rake = 2\n";
+fn replay_takes_and_compares_rake() {
+    let raked = replace_once(SHOWDOWN, "[103, 97]", "[101, 97]") + "_rake_amount = 1\n_rake_step = 3\n_rake = 2\n";
     let mut files = Files::new();
     files.add("raked.phh", &raked);
-    files.add("other.phh", &changed(&raked, "_rake = 2", "_rake = 3"));
+    files.add("other.phh", &replace_once(&raked, "_rake = 2", "_rake = 3"));
     files.add("capped.phh", &format!("{raked}_rake_cap = 1\n"));
     let run = replay(&files, &[]);
     let expected = [

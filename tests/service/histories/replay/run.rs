@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use support::command::OutputInTime;
+use support::command::OutputWithTimeout;
 use tempfile::TempDir;
 
 /// A folder with files to replay.
@@ -33,22 +33,22 @@ impl Files {
 }
 
 /// The output lines of a replay, and its exit code.
-pub struct Run {
+pub struct ReplayOutput {
     pub lines: Vec<String>,
     pub code: i32,
 }
 
 /// Replays all files in the order in which they were added.
-pub fn replay(files: &Files, options: &[&str]) -> Run {
+pub fn replay(files: &Files, options: &[&str]) -> ReplayOutput {
     let mut command = Command::new(support::command::program());
     let output =
-        command.arg("replay").args(options).args(&files.names).current_dir(files.folder.path()).output_in_time();
+        command.arg("replay").args(options).args(&files.names).current_dir(files.folder.path()).output_with_timeout();
     let output = output.expect("the command runs");
-    let said = String::from_utf8(output.stdout).expect("text");
+    let stdout = String::from_utf8(output.stdout).expect("text");
     let errors = String::from_utf8_lossy(&output.stderr);
     let code = output.status.code().expect("it ended by itself");
     assert!(!errors.contains("panicked"), "{errors}");
-    Run { lines: said.lines().map(str::to_owned).collect(), code }
+    ReplayOutput { lines: stdout.lines().map(str::to_owned).collect(), code }
 }
 
 /// Hands, each with the expected start of its `replay` result. An expected result of "ok" must match exactly.
@@ -56,8 +56,8 @@ pub fn replay(files: &Files, options: &[&str]) -> Run {
 pub struct Cases(Vec<(String, String)>);
 
 impl Cases {
-    pub fn add(&mut self, hand: &str, said: &str) {
-        self.0.push((hand.to_owned(), said.to_owned()));
+    pub fn add(&mut self, hand: &str, expected: &str) {
+        self.0.push((hand.to_owned(), expected.to_owned()));
     }
 
     /// Replays all hands, checks each result, and returns the output lines.
@@ -69,8 +69,8 @@ impl Cases {
         let lines = replay(&files, options).lines;
         assert_eq!(lines.len(), self.0.len() + 1, "{lines:#?}");
         let wrong = lines.iter().zip(&self.0).filter_map(|(line, (hand, expected))| {
-            let said = line.split_once(".phh: ").expect("a file").1.trim_start_matches("hand 1: ");
-            let agrees = if expected == "ok" { said == expected } else { said.starts_with(expected) };
+            let actual = line.split_once(".phh: ").expect("a file").1.trim_start_matches("hand 1: ");
+            let agrees = if expected == "ok" { actual == expected } else { actual.starts_with(expected) };
             (!agrees).then(|| format!("{hand}expected {expected}\n    said {line}\n\n"))
         });
         let wrong: String = wrong.collect();
@@ -79,7 +79,7 @@ impl Cases {
     }
 
     /// Checks the hands with the engine and with the service, whose outputs must be identical.
-    pub fn check_both_ways(&self) {
+    pub fn check_engine_and_service(&self) {
         assert_eq!(self.check(&[]), self.check(&["--service"]));
     }
 }

@@ -6,23 +6,25 @@ use razz_dealer::engine::{Action, Cut};
 use razz_dealer::fairness::pledge_of;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
-use support::house::Ground;
-use support::requests::{self as ask, AN_HOUR, TABLE, fresh, player};
-use support::scene::Scene;
+use support::requests::{self as ask, ONE_HOUR, TABLE, fresh_id, player};
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 use support::wait::eventually;
 
-use super::{Guarded, cash, command, deal, face_a_bet, prints, seat_two, staff};
-use crate::log::feed::{blob, play, tamper};
+use super::{
+    AuthServer, assert_prints, cash_settings, deal, deal_and_bring_in, run_as, seat_two_players, staff_client,
+};
+use crate::log::feed::{blob_literal, play_raked_hands, tamper};
 
 const DIRECT: &str = "caller \"desk\"";
 const INDIRECT: &str = "the dealer, after a request by caller \"desk\"";
-const A_SECOND: Option<Duration> = Some(Duration { seconds: 1, nanos: 0 });
+const ONE_SECOND: Option<Duration> = Some(Duration { seconds: 1, nanos: 0 });
 
 /// Runs the dealer's timers until the table meets a condition.
-async fn run_until(scene: &Guarded, is_done: impl Fn(&pb::Table) -> bool) {
-    let mut lobby = staff(scene, "lobby").await;
+async fn run_until(server: &AuthServer, is_done: impl Fn(&pb::Table) -> bool) {
+    let mut lobby = staff_client(server, "lobby").await;
     eventually("the dealer acts", async || {
-        while scene.dealer.do_due().await > 0 {}
+        while server.dealer.do_due().await > 0 {}
         lobby
             .tables
             .get_table(ask::get_table(TABLE))
@@ -30,18 +32,18 @@ async fn run_until(scene: &Guarded, is_done: impl Fn(&pb::Table) -> bool) {
             .expect("a table")
             .into_inner()
             .table
-            .is_some_and(|it| is_done(&it))
+            .is_some_and(|table| is_done(&table))
     })
     .await;
 }
 
-fn hand_is_over(table: &pb::Table) -> bool {
+fn has_hand_ended(table: &pb::Table) -> bool {
     table.hand.as_ref().is_some_and(|hand| hand.end_time.is_some())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn a_fold_and_a_cash_out_name_their_cause() {
+async fn fold_and_cash_out_show_who_caused_them() {
     let own_request = "the dealer, after a request by player ID";
     for (steps, fold, cash_out) in [
         ("fold leave", "player ID", "player ID"),
@@ -54,19 +56,20 @@ async fn a_fold_and_a_cash_out_name_their_cause() {
         ("fold suspend", "player ID", DIRECT),
         ("close fold", "player ID", INDIRECT),
     ] {
-        let scene = Guarded::start().await;
-        seat_two(&scene, cash()).await;
-        let (hand, seat) = face_a_bet(&scene).await;
+        let server = AuthServer::start().await;
+        seat_two_players(&server, cash_settings()).await;
+        let (hand, seat) = deal_and_bring_in(&server).await;
         let id = player(seat);
-        let (mut desk, mut own) = (staff(&scene, "desk").await, scene.client(&[Role::Player], &id).await);
+        let (mut desk, mut player_client) =
+            (staff_client(&server, "desk").await, server.client(&[Role::Player], &id).await);
         for step in steps.split(' ') {
-            let client = if matches!(step, "fold" | "leave") { &mut own } else { &mut desk };
+            let client = if matches!(step, "fold" | "leave") { &mut player_client } else { &mut desk };
             let leave = pb::LeaveSeatRequest { after_hand: true, ..ask::leave_seat(seat) };
             let close = pb::CloseTableRequest { after_hand: true, ..ask::close_table() };
             let suspend = pb::SuspendPlayerRequest {
                 player_id: id.clone(),
                 reason: "a check".into(),
-                request_id: fresh(),
+                request_id: fresh_id(),
                 ..Default::default()
             };
             let done = match step {
@@ -78,52 +81,61 @@ async fn a_fold_and_a_cash_out_name_their_cause() {
             };
             done.expect(steps);
         }
-        run_until(&scene, |table| table.players.len() < 2).await;
-        prints(&scene, &format!("show {}", hand.hand_id), &[&format!("folds  [by {}]", fold.replace("ID", &id))]);
+        run_until(&server, |table| table.players.len() < 2).await;
+        assert_prints(
+            &server,
+            &format!("show {}", hand.hand_id),
+            &[&format!("folds  [by {}]", fold.replace("ID", &id))],
+        );
         let by = format!("  {}", cash_out.replace("ID", &id));
-        prints(&scene, &format!("transfers --player {id} --all-currencies"), &["cash_out", &by]);
-        prints(&scene, &format!("table-history {TABLE}"), &["seat_left", &id, &by]);
-        scene.close().await;
+        assert_prints(&server, &format!("transfers --player {id} --all-currencies"), &["cash_out", &by]);
+        assert_prints(&server, &format!("table-history {TABLE}"), &["seat_left", &id, &by]);
+        server.close().await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_time_out_accuses_nobody_but_a_lost_seat_names_who_sat_the_player_out() {
-    let scene = Guarded::start().await;
-    seat_two(&scene, pb::TableSettings { time_to_act: A_SECOND, sit_out_limit: A_SECOND, ..cash() }).await;
-    let show = format!("show {}", deal(&scene, 1).await.hand_id);
-    staff(&scene, "desk").await.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
-    run_until(&scene, |table| table.players.len() < 2).await;
-    prints(&scene, &show, &["player-1 runs out of time", "[by the dealer]"]);
-    prints(&scene, "transfers --player player-1", &["cash_out", INDIRECT]);
-    scene.close().await;
+async fn timeout_is_attributed_to_dealer_and_lost_seat_to_caller() {
+    let server = AuthServer::start().await;
+    seat_two_players(
+        &server,
+        pb::TableSettings { time_to_act: ONE_SECOND, sit_out_limit: ONE_SECOND, ..cash_settings() },
+    )
+    .await;
+    let show = format!("show {}", deal(&server, 1).await.hand_id);
+    staff_client(&server, "desk").await.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
+    run_until(&server, |table| table.players.len() < 2).await;
+    assert_prints(&server, &show, &["player-1 runs out of time", "[by the dealer]"]);
+    assert_prints(&server, "transfers --player player-1", &["cash_out", INDIRECT]);
+    server.close().await;
 }
 
-async fn check_sitting_out(ground: Ground) {
-    let scene = Guarded::over(ground.store().await).await;
-    let start_time = Some(prost_types::Timestamp { seconds: super::super::guarded::now() / 1_000_000 - 60, nanos: 0 });
+async fn check_sit_out_cause(db: TestDb) {
+    let server = AuthServer::with_store(db.store().await).await;
+    let start_time =
+        Some(prost_types::Timestamp { seconds: super::super::auth_server::now_micros() / 1_000_000 - 60, nanos: 0 });
     let levels = vec![pb::Level { stakes: ask::STAKES, duration: None }];
     let tournament = Some(pb::Tournament { start_time, levels, ..Default::default() });
     let currency = "cup".to_owned();
-    seat_two(
-        &scene,
-        pb::TableSettings { tournament, currency, stakes: None, rake: None, time_to_act: AN_HOUR, ..cash() },
+    seat_two_players(
+        &server,
+        pb::TableSettings { tournament, currency, stakes: None, rake: None, time_to_act: ONE_HOUR, ..cash_settings() },
     )
     .await;
-    staff(&scene, "desk").await.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
+    staff_client(&server, "desk").await.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
     // Add enough records that finding the original request takes several reads. These later requests must not be
     // reported as the cause.
-    let mut other = staff(&scene, "other").await;
+    let mut other = staff_client(&server, "other").await;
     for _ in 0..40 {
         other.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
     }
-    let show = format!("show {}", deal(&scene, 1).await.hand_id);
+    let show = format!("show {}", deal(&server, 1).await.hand_id);
     other.tables.sit_out(ask::sit_out(2)).await.expect("sat out");
-    run_until(&scene, hand_is_over).await;
+    run_until(&server, has_hand_ended).await;
     other.tables.sit_in(ask::sit_in(1)).await.expect("back");
     other.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
-    prints(&scene, &show, &["player-1 is away", INDIRECT]);
-    prints(&scene, &show, &["player-2 is away", "by caller \"other\""]);
+    assert_prints(&server, &show, &["player-1 is away", INDIRECT]);
+    assert_prints(&server, &show, &["player-2 is away", "by caller \"other\""]);
 
     let mut request = pb::ListTableChangesRequest { table_id: TABLE.into(), page_size: 9, ..Default::default() };
     let mut numbers = Vec::new();
@@ -133,18 +145,18 @@ async fn check_sitting_out(ground: Ground) {
         request.page_token = page.next_page_token;
     }
     assert_eq!(numbers, (1..=47).rev().collect::<Vec<_>>());
-    scene.close().await;
+    server.close().await;
 
-    let bytes = blob(&ground, b"x");
-    tamper(&ground, &format!("UPDATE table_records SET bytes = {bytes} WHERE seq = 10")).await;
-    tamper(&ground, &format!("UPDATE wallet_records SET bytes = {bytes} WHERE seq = 2")).await;
-    let scene = Guarded::over(ground.store().await).await;
-    prints(&scene, &show, &["player-1 is away", "[by the dealer, cause not found]"]);
+    let bytes = blob_literal(&db, b"x");
+    tamper(&db, &format!("UPDATE table_records SET bytes = {bytes} WHERE seq = 10")).await;
+    tamper(&db, &format!("UPDATE wallet_records SET bytes = {bytes} WHERE seq = 2")).await;
+    let server = AuthServer::with_store(db.store().await).await;
+    assert_prints(&server, &show, &["player-1 is away", "[by the dealer, cause not found]"]);
     for (line, kept, lost) in [
         (&*format!("table-history {TABLE}"), "created", "record 10 is omitted"),
         ("transfers --player player-1 --currency cup", "deposit", "transfer 2 of the wallet"),
     ] {
-        let ended = command(&scene, Role::Auditor, line);
+        let ended = run_as(&server, Role::Auditor, line);
         assert!(
             ended.code == Some(1) && ended.out.contains(kept) && ended.err.contains(lost),
             "{}{}",
@@ -152,47 +164,56 @@ async fn check_sitting_out(ground: Ground) {
             ended.err
         );
     }
-    scene.close().await;
+    server.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cause_before_the_hand_is_found_and_damage_is_reported() {
-    Box::pin(check_sitting_out(Ground::file())).await;
+async fn sit_out_cause_is_shown_unless_damaged_on_sqlite() {
+    Box::pin(check_sit_out_cause(TestDb::sqlite())).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_cause_before_the_hand_is_found_and_damage_is_reported_in_postgres() {
-    Box::pin(check_sitting_out(Ground::server().await)).await;
+async fn sit_out_cause_is_shown_unless_damaged_on_postgres() {
+    Box::pin(check_sit_out_cause(TestDb::postgres().await)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cut_names_its_sender() {
-    let scene = Guarded::start().await;
+async fn cut_is_attributed_to_its_sender() {
+    let server = AuthServer::start().await;
     let cut_time = Some(Duration { seconds: 10, nanos: 0 });
-    seat_two(&scene, pb::TableSettings { cut_time, time_to_act: AN_HOUR, ..cash() }).await;
-    let (mut desk, pledge) = (staff(&scene, "desk").await, |byte| pledge_of(&Cut([byte; 32])).bytes().to_vec());
-    let request =
-        pb::PledgeCutRequest { table_id: TABLE.into(), player_id: player(1), pledge: pledge(1), request_id: fresh() };
+    seat_two_players(&server, pb::TableSettings { cut_time, time_to_act: ONE_HOUR, ..cash_settings() }).await;
+    let (mut desk, pledge) = (staff_client(&server, "desk").await, |byte| pledge_of(&Cut([byte; 32])).bytes().to_vec());
+    let request = pb::PledgeCutRequest {
+        table_id: TABLE.into(),
+        player_id: player(1),
+        pledge: pledge(1),
+        request_id: fresh_id(),
+    };
     desk.fairness.pledge_cut(request).await.expect("pledged");
-    let hand_id = deal(&scene, 1).await.hand_id;
+    let hand_id = deal(&server, 1).await.hand_id;
     let show = format!("show {hand_id}");
-    let request =
-        pb::CutRequest { hand_id, player_id: player(1), cut: vec![1; 32], next_pledge: pledge(2), request_id: fresh() };
+    let request = pb::CutRequest {
+        hand_id,
+        player_id: player(1),
+        cut: vec![1; 32],
+        next_pledge: pledge(2),
+        request_id: fresh_id(),
+    };
     desk.fairness.cut(request).await.expect("cut");
-    prints(&scene, &show, &["The deck is cut", DIRECT]);
-    scene.close().await;
+    assert_prints(&server, &show, &["The deck is cut", DIRECT]);
+    server.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn records_from_a_service_without_authentication_have_no_name() {
-    let mut open = Scene::start().await;
-    play(&mut open, 1).await;
-    let show = format!("show {}", open.latest().await.hand_id);
-    let scene = Guarded::over(open.stop_server().await).await;
+async fn unauthenticated_requests_are_shown_as_unnamed_caller() {
+    let mut open = TestServer::start().await;
+    play_raked_hands(&mut open, 1).await;
+    let show = format!("show {}", open.latest_hand().await.hand_id);
+    let server = AuthServer::with_store(open.stop_server().await).await;
     for line in [&*show, "transfers --player player-1", &*format!("table-history {TABLE}")] {
-        prints(&scene, line, &["an unnamed caller"]);
+        assert_prints(&server, line, &["an unnamed caller"]);
     }
-    prints(&scene, &show, &["The hand is settled", "[by the dealer]"]);
-    scene.close().await;
+    assert_prints(&server, &show, &["The hand is settled", "[by the dealer]"]);
+    server.close().await;
 }

@@ -1,9 +1,9 @@
 //! Tests self-service seating and private tables.
 
 mod departure;
+mod outsiders;
 mod removal;
 mod self_service;
-mod walk;
 
 use razz_dealer::client::{Client, reason};
 use razz_dealer::identity::Role;
@@ -11,13 +11,13 @@ use razz_dealer::pb;
 use support::requests::{TABLE, create, deal, deposit, player, settings, take_seat, update, void};
 use tonic::Status;
 
-use super::guarded::Guarded;
+use super::auth_server::AuthServer;
 
-const NAME: &str = "The back room";
+const TABLE_NAME: &str = "The back room";
 
-fn private(guests: &[i32]) -> pb::TableSettings {
+fn private_settings(guests: &[i32]) -> pb::TableSettings {
     pb::TableSettings {
-        display_name: NAME.to_owned(),
+        display_name: TABLE_NAME.to_owned(),
         self_service: true,
         guests: Some(pb::Guests { player_ids: guests.iter().copied().map(player).collect() }),
         ..settings(pb::RulesPreset::FullTilt)
@@ -25,20 +25,20 @@ fn private(guests: &[i32]) -> pb::TableSettings {
 }
 
 /// Returns the error's reason, or an empty string on success.
-fn outcome<T>(answer: Result<T, Status>) -> String {
-    answer.err().map(|status| reason(&status)).unwrap_or_default()
+fn error_reason<T>(response: Result<T, Status>) -> String {
+    response.err().map(|status| reason(&status)).unwrap_or_default()
 }
 
-async fn client_of(scene: &Guarded, number: i32) -> Client {
-    scene.client(&[Role::Player], &player(number)).await
+async fn player_client(server: &AuthServer, number: i32) -> Client {
+    server.client(&[Role::Player], &player(number)).await
 }
 
 struct Host(Client);
 
 impl Host {
     /// Creates the table, deposits 500 chips for each of players 1 to 4, and seats the first two with 100 chips each.
-    async fn opens(scene: &Guarded, settings: pb::TableSettings) -> Host {
-        let mut host = scene.client(&[Role::Platform, Role::Cashier, Role::Operator], "host").await;
+    async fn open_table(server: &AuthServer, settings: pb::TableSettings) -> Host {
+        let mut host = server.client(&[Role::Platform, Role::Cashier, Role::Operator], "host").await;
         host.tables.create_table(create(TABLE, settings)).await.expect("a table");
         for number in 1..=4 {
             host.wallets.deposit(deposit(number, 500)).await.expect("chips");
@@ -49,15 +49,15 @@ impl Host {
         Host(host)
     }
 
-    async fn deals(&mut self, number: i32) -> pb::Hand {
+    async fn deal_hand(&mut self, number: i32) -> pb::Hand {
         self.0.dealer.deal(deal(number)).await.expect("a deal").into_inner().hand.expect("a hand")
     }
 
-    async fn voids(&mut self, hand: &pb::Hand) {
+    async fn void_hand(&mut self, hand: &pb::Hand) {
         self.0.dealer.void_hand(void(&hand.hand_id, "a test")).await.expect("voided");
     }
 
-    async fn invites(&mut self, guests: &[i32]) {
-        self.0.tables.update_table(update(private(guests), &["guests"])).await.expect("a new list");
+    async fn set_guests(&mut self, guests: &[i32]) {
+        self.0.tables.update_table(update(private_settings(guests), &["guests"])).await.expect("a new list");
     }
 }

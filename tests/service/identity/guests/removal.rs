@@ -2,70 +2,72 @@
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
-use support::house::Ground;
-use support::requests::{AN_HOUR, TABLE, act, evidence, get_hand, leave_seat, sit_in, take_seat, update};
-use support::wait::InTime;
+use support::requests::{ONE_HOUR, TABLE, act, evidence, get_hand, leave_seat, sit_in, take_seat, update};
+use support::test_dealer::TestDb;
+use support::wait::WithTimeout;
 use tonic::{Status, Streaming};
 
-use super::{Guarded, Host, client_of, outcome, private};
+use super::{AuthServer, Host, error_reason, player_client, private_settings};
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_removed_guest_keeps_only_their_own_hands() {
-    let ground = Ground::server().await;
-    let (here, there) = (Guarded::over(ground.store().await).await, Guarded::over(ground.store().await).await);
-    let alone = Guarded::start().await;
-    tokio::join!(Box::pin(remove_a_guest(&here, &there)), Box::pin(remove_a_guest(&alone, &alone)));
+async fn removed_guest_can_access_only_own_hands() {
+    let db = TestDb::postgres().await;
+    let (here, there) =
+        (AuthServer::with_store(db.store().await).await, AuthServer::with_store(db.store().await).await);
+    let alone = AuthServer::start().await;
+    tokio::join!(Box::pin(check_guest_removal(&here, &there)), Box::pin(check_guest_removal(&alone, &alone)));
     tokio::join!(here.stop(), there.stop(), alone.stop());
-    ground.reconcile().await;
+    db.reconcile().await;
 }
 
-async fn remove_a_guest(here: &Guarded, there: &Guarded) {
-    let (mut host, mut guest) = (Host::opens(here, private(&[3])).await, client_of(there, 3).await);
+async fn check_guest_removal(host_server: &AuthServer, guest_server: &AuthServer) {
+    let (mut host, mut guest) =
+        (Host::open_table(host_server, private_settings(&[3])).await, player_client(guest_server, 3).await);
     let (sit, leave) = (take_seat(3, 100), leave_seat(3));
     guest.tables.take_seat(sit.clone()).await.expect("a seat");
-    let own = host.deals(1).await;
-    host.voids(&own).await;
-    host.invites(&[]).await;
+    let own = host.deal_hand(1).await;
+    host.void_hand(&own).await;
+    host.set_guests(&[]).await;
     assert_eq!(guest.tables.leave_seat(leave.clone()).await.expect("the seat admits them").into_inner().amount, 100);
-    let other = host.deals(2).await;
+    let other = host.deal_hand(2).await;
 
     for case in 0..5 {
-        host.invites(&[3]).await;
+        host.set_guests(&[3]).await;
         guest.dealer.get_hand(get_hand(&other.hand_id, "")).await.expect("a guest watches");
-        host.invites(&[]).await;
+        host.set_guests(&[]).await;
         let stale = pb::ActRequest { expected_seq: 99, ..act(&other, 3, Action::Fold) };
         let (found, expected) = match case {
-            0 => (outcome(guest.dealer.act(stale).await), "HAND_NOT_FOUND"),
-            1 => (outcome(guest.tables.take_seat(take_seat(3, 100)).await), "TABLE_NOT_FOUND"),
-            2 => (outcome(guest.tables.take_seat(sit.clone()).await), "TABLE_NOT_FOUND"),
-            3 => (outcome(guest.tables.leave_seat(leave.clone()).await), "TABLE_NOT_FOUND"),
-            _ => (outcome(guest.tables.sit_in(sit_in(3)).await), "TABLE_NOT_FOUND"),
+            0 => (error_reason(guest.dealer.act(stale).await), "HAND_NOT_FOUND"),
+            1 => (error_reason(guest.tables.take_seat(take_seat(3, 100)).await), "TABLE_NOT_FOUND"),
+            2 => (error_reason(guest.tables.take_seat(sit.clone()).await), "TABLE_NOT_FOUND"),
+            3 => (error_reason(guest.tables.leave_seat(leave.clone()).await), "TABLE_NOT_FOUND"),
+            _ => (error_reason(guest.tables.sit_in(sit_in(3)).await), "TABLE_NOT_FOUND"),
         };
         assert_eq!(found, expected, "case {case}");
     }
 
     // A removed guest's streams end immediately, without waiting for the spectator delay.
-    let delayed = pb::TableSettings { spectator_delay: AN_HOUR, ..private(&[3]) };
+    let delayed = pb::TableSettings { spectator_delay: ONE_HOUR, ..private_settings(&[3]) };
     host.0.tables.update_table(update(delayed, &["guests", "spectator_delay"])).await.expect("a delay");
-    host.voids(&other).await;
-    let hidden = host.deals(3).await;
+    host.void_hand(&other).await;
+    let hidden = host.deal_hand(3).await;
     let watch = |hand: &pb::Hand| pb::WatchHandRequest { hand_id: hand.hand_id.clone(), ..Default::default() };
     let table = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..Default::default() };
-    let of_table = guest.watch.watch_table(table).await.expect("a stream").into_inner();
-    let of_hand = guest.watch.watch_hand(watch(&hidden)).await.expect("a stream").into_inner();
-    host.invites(&[]).await;
-    assert_eq!([end_of(of_table).await, end_of(of_hand).await], ["TABLE_NOT_FOUND", "HAND_NOT_FOUND"]);
+    let table_stream = guest.watch.watch_table(table).await.expect("a stream").into_inner();
+    let hand_stream = guest.watch.watch_hand(watch(&hidden)).await.expect("a stream").into_inner();
+    host.set_guests(&[]).await;
+    assert_eq!([end_reason(table_stream).await, end_reason(hand_stream).await], ["TABLE_NOT_FOUND", "HAND_NOT_FOUND"]);
 
     guest.dealer.get_hand(get_hand(&own.hand_id, "")).await.expect("their own hand");
     guest.log.get_evidence(evidence(&own.hand_id, "")).await.expect("its evidence");
-    assert_eq!(end_of(guest.watch.watch_hand(watch(&own)).await.expect("its stream").into_inner()).await, "");
+    assert_eq!(end_reason(guest.watch.watch_hand(watch(&own)).await.expect("its stream").into_inner()).await, "");
 }
 
-async fn end_of<T>(mut stream: Streaming<T>) -> String {
+async fn end_reason<T>(mut stream: Streaming<T>) -> String {
     let read = async {
         while stream.message().await?.is_some() {}
         Ok::<_, Status>(())
     };
-    outcome(read.in_time("the end of a stream").await)
+    error_reason(read.with_timeout("the end of a stream").await)
 }

@@ -4,42 +4,48 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 use razz_dealer::evidence::{Checkpoint, Signer, Verifier};
-use support::command::{Running, command};
+use support::command::{Process, command};
 use support::fleet::Fleet;
-use support::wait::{PATIENCE, eventually};
+use support::wait::{TIMEOUT, eventually};
 
-use super::{Files, add_leaves, ends_with, latest, logs, says, signed, stop};
+use super::{
+    TestDir, add_leaves, assert_contains, latest_checkpoint, run_expecting, stop_dealer, wait_for_log_line,
+    wait_until_signed,
+};
 
-const NAME: &str = "poker.example/razz/1";
+const LOG_NAME: &str = "poker.example/razz/1";
 
 #[test]
-fn a_new_key_is_private_and_never_replaced() {
-    let files = Files::new();
-    let (public, path) = (files.new_key("a", NAME), files.arg("a"));
+fn new_log_key_is_private_and_never_overwritten() {
+    let files = TestDir::new();
+    let (public, path) = (files.new_key("a", LOG_NAME), files.path_arg("a"));
     let secret = files.read("a");
     assert_eq!(secret.trim_end().parse::<Signer>().expect("a key").verifier().to_string(), public);
     assert_eq!(fs::metadata(&path).expect("a file").permissions().mode() & 0o7777, 0o600);
-    assert_eq!(ends_with(&["tlog", "verifier-key", &path], 0).out, format!("{public}\n"));
-    let again = ends_with(&["tlog", "new-key", &path, "--name", NAME], 2);
-    says(&again.err, &["already exists"]);
+    assert_eq!(run_expecting(&["tlog", "verifier-key", &path], 0).out, format!("{public}\n"));
+    let again = run_expecting(&["tlog", "new-key", &path, "--name", LOG_NAME], 2);
+    assert_contains(&again.err, &["already exists"]);
     assert_eq!((again.out, files.read("a")), (String::new(), secret));
     for name in ["", "two words", "a+b"] {
-        says(&ends_with(&["tlog", "new-key", &files.arg("b"), "--name", name], 2).err, &["--name", "without spaces"]);
+        assert_contains(
+            &run_expecting(&["tlog", "new-key", &files.path_arg("b"), "--name", name], 2).err,
+            &["--name", "without spaces"],
+        );
     }
     assert_eq!(fs::read_dir(files.path("")).expect("a folder").count(), 1);
 }
 
 #[test]
-fn a_new_log_keeps_the_old_verifier_keys() {
-    let files = Files::new();
-    let serve = || drop(support::command::Serve::start(&files.path("x.db")));
+fn starting_new_log_preserves_old_verifier_keys() {
+    let files = TestDir::new();
+    let serve = || drop(support::command::ServeProcess::start(&files.path("x.db")));
     serve();
     let mut old = String::new();
     for name in ["second", "third"] {
-        old += &ends_with(&["tlog", "verifier-key", &files.arg("x.db.tlog-key")], 0).out;
+        old += &run_expecting(&["tlog", "verifier-key", &files.path_arg("x.db.tlog-key")], 0).out;
         fs::remove_file(files.path("x.db.tlog-key")).expect("removed");
         let new = files.new_key("x.db.tlog-key", name);
-        ends_with(&["tlog", "start", "--database", &files.arg("x.db")], 0);
+        run_expecting(&["tlog", "start", "--database", &files.path_arg("x.db")], 0);
         serve();
         assert_eq!(files.read("x.db.tlog-key.pub"), format!("{new}\n{old}"));
         assert_eq!(files.read("x.db.tlog-key.pub.old"), old);
@@ -47,17 +53,17 @@ fn a_new_log_keeps_the_old_verifier_keys() {
 }
 
 #[test]
-fn no_mistake_prints_a_secret_key() {
-    let files = Files::new();
-    fs::write(files.path("public"), files.new_key("a", NAME)).expect("written");
+fn key_option_errors_never_print_secret_keys() {
+    let files = TestDir::new();
+    fs::write(files.path("public"), files.new_key("a", LOG_NAME)).expect("written");
     files.new_key("other", "other.example/1");
     let [key, other, public, deck, open, none] =
-        ["a", "other", "public", "deck", "open", "none"].map(|name| files.arg(name));
-    ends_with(&["keys", "new", &deck], 0);
+        ["a", "other", "public", "deck", "open", "none"].map(|name| files.path_arg(name));
+    run_expecting(&["keys", "new", &deck], 0);
     files.copy("a", "open");
     fs::set_permissions(&open, PermissionsExt::from_mode(0o644)).expect("its mode");
     let [secret, deck_secret] = ["a", "deck"].map(|name| files.read(name).trim_end().to_owned());
-    let (both, database) = (format!("{key}:{other}"), files.arg("x.db"));
+    let (both, database) = (format!("{key}:{other}"), files.path_arg("x.db"));
     let serve = ["serve", "--listen", "127.0.0.1:0", "--database", &database];
     let (start, print) = (["tlog", "start", "--database", &database], ["config", "print"]);
     let checkpoint = ["tlog", "checkpoint", "--connect", "127.0.0.1:1"];
@@ -82,9 +88,9 @@ fn no_mistake_prints_a_secret_key() {
         (&["tlog", "verifier-key"], &[&secret], "not the key"),
     ];
     for (command, options, message) in table {
-        let ended = ends_with(&[command, options].concat(), 2);
+        let ended = run_expecting(&[command, options].concat(), 2);
         let text = ended.out + &ended.err;
-        says(&text, &[message]);
+        assert_contains(&text, &[message]);
         for secret in [&secret, &deck_secret] {
             assert!(!text.contains(&secret[secret.len() - 20..]), "{options:?}: {text}");
         }
@@ -93,53 +99,58 @@ fn no_mistake_prints_a_secret_key() {
 }
 
 #[test]
-fn the_key_file_can_be_in_the_configuration() {
-    let files = Files::new();
-    files.new_key("a", NAME);
-    let line = format!("tlog-key-file = [{:?}]", files.arg("a"));
-    fs::write(files.path("razz.toml"), format!("{line}\ndatabase = {:?}", files.arg("x.db"))).expect("written");
-    let config = files.arg("razz.toml");
-    says(&ends_with(&["config", "print", "--strict", "--config", &config], 0).out, &[&line]);
-    let started = ends_with(&["tlog", "start", "--config", &config], 0);
-    says(&(started.out + &started.err), &["is started", "an empty database was created"]);
+fn log_key_file_can_be_set_in_config_file() {
+    let files = TestDir::new();
+    files.new_key("a", LOG_NAME);
+    let line = format!("tlog-key-file = [{:?}]", files.path_arg("a"));
+    fs::write(files.path("razz.toml"), format!("{line}\ndatabase = {:?}", files.path_arg("x.db"))).expect("written");
+    let config = files.path_arg("razz.toml");
+    assert_contains(&run_expecting(&["config", "print", "--strict", "--config", &config], 0).out, &[&line]);
+    let started = run_expecting(&["tlog", "start", "--config", &config], 0);
+    assert_contains(&(started.out + &started.err), &["is started", "an empty database was created"]);
     let mut unset = command(&["config", "print", "--strict"]);
     unset.env("RAZZ_TLOG_KEY_FILE", "");
-    says(&Running::spawn(unset).ended(PATIENCE).out, &["\n# tlog-key-file =\n"]);
+    assert_contains(&Process::spawn(unset).finish(TIMEOUT).out, &["\n# tlog-key-file =\n"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_log_is_started_and_its_key_rotated_beside_running_dealers() {
-    let (fleet, files) = (Fleet::fresh().await, Files::new());
-    let url = fleet.database.dealer();
-    let [old, new] = ["old", "new"].map(|file| files.new_key(file, NAME));
-    let start =
-        |file: &str, code| ends_with(&["tlog", "start", "--database", &url, "--tlog-key-file", &files.arg(file)], code);
+async fn log_start_and_key_rotation_work_while_dealers_run() {
+    let (fleet, files) = (Fleet::create().await, TestDir::new());
+    let url = fleet.database.dealer_url();
+    let [old, new] = ["old", "new"].map(|file| files.new_key(file, LOG_NAME));
+    let start = |file: &str, code| {
+        run_expecting(&["tlog", "start", "--database", &url, "--tlog-key-file", &files.path_arg(file)], code)
+    };
     let keyless = fleet.serve();
     let address = keyless.addr().to_string();
     let checkpoint = ["tlog", "checkpoint", "--connect", &address];
-    let first = fleet.serve_at(&url, &["--tlog-key-file", &files.arg("old")]);
+    let first = fleet.serve_with(&url, &["--tlog-key-file", &files.path_arg("old")]);
     add_leaves(&keyless, 3).await;
-    logs(&first, "no checkpoint of this key").await;
-    says(&ends_with(&checkpoint, 2).err, &["not signed", "tlog start"]);
+    wait_for_log_line(&first, "no checkpoint of this key").await;
+    assert_contains(&run_expecting(&checkpoint, 2).err, &["not signed", "tlog start"]);
 
-    says(&start("old", 0).out, &["is started"]);
-    says(&start("old", 0).out, &["already started"]);
-    says(&start("new", 2).err, &["another key"]);
+    assert_contains(&start("old", 0).out, &["is started"]);
+    assert_contains(&start("old", 0).out, &["already started"]);
+    assert_contains(&start("new", 2).err, &["another key"]);
     add_leaves(&keyless, 1).await;
-    signed(&keyless, 4).await;
-    let note = ends_with(&[&checkpoint[..], &["--verifier-key", &old]].concat(), 0).out;
-    assert_eq!(note.parse::<Checkpoint>().ok(), latest(&first).await);
-    assert_eq!(ends_with(&[&checkpoint[..], &["--verifier-key", &new]].concat(), 1).out, "");
+    wait_until_signed(&keyless, 4).await;
+    let note = run_expecting(&[&checkpoint[..], &["--verifier-key", &old]].concat(), 0).out;
+    assert_eq!(note.parse::<Checkpoint>().ok(), latest_checkpoint(&first).await);
+    assert_eq!(run_expecting(&[&checkpoint[..], &["--verifier-key", &new]].concat(), 1).out, "");
 
-    let both = fleet.serve_at(&url, &["--tlog-key-file", &format!("{}:{}", files.arg("old"), files.arg("new"))]);
-    stop(first);
+    let both =
+        fleet.serve_with(&url, &["--tlog-key-file", &format!("{}:{}", files.path_arg("old"), files.path_arg("new"))]);
+    stop_dealer(first);
     let key: Verifier = new.parse().expect("a key");
-    eventually("the new signature", async || latest(&both).await.is_some_and(|it| it.verify([&key]).is_ok())).await;
-    stop(both);
-    let last = fleet.serve_at(&url, &["--tlog-key-file", &files.arg("new")]);
+    eventually("the new signature", async || {
+        latest_checkpoint(&both).await.is_some_and(|it| it.verify([&key]).is_ok())
+    })
+    .await;
+    stop_dealer(both);
+    let last = fleet.serve_with(&url, &["--tlog-key-file", &files.path_arg("new")]);
     add_leaves(&last, 1).await;
-    signed(&keyless, 5).await;
-    ends_with(&[&checkpoint[..], &["--verifier-key", &old]].concat(), 1);
+    wait_until_signed(&keyless, 5).await;
+    run_expecting(&[&checkpoint[..], &["--verifier-key", &old]].concat(), 1);
     assert_eq!(keyless.log().matches("leaves the log unsigned").count(), 1, "{}", keyless.log());
 }

@@ -2,7 +2,7 @@
 
 mod keys;
 mod old_keys;
-mod saved;
+mod saved_files;
 mod serve;
 mod verdicts;
 mod watch;
@@ -11,24 +11,24 @@ use std::path::PathBuf;
 
 use razz_dealer::evidence::Checkpoint;
 use razz_dealer::pb;
-use support::command::{Ended, Serve, run};
+use support::command::{RunOutput, ServeProcess, run};
 use support::requests::deposit;
 use support::wait::eventually;
 use tempfile::TempDir;
 
 /// A temporary folder for a test's files. The database in it is called `x.db`.
-struct Files(TempDir);
+struct TestDir(TempDir);
 
-impl Files {
-    fn new() -> Files {
-        Files(tempfile::tempdir().expect("a folder"))
+impl TestDir {
+    fn new() -> TestDir {
+        TestDir(tempfile::tempdir().expect("a folder"))
     }
 
     fn path(&self, name: &str) -> PathBuf {
         self.0.path().join(name)
     }
 
-    fn arg(&self, name: &str) -> String {
+    fn path_arg(&self, name: &str) -> String {
         self.path(name).display().to_string()
     }
 
@@ -46,48 +46,51 @@ impl Files {
 
     /// Creates a log key, and returns its verifier key.
     fn new_key(&self, file: &str, name: &str) -> String {
-        ends_with(&["tlog", "new-key", &self.arg(file), "--name", name], 0).out.trim_end().to_owned()
+        run_expecting(&["tlog", "new-key", &self.path_arg(file), "--name", name], 0).out.trim_end().to_owned()
     }
 
-    fn serve(&self) -> Serve {
-        Serve::start(&self.path("x.db"))
+    fn serve(&self) -> ServeProcess {
+        ServeProcess::start(&self.path("x.db"))
     }
 }
 
-fn ends_with(args: &[&str], code: i32) -> Ended {
+fn run_expecting(args: &[&str], code: i32) -> RunOutput {
     let ended = run(args);
     assert_eq!(ended.code, Some(code), "{args:?}: {}{}", ended.out, ended.err);
     ended
 }
 
-fn says(text: &str, parts: &[&str]) {
+fn assert_contains(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "{part:?} is not in: {text}");
     }
 }
 
-async fn logs(serve: &Serve, part: &str) {
+async fn wait_for_log_line(serve: &ServeProcess, part: &str) {
     eventually(part, async || serve.log().contains(part)).await;
 }
 
 /// Adds `count` leaves to the log by making deposits.
-async fn add_leaves(serve: &Serve, count: usize) {
+async fn add_leaves(serve: &ServeProcess, count: usize) {
     let mut client = serve.client().await;
     for _ in 0..count {
         client.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
     }
 }
 
-async fn latest(serve: &Serve) -> Option<Checkpoint> {
-    let answer = serve.client().await.log.get_checkpoint(pb::GetCheckpointRequest::default()).await.ok()?;
-    Some(answer.into_inner().checkpoint.parse().expect("a checkpoint"))
+async fn latest_checkpoint(serve: &ServeProcess) -> Option<Checkpoint> {
+    let response = serve.client().await.log.get_checkpoint(pb::GetCheckpointRequest::default()).await.ok()?;
+    Some(response.into_inner().checkpoint.parse().expect("a checkpoint"))
 }
 
 /// Waits until the latest checkpoint covers exactly `size` leaves.
-async fn signed(serve: &Serve, size: u64) {
-    eventually("a checkpoint", async || latest(serve).await.is_some_and(|latest| latest.head().size == size)).await;
+async fn wait_until_signed(serve: &ServeProcess, size: u64) {
+    eventually("a checkpoint", async || {
+        latest_checkpoint(serve).await.is_some_and(|latest| latest.head().size == size)
+    })
+    .await;
 }
 
-fn stop(serve: Serve) {
+fn stop_dealer(serve: ServeProcess) {
     assert_eq!(serve.terminate(), Some(0));
 }

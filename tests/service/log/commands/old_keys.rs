@@ -5,33 +5,33 @@ use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use support::command::{Serve, command};
+use support::command::{ServeProcess, command};
 use support::fleet::Fleet;
-use support::wait::PATIENCE;
+use support::wait::TIMEOUT;
 
-use super::{Files, add_leaves, ends_with, says, signed, stop};
+use super::{TestDir, add_leaves, assert_contains, run_expecting, stop_dealer, wait_until_signed};
 
-const NAME: &str = "poker.example/razz/1";
-const PUBLIC: &str = "x.db.tlog-key.pub";
-const OLD: &str = "x.db.tlog-key.pub.old";
+const LOG_NAME: &str = "poker.example/razz/1";
+const PUBLIC_KEYS_FILE: &str = "x.db.tlog-key.pub";
+const OLD_KEYS_FILE: &str = "x.db.tlog-key.pub.old";
 
-fn serve(files: &Files, key_files: &[&str]) -> Serve {
+fn serve_with_keys(files: &TestDir, key_files: &[&str]) -> ServeProcess {
     let mut serve = command(&["serve", "--log-json", "--listen", "127.0.0.1:0", "--console", "127.0.0.1:0"]);
-    serve.args(["--database", &files.arg("x.db")]);
+    serve.args(["--database", &files.path_arg("x.db")]);
     for file in key_files {
-        serve.args(["--tlog-key-file", &files.arg(file)]);
+        serve.args(["--tlog-key-file", &files.path_arg(file)]);
     }
-    Serve::spawn(serve)
+    ServeProcess::spawn(serve)
 }
 
 /// Returns the verifier keys in the console's link to the players' page.
-fn linked(serve: &Serve) -> Vec<String> {
+fn keys_in_console_link(serve: &ServeProcess) -> Vec<String> {
     let between = |text: &str, start: &str, end: char| {
         text.split_once(start).and_then(|(_, rest)| rest.split_once(end)).expect(start).0.to_owned()
     };
     let address = between(&serve.log(), "\"console\":\"http://", '/');
     let (mut stream, mut page) = (TcpStream::connect(&address).expect("a console"), String::new());
-    stream.set_read_timeout(Some(PATIENCE)).expect("a timeout");
+    stream.set_read_timeout(Some(TIMEOUT)).expect("a timeout");
     write!(stream, "GET / HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").expect("sent");
     stream.read_to_string(&mut page).expect("a page");
     let keys = between(&page, "/verify#key=", '"').replace("%2B", "+").replace("%2F", "/");
@@ -40,51 +40,55 @@ fn linked(serve: &Serve) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn sqlite_publishes_the_current_keys_and_the_older_ones() {
-    let files = Files::new();
-    let [first, second, _] = &["x.db.tlog-key", "second", "wrong"].map(|file| files.new_key(file, NAME));
+async fn sqlite_dealer_publishes_current_and_old_verifier_keys() {
+    let files = TestDir::new();
+    let [first, second, _] = &["x.db.tlog-key", "second", "wrong"].map(|file| files.new_key(file, LOG_NAME));
     let third = &files.new_key("third", "poker.example/razz/2");
-    let start =
-        |key| ends_with(&["tlog", "start", "--database", &files.arg("x.db"), "--tlog-key-file", &files.arg(key)], 0);
+    let start = |key| {
+        run_expecting(
+            &["tlog", "start", "--database", &files.path_arg("x.db"), "--tlog-key-file", &files.path_arg(key)],
+            0,
+        )
+    };
     let mut size = 0;
-    let mut publishes = async |key_files: &[&str], keys: &[&str]| {
-        let serve = serve(&files, key_files);
+    let mut assert_publishes = async |key_files: &[&str], keys: &[&str]| {
+        let serve = serve_with_keys(&files, key_files);
         size += 1;
         add_leaves(&serve, 1).await;
-        signed(&serve, size).await;
-        assert_eq!(files.read(PUBLIC).lines().collect::<Vec<_>>(), keys);
-        assert_eq!(linked(&serve), keys);
-        let (out, address) = (files.arg(&size.to_string()), serve.addr().to_string());
-        let with = [&out, "--connect", &address, "--verifier-key", &files.arg(PUBLIC)];
-        ends_with(&[&["tlog", "watch", "--once", "--out"], &with[..]].concat(), 0);
-        ends_with(&[&["reconcile", "--checkpoint"], &with[..]].concat(), 0);
-        stop(serve);
+        wait_until_signed(&serve, size).await;
+        assert_eq!(files.read(PUBLIC_KEYS_FILE).lines().collect::<Vec<_>>(), keys);
+        assert_eq!(keys_in_console_link(&serve), keys);
+        let (out, address) = (files.path_arg(&size.to_string()), serve.addr().to_string());
+        let with = [&out, "--connect", &address, "--verifier-key", &files.path_arg(PUBLIC_KEYS_FILE)];
+        run_expecting(&[&["tlog", "watch", "--once", "--out"], &with[..]].concat(), 0);
+        run_expecting(&[&["reconcile", "--checkpoint"], &with[..]].concat(), 0);
+        stop_dealer(serve);
     };
     start("x.db.tlog-key");
-    publishes(&[], &[first]).await;
-    stop(serve(&files, &["wrong"]));
-    publishes(&["x.db.tlog-key", "second"], &[first, second]).await;
-    publishes(&["second"], &[second, first]).await;
-    says(&start("third").out, &["Older evidence needs the verifier key"]);
-    publishes(&["third"], &[third, first, second]).await;
+    assert_publishes(&[], &[first]).await;
+    stop_dealer(serve_with_keys(&files, &["wrong"]));
+    assert_publishes(&["x.db.tlog-key", "second"], &[first, second]).await;
+    assert_publishes(&["second"], &[second, first]).await;
+    assert_contains(&start("third").out, &["Older evidence needs the verifier key"]);
+    assert_publishes(&["third"], &[third, first, second]).await;
     // Version 0.1.0 stores the older keys only in the `.pub.old` file.
-    fs::write(files.path(PUBLIC), third).expect("written");
-    publishes(&["third"], &[third, first, second]).await;
+    fs::write(files.path(PUBLIC_KEYS_FILE), third).expect("written");
+    assert_publishes(&["third"], &[third, first, second]).await;
     // Remove the first key from both files, as an operator would after its theft.
-    for file in [PUBLIC, OLD] {
+    for file in [PUBLIC_KEYS_FILE, OLD_KEYS_FILE] {
         fs::write(files.path(file), files.read(file).replace(first, "")).expect("written");
     }
-    publishes(&["third"], &[third, second]).await;
+    assert_publishes(&["third"], &[third, second]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn with_postgres_an_option_names_the_old_keys() {
-    let (fleet, files) = (Fleet::fresh().await, Files::new());
+async fn postgres_dealer_publishes_old_verifier_keys_from_option() {
+    let (fleet, files) = (Fleet::create().await, TestDir::new());
     let keys = ["new", "old", "older"].map(|name| files.new_key(name, name));
-    let (file, old) = (files.arg("new"), keys[1..].join(" "));
+    let (file, old) = (files.path_arg("new"), keys[1..].join(" "));
     for (old, count) in [(&old[..], 3), ("", 1)] {
         let options = ["--console", "127.0.0.1:0", "--tlog-key-file", &file, "--old-verifier-key", old];
-        assert_eq!(linked(&fleet.serve_at(&fleet.database.dealer(), &options)), keys[..count]);
+        assert_eq!(keys_in_console_link(&fleet.serve_with(&fleet.database.dealer_url(), &options)), keys[..count]);
     }
 }

@@ -8,20 +8,20 @@ use razz_dealer::evidence::{Leaf, Subject};
 use razz_dealer::pb::log_entry::Kind;
 use razz_dealer::pb::{self, UnreadableReason as Reason};
 use razz_dealer::record::{Hash, Seq, Stream, chain};
-use support::house::Ground;
 use support::requests::{deposit, player};
-use support::scene::Scene;
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
 
-use super::{Reader, all, append, blob, play, tamper, unknown_leaves};
+use super::{FeedReader, all_entries, append_leaves_sql, blob_literal, play_raked_hands, tamper, unknown_leaves};
 
-support::on_both!(
-    damage_stays_in_its_own_entry,
-    only_a_logged_record_can_be_too_new,
-    entries_of_wallets_name_their_currency
+support::on_both_stores!(
+    damaged_record_affects_only_its_own_feed_entry,
+    record_too_new_is_reported_only_if_leaf_matches,
+    wallet_entries_include_their_currency
 );
 
 /// An SQL condition that selects the records of hand number `HAND`.
-const OF_HAND: &str = "hand = (SELECT hand FROM hands WHERE number = HAND)";
+const HAND_CONDITION: &str = "hand = (SELECT hand FROM hands WHERE number = HAND)";
 
 /// An SQL statement, and the stream, number and reason of the entry that it makes unreadable, if any.
 type Damage = (&'static str, Option<(&'static str, i32, Reason)>);
@@ -44,7 +44,7 @@ const DAMAGE: [Damage; 10] = [
 ];
 
 /// Returns the stream, number and reason of `entry` if it is unreadable.
-fn unreadable(entry: &pb::LogEntry) -> Option<(&str, i32, Reason)> {
+fn unreadable_details(entry: &pb::LogEntry) -> Option<(&str, i32, Reason)> {
     let Some(Kind::Unreadable(entry)) = &entry.kind else { return None };
     let stream = match (entry.hand_id.as_str(), entry.table_id.as_str()) {
         ("", "") => entry.player_id.as_str(),
@@ -54,77 +54,77 @@ fn unreadable(entry: &pb::LogEntry) -> Option<(&str, i32, Reason)> {
     Some((stream, entry.number, entry.reason()))
 }
 
-async fn damage_stays_in_its_own_entry(ground: &Ground) {
-    let mut scene = Scene::over(ground.store().await).await;
-    play(&mut scene, 6).await;
-    let sound = all(&scene).await;
-    scene.stop().await;
-    let damage = if matches!(ground, Ground::File(_)) { &DAMAGE[..] } else { &DAMAGE[..DAMAGE.len() - 1] };
+async fn damaged_record_affects_only_its_own_feed_entry(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
+    play_raked_hands(&mut server, 6).await;
+    let intact = all_entries(&server).await;
+    server.stop().await;
+    let damage = if matches!(db, TestDb::Sqlite(_)) { &DAMAGE[..] } else { &DAMAGE[..DAMAGE.len() - 1] };
     let sql = damage.iter().map(|(sql, _)| *sql).collect::<Vec<_>>().join("; ");
-    let of_hand = |number: u8| OF_HAND.replace("HAND", &number.to_string());
-    tamper(ground, &(1..=5).fold(sql, |sql, number| sql.replace(&format!("OF_{number}"), &of_hand(number)))).await;
+    let of_hand = |number: u8| HAND_CONDITION.replace("HAND", &number.to_string());
+    tamper(db, &(1..=5).fold(sql, |sql, number| sql.replace(&format!("OF_{number}"), &of_hand(number)))).await;
 
-    let scene = Scene::over(ground.store().await).await;
-    let entries = all(&scene).await;
-    let mut found: Vec<_> = entries.iter().filter_map(unreadable).collect();
+    let server = TestServer::with_store(db.store().await).await;
+    let entries = all_entries(&server).await;
+    let mut found: Vec<_> = entries.iter().filter_map(unreadable_details).collect();
     let mut expected: Vec<_> = damage.iter().filter_map(|(_, entry)| *entry).collect();
     found.sort_unstable();
     expected.sort_unstable();
-    assert_eq!((found, entries.len()), (expected, sound.len()));
-    for (entry, sound) in entries.iter().zip(sound) {
-        let kind = if unreadable(entry).is_some() { entry.kind.clone() } else { sound.kind };
-        assert_eq!(*entry, pb::LogEntry { kind, ..sound });
+    assert_eq!((found, entries.len()), (expected, intact.len()));
+    for (entry, intact) in entries.iter().zip(intact) {
+        let kind = if unreadable_details(entry).is_some() { entry.kind.clone() } else { intact.kind };
+        assert_eq!(*entry, pb::LogEntry { kind, ..intact });
     }
-    scene.stop().await;
+    server.stop().await;
 }
 
-async fn only_a_logged_record_can_be_too_new(ground: &Ground) {
-    let mut scene = Scene::over(ground.store().await).await;
+async fn record_too_new_is_reported_only_if_leaf_matches(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
     let newer = pb::record::WalletRecord { format: 99, ..Default::default() }.encode_to_vec();
     let (mut sql, mut leaves) = (Vec::new(), vec![b"W\x01x".to_vec()]);
     leaves.extend(unknown_leaves(1));
     // Replace the record of each deposit, and append a second leaf that matches the new bytes.
     for (number, bytes) in [(1, &b"no record"[..]), (2, &newer)] {
-        scene.deposit(number, 5).await;
+        server.deposit(number, 5).await;
         let player = PlayerId::new(&player(number)).expect("an id");
-        sql.push(format!("UPDATE wallet_records SET bytes = {} WHERE player = '{player}';", blob(ground, bytes)));
+        sql.push(format!("UPDATE wallet_records SET bytes = {} WHERE player = '{player}';", blob_literal(db, bytes)));
         let hash = chain(Hash::default(), &Stream::Wallet(player.clone()), Seq(1), bytes);
         leaves.push(Leaf { subject: Subject::Wallet { player, seq: Seq(1) }, hash }.encode());
     }
-    all(&scene).await;
-    scene.stop().await;
-    tamper(ground, &(sql.concat() + &append(ground, &leaves))).await;
+    all_entries(&server).await;
+    server.stop().await;
+    tamper(db, &(sql.concat() + &append_leaves_sql(db, &leaves))).await;
 
-    let scene = Scene::over(ground.store().await).await;
-    let (entries, end) = Reader::open(&scene.client, "").await.expect("a stream").end().await;
+    let server = TestServer::with_store(db.store().await).await;
+    let (entries, end) = FeedReader::open(&server.client, "").await.expect("a stream").read_to_end().await;
     let changed = |player| Some((player, 1, Reason::Changed));
     let invalid = [Some(("", 0, Reason::Invalid)), None, Some(("player-1", 1, Reason::Invalid))];
-    let found: Vec<_> = entries.iter().map(unreadable).collect();
+    let found: Vec<_> = entries.iter().map(unreadable_details).collect();
     assert_eq!(found, [&[changed("player-1"), changed("player-2")], &invalid[..]].concat());
     assert_eq!((end.code(), reason(&end).as_str()), (tonic::Code::Unavailable, "RECORD_TOO_NEW"));
-    scene.stop().await;
+    server.stop().await;
 }
 
-async fn entries_of_wallets_name_their_currency(ground: &Ground) {
-    let mut scene = Scene::over(ground.store().await).await;
+async fn wallet_entries_include_their_currency(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
     // Use the longest wallet key that a leaf can contain.
     let (owner, currency) = ("p".repeat(64), "z".repeat(40));
     for reference in ["lost", "hand 7"] {
         let (player_id, currency, reference) = (owner.clone(), currency.clone(), reference.to_owned());
         let request = pb::DepositRequest { player_id, currency, reference, ..deposit(1, 5) };
-        scene.client.wallets.deposit(request).await.expect("a deposit");
+        server.client.wallets.deposit(request).await.expect("a deposit");
     }
-    all(&scene).await;
-    scene.stop().await;
-    tamper(ground, "DELETE FROM wallet_records WHERE seq = 1").await;
+    all_entries(&server).await;
+    server.stop().await;
+    tamper(db, "DELETE FROM wallet_records WHERE seq = 1").await;
 
-    let scene = Scene::over(ground.store().await).await;
-    let entries = all(&scene).await;
-    let (Some(Kind::Unreadable(lost)), Some(Kind::Transfer(kept))) = (&entries[0].kind, &entries[1].kind) else {
+    let server = TestServer::with_store(db.store().await).await;
+    let entries = all_entries(&server).await;
+    let (Some(Kind::Unreadable(lost)), Some(Kind::Transfer(intact))) = (&entries[0].kind, &entries[1].kind) else {
         panic!("{entries:?}")
     };
     assert_eq!((&lost.player_id, &lost.currency, lost.number), (&owner, &currency, 1));
-    assert_eq!((&kept.player_id, &kept.currency, kept.reference.as_str()), (&owner, &currency, "hand 7"));
+    assert_eq!((&intact.player_id, &intact.currency, intact.reference.as_str()), (&owner, &currency, "hand 7"));
     assert!(entries[1].leaf.starts_with(format!("W\x69{owner} {currency}").as_bytes()));
-    scene.stop().await;
+    server.stop().await;
 }

@@ -12,19 +12,25 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::pb::log_entry::Kind;
 use razz_dealer::pb::{self, TableChangeType as Type};
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
-use support::command::OutputInTime;
+use support::command::OutputWithTimeout;
 use support::database;
 use support::fleet::{Fleet, shut_down};
-use support::house::{Ground, context};
 use support::requests::{self as ask, TABLE, player};
-use support::scene::Scene;
+use support::test_dealer::{TestDb, context};
+use support::test_server::TestServer;
 
-use super::{Reader, all, append, play, size, superuser, tamper, unknown_leaves, without_actors};
-use crate::identity::guarded::Guarded;
+use super::{
+    FeedReader, all_entries, append_leaves_sql, log_size, play_raked_hands, superuser_url, tamper, unknown_leaves,
+    without_actors,
+};
+use crate::identity::auth_server::AuthServer;
 
-support::on_both!(all_comes_once_and_resumes_anywhere: slow, data_from_before_the_log_is_in_the_feed);
+support::on_both_stores!(
+    feed_delivers_each_entry_once_and_resumes_anywhere: slow,
+    feed_includes_records_that_predate_the_log,
+);
 
-fn changes(entries: &[pb::LogEntry]) -> Vec<&pb::TableChange> {
+fn table_changes(entries: &[pb::LogEntry]) -> Vec<&pb::TableChange> {
     let kinds = entries.iter().filter_map(|entry| entry.kind.as_ref());
     kinds.filter_map(|kind| if let Kind::TableChange(change) = kind { Some(change) } else { None }).collect()
 }
@@ -75,65 +81,68 @@ async fn assert_equals_lists(mut client: Client, entries: &[pb::LogEntry]) {
     }
     assert_eq!(transfers, listed);
 
-    let changes = changes(entries);
+    let changes = table_changes(entries);
     for table_id in changes.iter().map(|change| &change.table_id).collect::<BTreeSet<_>>() {
         let table = client.tables.get_table(ask::get_table(table_id)).await.expect("a table").into_inner().table;
-        let (table, own) = (table.expect("a table"), changes.iter().filter(|change| change.table_id == *table_id));
-        assert!(own.clone().map(|change| change.seq).eq(1..=table.seq), "{table_id}");
-        assert_eq!(own.rev().find_map(|change| change.settings.clone()), table.settings);
+        let (table, table_entries) =
+            (table.expect("a table"), changes.iter().filter(|change| change.table_id == *table_id));
+        assert!(table_entries.clone().map(|change| change.seq).eq(1..=table.seq), "{table_id}");
+        assert_eq!(table_entries.rev().find_map(|change| change.settings.clone()), table.settings);
     }
 }
 
 /// Makes every kind of table change that needs no timer, and voids a hand.
-async fn change_everything(scene: &mut Scene) {
-    scene.update(pb::TableSettings { display_name: "Rio".into(), ..Default::default() }, &["display_name"]).await;
-    let mut client = scene.client.clone();
+async fn make_every_table_change(server: &mut TestServer) {
+    server
+        .update_table(pb::TableSettings { display_name: "Rio".into(), ..Default::default() }, &["display_name"])
+        .await;
+    let mut client = server.client.clone();
     client.tables.add_chips(ask::add_chips(1, 7)).await.expect("chips");
     client.tables.sit_out(ask::sit_out(2)).await.expect("out");
     client.tables.sit_in(ask::sit_in(2)).await.expect("in");
     for connected in [Some(false), Some(true)] {
-        let (table_id, player_id, request_id) = (TABLE.to_owned(), player(3), ask::fresh());
+        let (table_id, player_id, request_id) = (TABLE.to_owned(), player(3), ask::fresh_id());
         let set = pb::SetConnectedRequest { table_id, player_id, connected, request_id };
         client.tables.set_connected(set).await.expect("set");
     }
     client.fairness.set_card_key(ask::set_card_key(1, &[9; 32])).await.expect("a key");
-    let hand = scene.deal().await;
+    let hand = server.deal().await;
     client.tables.leave_seat(pb::LeaveSeatRequest { after_hand: true, ..ask::leave_seat(1) }).await.expect("removed");
     let table = TableId(uuid::Uuid::parse_str(TABLE).expect("an id").into_bytes());
     let leave = TableCommand::LeaveSeat { player: PlayerId::new(&player(2)).expect("an id"), after_hand: true };
-    let own = RequestContext { actor: format!("{PLAYER}{}", player(2)), ..context() };
-    scene.dealer.change_table(table, leave, &own).await.expect("leaves");
+    let player_context = RequestContext { actor: format!("{PLAYER}{}", player(2)), ..context() };
+    server.dealer.change_table(table, leave, &player_context).await.expect("leaves");
     client.dealer.void_hand(ask::void(&hand.hand_id, "a misdeal")).await.expect("voided");
     client.audits.open_deck(ask::open_deck(&hand.hand_id)).await.expect("opened");
     client.wallets.collect_rake(ask::collect_rake()).await.expect("collected");
-    for seated in scene.table().await.players {
+    for seated in server.table().await.players {
         client.tables.leave_seat(ask::leave_seat(seated.seat)).await.expect("left");
     }
     client.wallets.withdraw(ask::withdraw(3, 5)).await.expect("paid");
     client.tables.close_table(ask::close_table()).await.expect("closed");
 }
 
-async fn all_comes_once_and_resumes_anywhere(ground: &Ground) {
+async fn feed_delivers_each_entry_once_and_resumes_anywhere(db: &TestDb) {
     // Pad the log so that the entries from play span the end of the first tile.
-    const FILLED: usize = 240;
-    ground.store().await.close().await;
-    tamper(ground, &append(ground, &unknown_leaves(FILLED as u64))).await;
-    let mut scene = Scene::over(ground.store().await).await;
-    let (mut live, mut entries) = (Reader::open(&scene.client, "").await.expect("a stream"), Vec::new());
-    play(&mut scene, 4).await;
-    entries.extend(live.until(size(&scene).await).await);
-    change_everything(&mut scene).await;
-    let size = size(&scene).await;
-    entries.extend(live.until(size).await);
+    const PADDING: usize = 240;
+    db.store().await.close().await;
+    tamper(db, &append_leaves_sql(db, &unknown_leaves(PADDING as u64))).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    let (mut live, mut entries) = (FeedReader::open(&server.client, "").await.expect("a stream"), Vec::new());
+    play_raked_hands(&mut server, 4).await;
+    entries.extend(live.read_until(log_size(&server).await).await);
+    make_every_table_change(&mut server).await;
+    let size = log_size(&server).await;
+    entries.extend(live.read_until(size).await);
 
-    assert_eq!(entries, all(&scene).await);
-    assert!(entries[..FILLED].iter().map(|entry| &entry.leaf).eq(&unknown_leaves(FILLED as u64)));
-    assert_eq!(entries.iter().filter(|entry| entry.kind.is_none()).count(), FILLED);
-    assert_equals_lists(scene.client.clone(), &entries).await;
-    let changes = changes(&entries);
-    let told: Vec<_> = changes.iter().map(|change| (change.r#type(), change.seat)).collect();
+    assert_eq!(entries, all_entries(&server).await);
+    assert!(entries[..PADDING].iter().map(|entry| &entry.leaf).eq(&unknown_leaves(PADDING as u64)));
+    assert_eq!(entries.iter().filter(|entry| entry.kind.is_none()).count(), PADDING);
+    assert_equals_lists(server.client.clone(), &entries).await;
+    let changes = table_changes(&entries);
+    let actual: Vec<_> = changes.iter().map(|change| (change.r#type(), change.seat)).collect();
     #[rustfmt::skip]
-    assert_eq!(told, [
+    assert_eq!(actual, [
         (Type::Created, 0), (Type::SeatTaken, 1), (Type::SeatTaken, 2), (Type::SeatTaken, 3),
         (Type::SettingsChanged, 0), (Type::ChipsAdded, 1), (Type::SatOut, 2), (Type::SatIn, 2),
         (Type::Disconnected, 3), (Type::Reconnected, 3), (Type::CardKeySet, 1), (Type::Removed, 1),
@@ -142,75 +151,75 @@ async fn all_comes_once_and_resumes_anywhere(ground: &Ground) {
     ]);
     assert!(changes.iter().all(|change| change.seat == 0 || change.player_id == player(change.seat)));
 
-    for (at, entry) in entries.iter().enumerate().take(entries.len() - 1).skip(FILLED - 1) {
-        let mut resumed = Reader::open(&scene.client, &entry.resume_token).await.expect("a stream");
-        assert_eq!(resumed.until(size).await, entries[at + 1..], "after entry {at}");
+    for (at, entry) in entries.iter().enumerate().take(entries.len() - 1).skip(PADDING - 1) {
+        let mut resumed = FeedReader::open(&server.client, &entry.resume_token).await.expect("a stream");
+        assert_eq!(resumed.read_until(size).await, entries[at + 1..], "after entry {at}");
     }
     drop(live);
-    scene.stop().await;
+    server.stop().await;
 }
 
 /// The feed must work although this dealer does not have the key to the old decks.
-async fn data_from_before_the_log_is_in_the_feed(ground: &Ground) {
+async fn feed_includes_records_that_predate_the_log(db: &TestDb) {
     let unpack = |file: &str| {
         let file = support::root().join("tests/compat/00c8bfa").join(file);
-        Command::new("gzip").arg("-dc").arg(file).output_in_time().expect("gzip").stdout
+        Command::new("gzip").arg("-dc").arg(file).output_with_timeout().expect("gzip").stdout
     };
-    let store = if let Ground::Server(fleet) = ground {
-        let (url, dump) = (superuser(&fleet.database), unpack("postgres/database.sql.gz"));
+    let store = if let TestDb::Postgres(fleet) = db {
+        let (url, dump) = (superuser_url(&fleet.database), unpack("postgres/database.sql.gz"));
         database::run(&url, "DROP SCHEMA public CASCADE; CREATE SCHEMA public").await;
         database::run(&url, str::from_utf8(&dump).expect("SQL")).await;
         migrate(&PostgresSettings::new(&url)).await.expect("migrated");
         Arc::new(PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store"))
     } else {
-        std::fs::write(ground.url(), unpack("sqlite/database.db.gz")).expect("written");
-        ground.store().await
+        std::fs::write(db.url(), unpack("sqlite/database.db.gz")).expect("written");
+        db.store().await
     };
-    let mut scene = Scene::over(store).await;
-    let old = all(&scene).await;
-    scene.deposit(1, 5).await;
-    let entries = all(&scene).await;
+    let mut server = TestServer::with_store(store).await;
+    let old = all_entries(&server).await;
+    server.deposit(1, 5).await;
+    let entries = all_entries(&server).await;
     assert_eq!(entries[..entries.len() - 1], old);
     assert!(entries.iter().all(|entry| entry.kind.is_some()));
-    assert_equals_lists(scene.client.clone(), &entries).await;
-    scene.stop().await;
+    assert_equals_lists(server.client.clone(), &entries).await;
+    server.stop().await;
 }
 
 /// Each resume token is used immediately at the other dealer, which usually has not seen that head yet.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_reader_can_change_dealers_at_any_entry() {
-    let fleet = Fleet::fresh().await;
-    let mut dealers = fleet.members(2, 11).await;
-    play(&mut dealers[0], 4).await;
-    let mut entries = all(&dealers[1]).await;
+async fn feed_reader_can_switch_dealers_at_any_entry() {
+    let fleet = Fleet::create().await;
+    let mut dealers = fleet.start_members(2, 11).await;
+    play_raked_hands(&mut dealers[0], 4).await;
+    let mut entries = all_entries(&dealers[1]).await;
     for turn in 0..8 {
         let token = entries.last().expect("an entry").resume_token.clone();
-        let mut reader = Reader::open(&dealers[turn % 2].client, &token).await.expect("a valid token");
+        let mut reader = FeedReader::open(&dealers[turn % 2].client, &token).await.expect("a valid token");
         dealers[turn / 2 % 2].deposit(1, 5).await;
-        entries.extend(reader.until(size(&dealers[turn % 2]).await).await);
+        entries.extend(reader.read_until(log_size(&dealers[turn % 2]).await).await);
     }
     for dealer in &dealers {
-        assert_eq!(all(dealer).await, entries);
+        assert_eq!(all_entries(dealer).await, entries);
     }
     assert_equals_lists(dealers[0].client.clone(), &entries).await;
     shut_down(dealers).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_auditors_learn_who_opened_a_deck_and_why() {
-    let scene = Guarded::start().await;
-    let hand = scene.deal().await;
-    let mut staff = scene.client(&[Role::Operator, Role::Auditor], "board").await;
+async fn feed_shows_deck_opening_details_only_to_auditors() {
+    let server = AuthServer::start().await;
+    let hand = server.deal().await;
+    let mut staff = server.client(&[Role::Operator, Role::Auditor], "board").await;
     staff.dealer.void_hand(ask::void(&hand.hand_id, "a misdeal")).await.expect("voided");
     for (quiet, request_id) in [(false, "case-1".to_owned()), (true, "case-2".to_owned())] {
         let open = pb::OpenDeckRequest { quiet, request_id, ..ask::open_deck(&hand.hand_id) };
         staff.audits.open_deck(open).await.expect("opened");
     }
-    let size = size(&scene).await;
+    let size = log_size(&server).await;
     let read = async |role| {
-        let client = scene.client(&[role], "reader").await;
-        Reader::open(&client, "").await.expect("a stream").until(size).await
+        let client = server.client(&[role], "reader").await;
+        FeedReader::open(&client, "").await.expect("a stream").read_until(size).await
     };
     let mut expected = read(Role::Auditor).await;
     let [.., open, quiet] = &mut expected[..] else { panic!("too few entries") };
@@ -218,13 +227,13 @@ async fn only_auditors_learn_who_opened_a_deck_and_why() {
         panic!("an auditor gets both openings");
     };
     for (change, is_quiet, id) in [(&*open, false, "case-1"), (&hidden, true, "case-2")] {
-        let told = (change.r#type(), change.hand_number, change.quiet, &*change.request_id);
-        assert_eq!(told, (Type::DeckOpened, 1, is_quiet, id));
+        let actual = (change.r#type(), change.hand_number, change.quiet, &*change.request_id);
+        assert_eq!(actual, (Type::DeckOpened, 1, is_quiet, id));
         assert_eq!((&*change.opened_by, &*change.reason), ("board", "a complaint"));
     }
     (open.opened_by, open.reason, open.request_id, open.actor) = Default::default();
     assert_eq!(read(Role::Operator).await, expected);
     assert_eq!(read(Role::Platform).await, without_actors(expected));
     drop(staff);
-    scene.stop().await;
+    server.stop().await;
 }

@@ -8,37 +8,40 @@ use razz_dealer::engine::{Award, Card, Chips, DeckOrigin, Event, Opening, Seat, 
 use razz_dealer::record::{HandRecord, OpenDeck, Proof};
 use serde_json::{Value, json};
 use support::forger;
-use support::sixes::hand_id;
+use support::six_max::hand_id;
 
-use super::hands::Real;
+use super::hands::GenuineFiles;
 use super::{Case, PROVED, UNREADABLE, signer};
 
 type Records = Vec<HandRecord>;
 
 /// Returns the first value that `pick` extracts from an event in `records`.
-fn find<'a, T>(records: &'a mut Records, pick: impl FnMut(&'a mut Event) -> Option<T>) -> T {
+fn find_in_events<'a, T>(records: &'a mut Records, pick: impl FnMut(&'a mut Event) -> Option<T>) -> T {
     records.iter_mut().flat_map(|record| &mut record.events).find_map(pick).expect("the hand has such an event")
 }
 
-fn event<'a>(records: &'a mut Records, name: &str) -> &'a mut Event {
-    find(records, |event| (event.name() == name).then_some(event))
+fn event_named<'a>(records: &'a mut Records, name: &str) -> &'a mut Event {
+    find_in_events(records, |event| (event.name() == name).then_some(event))
 }
 
-fn opening(records: &mut Records) -> &mut Opening {
-    find(records, |event| if let Event::HandOpened(opening) = event { Some(Arc::make_mut(opening)) } else { None })
+fn hand_opening(records: &mut Records) -> &mut Opening {
+    find_in_events(
+        records,
+        |event| if let Event::HandOpened(opening) = event { Some(Arc::make_mut(opening)) } else { None },
+    )
 }
 
-fn award(records: &mut Records) -> &mut Award {
-    find(records, |event| if let Event::PotAwarded(award) = event { Some(award) } else { None })
+fn first_award(records: &mut Records) -> &mut Award {
+    find_in_events(records, |event| if let Event::PotAwarded(award) = event { Some(award) } else { None })
 }
 
-fn stacks(records: &mut Records) -> &mut [(Seat, Chips)] {
-    find(records, |event| if let Event::HandSettled { stacks, .. } = event { Some(stacks) } else { None })
+fn final_stacks(records: &mut Records) -> &mut [(Seat, Chips)] {
+    find_in_events(records, |event| if let Event::HandSettled { stacks, .. } = event { Some(stacks) } else { None })
 }
 
 /// Returns the seat, position and card of the `CardDealt` event for deck position `at`.
-fn dealt(records: &mut Records, at: u8) -> (&mut Seat, &mut u8, &mut Option<Card>) {
-    find(records, |event| match event {
+fn dealt_at(records: &mut Records, at: u8) -> (&mut Seat, &mut u8, &mut Option<Card>) {
+    find_in_events(records, |event| match event {
         Event::CardDealt { seat, position, card } if *position == at => Some((seat, position, card)),
         _ => None,
     })
@@ -56,8 +59,8 @@ fn seat(number: u8) -> Seat {
     Seat::new(number).expect("a seat")
 }
 
-fn common_card_to_seat_1(records: &mut Records) {
-    let common = event(records, "CommonCardDealt");
+fn give_common_card_to_seat_1(records: &mut Records) {
+    let common = event_named(records, "CommonCardDealt");
     let (position, card) = common.revealed()[0];
     *common = Event::CardDealt { seat: seat(1), position, card: Some(card) };
 }
@@ -73,47 +76,47 @@ fn swap_shown_cards(records: &mut Records) {
     }
 }
 
-const ONE: Chips = Chips::new(1).expect("a chip");
-const OPEN: &str = "open all-in and deck";
+const ONE_CHIP: Chips = Chips::new(1).expect("a chip");
+const OPEN_DECK: &str = "open all-in and deck";
 /// The name of a showdown file that contains no player's hidden cards.
 const SHOWDOWN: &str = "showdown for everybody";
 
 /// A forgery: its description, the name of the genuine file, the change to make, and the expected verdict.
 type Forgery<T> = (&'static str, &'static str, fn(&mut T), &'static str);
 
-const EVENTS: &[Forgery<Records>] = &[
+const EVENT_FORGERIES: &[Forgery<Records>] = &[
     ("unchanged", SHOWDOWN, |_| {}, PROVED),
-    ("settled without the key", OPEN, |hand| last_proof(hand).deck = None, PROVED),
+    ("settled without the key", OPEN_DECK, |hand| last_proof(hand).deck = None, PROVED),
     ("voided without the key", "void", |hand| last_proof(hand).nodes.clear(), PROVED),
     ("salt missing", SHOWDOWN, |hand| hand[0].proof.salts.truncate(2), "BAD_RECORD"),
-    ("revision 0", SHOWDOWN, |hand| opening(hand).rules_revision = 0, "BAD_RECORD"),
+    ("revision 0", SHOWDOWN, |hand| hand_opening(hand).rules_revision = 0, "BAD_RECORD"),
     (
         "two time banks",
         SHOWDOWN,
-        |hand| opening(hand).time_used = vec![(seat(1), TimeUsed::default()); 2],
+        |hand| hand_opening(hand).time_used = vec![(seat(1), TimeUsed::default()); 2],
         "BAD_RECORD",
     ),
-    ("rake in a tournament", "side pots", |hand| opening(hand).level = Some(1), "BAD_RECORD"),
+    ("rake in a tournament", "side pots", |hand| hand_opening(hand).level = Some(1), "BAD_RECORD"),
     ("open hand", SHOWDOWN, |hand| hand.truncate(3), "NOT_ENDED"),
     ("early nodes", SHOWDOWN, |hand| hand[1].proof.nodes.push([0; 32]), "MISPLACED_PROOF"),
-    ("deck at a closed table", OPEN, |hand| opening(hand).settings.open_decks = false, "MISPLACED_PROOF"),
+    ("deck at a closed table", OPEN_DECK, |hand| hand_opening(hand).settings.open_decks = false, "MISPLACED_PROOF"),
     ("no nodes", SHOWDOWN, |hand| last_proof(hand).nodes.clear(), "MISSING_NODES"),
     ("node added", SHOWDOWN, |hand| last_proof(hand).nodes.push([0; 32]), "EXTRA_NODES"),
-    ("up card replaced", SHOWDOWN, |hand| *dealt(hand, 6).2 = Card::from_index(1), "ROOT_MISMATCH"),
-    ("up card dealt twice", SHOWDOWN, |hand| *dealt(hand, 7).1 = 6, "REPEATED_POSITION"),
-    ("another seed", OPEN, |hand| last_proof(hand).deck = Some(OpenDeck::Seed([0; 32])), "ROOT_MISMATCH"),
-    ("seed for a script", OPEN, |hand| opening(hand).bond.origin = DeckOrigin::Scripted, "WRONG_DECK_ORIGIN"),
-    ("card from the bottom", SHOWDOWN, |hand| *dealt(hand, 2).1 = 51, "WRONG_DEAL"),
-    ("card to another seat", SHOWDOWN, |hand| *dealt(hand, 9).0 = seat(2), "WRONG_DEAL"),
-    ("common card to one seat", "common card", common_card_to_seat_1, "WRONG_DEAL"),
+    ("up card replaced", SHOWDOWN, |hand| *dealt_at(hand, 6).2 = Card::from_index(1), "ROOT_MISMATCH"),
+    ("up card dealt twice", SHOWDOWN, |hand| *dealt_at(hand, 7).1 = 6, "REPEATED_POSITION"),
+    ("another seed", OPEN_DECK, |hand| last_proof(hand).deck = Some(OpenDeck::Seed([0; 32])), "ROOT_MISMATCH"),
+    ("seed for a script", OPEN_DECK, |hand| hand_opening(hand).bond.origin = DeckOrigin::Scripted, "WRONG_DECK_ORIGIN"),
+    ("card from the bottom", SHOWDOWN, |hand| *dealt_at(hand, 2).1 = 51, "WRONG_DEAL"),
+    ("card to another seat", SHOWDOWN, |hand| *dealt_at(hand, 9).0 = seat(2), "WRONG_DEAL"),
+    ("common card to one seat", "common card", give_common_card_to_seat_1, "WRONG_DEAL"),
     ("cards of the neighbour shown", SHOWDOWN, swap_shown_cards, "WRONG_DEAL"),
-    ("pot to the loser", SHOWDOWN, |hand| award(hand).shares[1].0 = seat(3), "WRONG_PAYMENT"),
-    ("odd chip to the lower suit", SHOWDOWN, |hand| swap_chips(&mut award(hand).shares), "WRONG_PAYMENT"),
-    ("more rake", "side pots", |hand| award(hand).rake += ONE, "WRONG_PAYMENT"),
-    ("smaller side pot", "side pots", |hand| award(hand).amount -= ONE, "WRONG_PAYMENT"),
-    ("rake that the table lacks", "side pots", |hand| opening(hand).settings.rules.rake = None, "WRONG_PAYMENT"),
-    ("stacks swapped", SHOWDOWN, |hand| swap_chips(stacks(hand)), "WRONG_PAYMENT"),
-    ("chip from nowhere", "fold", |hand| stacks(hand)[0].1 += ONE, "WRONG_PAYMENT"),
+    ("pot to the loser", SHOWDOWN, |hand| first_award(hand).shares[1].0 = seat(3), "WRONG_PAYMENT"),
+    ("odd chip to the lower suit", SHOWDOWN, |hand| swap_chips(&mut first_award(hand).shares), "WRONG_PAYMENT"),
+    ("more rake", "side pots", |hand| first_award(hand).rake += ONE_CHIP, "WRONG_PAYMENT"),
+    ("smaller side pot", "side pots", |hand| first_award(hand).amount -= ONE_CHIP, "WRONG_PAYMENT"),
+    ("rake that the table lacks", "side pots", |hand| hand_opening(hand).settings.rules.rake = None, "WRONG_PAYMENT"),
+    ("stacks swapped", SHOWDOWN, |hand| swap_chips(final_stacks(hand)), "WRONG_PAYMENT"),
+    ("chip from nowhere", "fold", |hand| final_stacks(hand)[0].1 += ONE_CHIP, "WRONG_PAYMENT"),
     ("main pot not awarded", "side pots", erase_main_pot, "AGAINST_RULES"),
 ];
 
@@ -124,7 +127,7 @@ fn erase_main_pot(records: &mut Records) {
 }
 
 /// Changes to the bytes of the second record, which begins with the tag and value of `format`.
-const BYTES: &[Forgery<Vec<u8>>] = &[
+const BYTE_FORGERIES: &[Forgery<Vec<u8>>] = &[
     ("unknown field", SHOWDOWN, |record| record.extend([0x78, 1]), "BAD_RECORD"),
     ("long varint", SHOWDOWN, |record| drop(record.splice(1..2, [0x81, 0])), "BAD_RECORD"),
     ("fields out of order", SHOWDOWN, |record| record.rotate_left(2), "BAD_RECORD"),
@@ -133,37 +136,39 @@ const BYTES: &[Forgery<Vec<u8>>] = &[
     ("newer format", SHOWDOWN, |record| record[1] = 99, UNREADABLE),
 ];
 
-fn stored(file: &Value) -> Vec<Vec<u8>> {
+fn record_bytes(file: &Value) -> Vec<Vec<u8>> {
     let records = file["records"].as_array().expect("a list").iter();
     records.map(|record| STANDARD.decode(record.as_str().expect("a text")).expect("base64")).collect()
 }
 
-fn decoded(file: &Value) -> Records {
-    stored(file).iter().map(|bytes| HandRecord::decode(bytes).expect("a record")).collect()
+fn decode_records(file: &Value) -> Records {
+    record_bytes(file).iter().map(|bytes| HandRecord::decode(bytes).expect("a record")).collect()
 }
 
 /// Returns a copy of `file` that contains `records` and a validly signed inclusion proof for them.
-fn signed(file: &Value, records: &[Vec<u8>]) -> Vec<u8> {
-    let leaf = forger::leaf(hand_id(file["hand_id"].as_str().expect("an id")), records);
+fn sign_forged_file(file: &Value, records: &[Vec<u8>]) -> Vec<u8> {
+    let leaf = forger::encode_leaf(hand_id(file["hand_id"].as_str().expect("an id")), records);
     let mut file = file.clone();
-    file["ended"] = json!(forger::inclusion(&[leaf], 0, signer(1)));
+    file["ended"] = json!(forger::inclusion_proof(&[leaf], 0, signer(1)));
     file["records"] = records.iter().map(|record| STANDARD.encode(record)).collect();
     file.to_string().into()
 }
 
-pub fn cases(real: &Real) -> Vec<Case> {
-    let of_events = EVENTS.iter().map(|&(name, base, change, expected)| {
-        let mut records = decoded(&real[base]);
+pub fn forged_cases(real: &GenuineFiles) -> Vec<Case> {
+    let event_cases = EVENT_FORGERIES.iter().map(|&(name, base, change, expected)| {
+        let mut records = decode_records(&real[base]);
         change(&mut records);
         (name, base, records.iter().map(HandRecord::encode).collect(), expected)
     });
-    let of_bytes = BYTES.iter().map(|&(name, base, change, expected)| {
-        let mut records = stored(&real[base]);
+    let byte_cases = BYTE_FORGERIES.iter().map(|&(name, base, change, expected)| {
+        let mut records = record_bytes(&real[base]);
         change(&mut records[1]);
         (name, base, records, expected)
     });
-    let forged = of_events.chain(of_bytes);
+    let forged = event_cases.chain(byte_cases);
     forged
-        .map(|(name, base, records, expected)| (format!("signed {name}"), signed(&real[base], &records), expected))
+        .map(|(name, base, records, expected)| {
+            (format!("signed {name}"), sign_forged_file(&real[base], &records), expected)
+        })
         .collect()
 }

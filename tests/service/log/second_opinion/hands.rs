@@ -12,15 +12,15 @@ use razz_dealer::pb::{self, Coded, RulesPreset};
 use razz_dealer::world::World;
 use serde_json::Value;
 use support::command::run;
-use support::house::{Ground, key};
 use support::requests::{act, create, deal, player, set_card_key, settings, take_seat, void};
-use support::scene::Scene;
+use support::test_dealer::{TestDb, sealing_key};
+use support::test_server::TestServer;
 use uuid::Uuid;
 
 use super::{CARD_KEY, from_hex, signer};
 
 /// Genuine evidence files, by name.
-pub type Real = BTreeMap<&'static str, Value>;
+pub type GenuineFiles = BTreeMap<&'static str, Value>;
 
 /// A playing style. Each player takes the first legal action in the list.
 const CALLS: &[Action] = &[Check, Call, BringIn, Muck];
@@ -28,11 +28,11 @@ const FOLDS: &[Action] = &[Fold, BringIn];
 const RAISES: &[Action] = &[Raise, Bet, Complete, Call, BringIn, Check, Muck];
 
 /// A deck for three seats. Seats 1 and 2 tie, seat 2 has the higher suit, and seat 3 loses.
-const TIE: &str = "Ac As 6d  2c 2s 7d  3c 3s 8d  4c 4s 9d  5c 5s Td  Kc Ks Jd  Qc Qs Qd";
+const TIE_DECK: &str = "Ac As 6d  2c 2s 7d  3c 3s 8d  4c 4s 9d  5c 5s Td  Kc Ks Jd  Qc Qs Qd";
 
 /// A table with one hand, on a dedicated dealer.
 struct Table {
-    scene: Scene,
+    server: TestServer,
     hand: pb::Hand,
 }
 
@@ -45,48 +45,49 @@ impl Table {
         let order = order.try_into().expect("52 cards");
         let script = Decks::Scripted(Arc::new(move |_, _| Deck::new(order)));
         let decks = if top.is_empty() { Decks::OsEntropy } else { script };
-        let (store, world) = (Ground::file().store().await, World::scripted(1_750_000_000_000_000, 1000, number));
-        let dealer = Dealer::new(Arc::clone(&store), world, key(1), decks).with_log_keys(vec![signer(1)]);
+        let (store, world) = (TestDb::sqlite().store().await, World::scripted(1_750_000_000_000_000, 1000, number));
+        let dealer = Dealer::new(Arc::clone(&store), world, sealing_key(1), decks).with_log_keys(vec![signer(1)]);
         dealer.log().start().await.expect("the log starts");
-        let mut scene = Scene::serve(store, Arc::new(dealer), Incoming::from).await;
+        let mut server = TestServer::serve(store, Arc::new(dealer), Incoming::from).await;
         let id = Uuid::from_u128(number.into()).to_string();
         let settings = pb::TableSettings { min_buy_in: 1, seat_count: 8, ..settings };
-        scene.client.tables.create_table(create(&id, settings)).await.expect("a table");
+        server.client.tables.create_table(create(&id, settings)).await.expect("a table");
         for (seat, &stack) in (1..).zip(stacks) {
-            scene.deposit(seat, stack).await;
+            server.deposit(seat, stack).await;
             let request = pb::TakeSeatRequest { table_id: id.clone(), ..take_seat(seat, stack) };
-            scene.client.tables.take_seat(request).await.expect("a seat");
+            server.client.tables.take_seat(request).await.expect("a seat");
         }
         if !card_key.is_empty() {
             let request = pb::SetCardKeyRequest { table_id: id.clone(), ..set_card_key(1, card_key) };
-            scene.client.fairness.set_card_key(request).await.expect("a card key");
+            server.client.fairness.set_card_key(request).await.expect("a card key");
         }
-        let dealt = scene.client.dealer.deal(pb::DealRequest { table_id: id, ..deal(1) }).await.expect("a deal");
-        Table { hand: dealt.into_inner().hand.expect("a hand"), scene }
+        let dealt = server.client.dealer.deal(pb::DealRequest { table_id: id, ..deal(1) }).await.expect("a deal");
+        Table { hand: dealt.into_inner().hand.expect("a hand"), server }
     }
 
-    async fn play(mut self, style: &[Action]) -> Table {
+    async fn play_out(mut self, style: &[Action]) -> Table {
         while let Some(turn) = &self.hand.turn {
             let is_legal = |action: &&Action| turn.legal_actions.iter().any(|legal| legal.action == action.code());
             let action = *style.iter().find(is_legal).expect("a legal action");
-            self.hand = self.scene.act(act(&self.hand, turn.seat, action)).await;
+            self.hand = self.server.act(act(&self.hand, turn.seat, action)).await;
         }
         self
     }
 
     /// Returns the evidence for the player in `seat`, or the public evidence if `seat` is 0.
     async fn evidence(&mut self, seat: i32) -> Value {
-        self.scene.dealer.log().catch_up().await.expect("the log is signed");
+        self.server.dealer.log().catch_up().await.expect("the log is signed");
         let as_player = if seat == 0 { String::new() } else { player(seat) };
         let request = pb::GetEvidenceRequest { hand_id: self.hand.hand_id.clone(), as_player, open_deck: None };
-        let answer = self.scene.client.log.get_evidence(request).await.expect("evidence");
-        serde_json::from_str(&answer.into_inner().evidence).expect("JSON")
+        let response = self.server.client.log.get_evidence(request).await.expect("evidence");
+        serde_json::from_str(&response.into_inner().evidence).expect("JSON")
     }
 
     /// Returns the evidence with the opened deck, as an auditor would get it.
     fn evidence_with_deck(&self) -> Value {
         let folder = tempfile::tempdir().expect("a folder");
-        let (path, address) = (folder.path().join("hand.json").display().to_string(), self.scene.address().to_string());
+        let (path, address) =
+            (folder.path().join("hand.json").display().to_string(), self.server.address().to_string());
         let options = ["--out", &path, "--connect", &address, "--open", "--reason", "a test"];
         let ended = run(&[&["evidence", &self.hand.hand_id], &options[..]].concat());
         assert_eq!(ended.code, Some(0), "{}", ended.err);
@@ -94,37 +95,37 @@ impl Table {
     }
 }
 
-pub async fn play() -> Real {
-    let mut real = Real::new();
+pub async fn play() -> GenuineFiles {
+    let mut real = GenuineFiles::new();
     let usual = || settings(RulesPreset::Pokerstars);
     let caps = vec![pb::RakeCap { player_count: 4, max_rake: 11 }];
     let rake = Some(pb::Rake { amount: 1, step: 5, caps, none_on_third_street: true, none: false });
 
-    let mut table = Table::deal(1, settings(RulesPreset::Wsop), &[200; 3], TIE, &[]).await.play(CALLS).await;
+    let mut table = Table::deal(1, settings(RulesPreset::Wsop), &[200; 3], TIE_DECK, &[]).await.play_out(CALLS).await;
     real.insert("showdown", table.evidence(3).await);
     real.insert("showdown for everybody", table.evidence(0).await);
     real.insert("showdown with deck", table.evidence_with_deck());
 
     let raked = pb::TableSettings { rake, ..usual() };
-    let mut table = Table::deal(2, raked.clone(), &[200; 4], "", &[]).await.play(FOLDS).await;
+    let mut table = Table::deal(2, raked.clone(), &[200; 4], "", &[]).await.play_out(FOLDS).await;
     real.insert("fold", table.evidence(1).await);
     real.insert("fold for seat 2", table.evidence(2).await);
     real.insert("fold with deck", table.evidence_with_deck());
 
-    let mut table = Table::deal(3, raked, &[7, 30, 61, 200], "", &[]).await.play(RAISES).await;
+    let mut table = Table::deal(3, raked, &[7, 30, 61, 200], "", &[]).await.play_out(RAISES).await;
     real.insert("side pots", table.evidence(2).await);
 
     let mut rules = usual().rules.expect("rules");
     rules.open_all_in_hands = Some(true);
     let open = pb::TableSettings { rules: Some(rules), open_decks: true, ..usual() };
-    let mut table = Table::deal(4, open, &[9, 200], "", &[]).await.play(RAISES).await;
+    let mut table = Table::deal(4, open, &[9, 200], "", &[]).await.play_out(RAISES).await;
     real.insert("open all-in and deck", table.evidence(1).await);
 
-    let mut table = Table::deal(5, usual(), &[3; 8], "", &[]).await.play(CALLS).await;
+    let mut table = Table::deal(5, usual(), &[3; 8], "", &[]).await.play_out(CALLS).await;
     real.insert("common card", table.evidence(8).await);
 
     let mut table = Table::deal(6, usual(), &[200; 2], "", &from_hex(CARD_KEY)).await;
-    table.scene.client.dealer.void_hand(void(&table.hand.hand_id, "a test")).await.expect("voided");
+    table.server.client.dealer.void_hand(void(&table.hand.hand_id, "a test")).await.expect("voided");
     real.insert("void", table.evidence(2).await);
     real.insert("void with sealed cards", table.evidence(1).await);
 
@@ -132,7 +133,7 @@ pub async fn play() -> Real {
     let stakes = Some(pb::Stakes { small_bet: 10, ante: Some(0), bring_in: 2 });
     let rules = Some(pb::HouseRules { bring_in_may_fold: Some(true), ..usual().rules.expect("rules") });
     let mut table = Table::deal(7, pb::TableSettings { stakes, rules, ..usual() }, &[200; 2], "", &[]).await;
-    table = table.play(FOLDS).await;
+    table = table.play_out(FOLDS).await;
     real.insert("no pot", table.evidence(1).await);
     real
 }

@@ -1,19 +1,20 @@
 //! Tests webhooks when the database's clock jumps. The tests simulate setting the clock back by moving all stored times
 //! forward.
 
-use support::house::Ground;
+use support::test_dealer::TestDb;
 use support::wait::eventually;
 
 use super::add_entries;
-use super::delivery::shows;
+use super::delivery::wait_for_metric;
 use super::receiver::{OK, Receiver};
 use crate::log::feed::tamper;
 
-support::on_both! {
-    no_stored_time_or_end_stops_a_webhook: ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
+support::on_both_stores! {
+    webhook_recovers_from_invalid_stored_times_and_post_end:
+        ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
 }
 
-const LAG: &str = "razz_webhook_lag_seconds";
+const LAG_METRIC: &str = "razz_webhook_lag_seconds";
 
 /// SQL assignments that set up the webhook's row before the dealer starts, and a check of the lag that the dealer must
 /// report.
@@ -30,22 +31,22 @@ const CASES: [Case; 7] = [
     ("holder = 'killed', not_before = NOW + 60 * MINUTE", |lag| lag >= 1),
 ];
 
-async fn no_stored_time_or_end_stops_a_webhook(ground: &Ground) {
-    let (cases, [now, minute, never]) = match ground {
-        Ground::File(_) => (&CASES[..CASES.len() - 1], ["unixepoch()", "60", "9e999"]),
-        Ground::Server(_) => (&CASES[..], ["now()", "interval '1 minute'", "'infinity'"]),
+async fn webhook_recovers_from_invalid_stored_times_and_post_end(db: &TestDb) {
+    let (cases, [now, minute, never]) = match db {
+        TestDb::Sqlite(_) => (&CASES[..CASES.len() - 1], ["unixepoch()", "60", "9e999"]),
+        TestDb::Postgres(_) => (&CASES[..], ["now()", "interval '1 minute'", "'infinity'"]),
     };
-    assert_eq!(Receiver::start().await.dealer(ground, "/", &["--webhook-from-now"]).terminate(), Some(0));
-    for (case, is_true_lag) in cases {
+    assert_eq!(Receiver::start().await.start_dealer(db, "/", &["--webhook-from-now"]).terminate(), Some(0));
+    for (case, is_expected_lag) in cases {
         println!("{case}");
-        let sound = "UPDATE webhooks SET failures = 0, post_end = NULL, behind_since = NULL, not_before = NOW";
-        let sql = format!("{sound}; UPDATE webhooks SET {case}");
-        tamper(ground, &sql.replace("NOW", now).replace("MINUTE", minute).replace("NEVER", never)).await;
+        let reset = "UPDATE webhooks SET failures = 0, post_end = NULL, behind_since = NULL, not_before = NOW";
+        let sql = format!("{reset}; UPDATE webhooks SET {case}");
+        tamper(db, &sql.replace("NOW", now).replace("MINUTE", minute).replace("NEVER", never)).await;
         let mut receiver = Receiver::start().await;
-        let serve = receiver.dealer(ground, "/", &["--webhook-timeout-ms", "1000"]);
+        let serve = receiver.start_dealer(db, "/", &["--webhook-timeout-ms", "1000"]);
         add_entries(&serve, 1).await;
-        assert_eq!(receiver.next().await.0.indexes()[0], 0);
-        shows(&serve, LAG, *is_true_lag).await;
+        assert_eq!(receiver.next_post().await.0.indexes()[0], 0);
+        wait_for_metric(&serve, LAG_METRIC, *is_expected_lag).await;
         assert_eq!(serve.terminate(), Some(0));
     }
 }
@@ -53,29 +54,29 @@ async fn no_stored_time_or_end_stops_a_webhook(ground: &Ground) {
 /// Runs only on Postgres, because an SQLite file cannot be modified while its dealer is running.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn a_running_dealer_keeps_the_pause_and_the_lag() {
-    let (ground, mut receiver) = (Ground::server().await, Receiver::start().await);
-    let serve = receiver.dealer(&ground, "/", &[]);
+async fn clock_jump_preserves_webhook_backoff_and_lag() {
+    let (db, mut receiver) = (TestDb::postgres().await, Receiver::start().await);
+    let serve = receiver.start_dealer(&db, "/", &[]);
     let set_back = async |minutes: i32| {
         let step = format!("interval '{minutes} minutes'");
         let sql = format!("UPDATE webhooks SET not_before = not_before + {step}, behind_since = behind_since + {step}");
-        tamper(&ground, &sql).await;
+        tamper(&db, &sql).await;
     };
     add_entries(&serve, 1).await;
-    let first = receiver.answer("503 Later\r\nretry-after: 600\r\ncontent-length: 0").await;
-    shows(&serve, LAG, |lag| lag >= 3).await;
+    let first = receiver.reply_with("503 Later\r\nretry-after: 600\r\ncontent-length: 0").await;
+    wait_for_metric(&serve, LAG_METRIC, |lag| lag >= 3).await;
     set_back(60).await;
     eventually("a correction", async || serve.log().contains("clock has jumped")).await;
-    shows(&serve, LAG, |lag| lag >= 6).await;
+    wait_for_metric(&serve, LAG_METRIC, |lag| lag >= 6).await;
     assert!(receiver.is_idle(), "Retry-After still holds");
 
     set_back(-60).await;
-    let (_, reply) = receiver.next().await;
-    shows(&serve, LAG, |lag| (6..600).contains(&lag)).await;
+    let (_, reply) = receiver.next_post().await;
+    wait_for_metric(&serve, LAG_METRIC, |lag| (6..600).contains(&lag)).await;
     reply.send("503 Later\r\nretry-after: 3\r\ncontent-length: 0").expect("sent");
-    shows(&serve, LAG, |lag| lag >= 8).await;
+    wait_for_metric(&serve, LAG_METRIC, |lag| lag >= 8).await;
     // The receiver could have requested a pause of this length, so the stored row alone does not reveal the jump.
     set_back(5).await;
-    assert_eq!(receiver.answer(OK).await.id(), first.id());
-    shows(&serve, LAG, |lag| lag == 0).await;
+    assert_eq!(receiver.reply_with(OK).await.id(), first.id());
+    wait_for_metric(&serve, LAG_METRIC, |lag| lag == 0).await;
 }

@@ -3,20 +3,21 @@
 use std::time::Duration;
 
 use razz_dealer::evidence::{Head, TreeHash};
-use razz_dealer::store::webhooks::{Holder, WebhookStore};
+use razz_dealer::store::webhooks::{LeaseHolder, WebhookStore};
 use support::database::Database;
 
 const HOUR: Duration = Duration::from_hours(1);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_stale_holder_is_fenced_off() {
-    let database = Database::fresh().await;
+async fn stale_lease_holder_cannot_change_webhook_state() {
+    let database = Database::create().await;
     let store = database.connect().await;
     let store: &dyn WebhookStore = &store;
-    let [old, new] = [1, 2].map(|id| Holder { webhook: "books".to_owned(), id: [id; 16] });
+    let [old, new] = [1, 2].map(|id| LeaseHolder { webhook: "books".to_owned(), id: [id; 16] });
     let (from, to) = (Head::default(), Head { size: 3, root: TreeHash([3; 32]) });
-    let claim = async |holder: &Holder, from, end, lease| store.claim(holder, from, end, lease).await.expect("asked");
+    let claim =
+        async |holder: &LeaseHolder, from, end, lease| store.claim(holder, from, end, lease).await.expect("asked");
     store.register("books", from).await.expect("registered");
     assert!(claim(&old, from, 3, Duration::ZERO).await);
     assert!(!claim(&new, from, 4, HOUR).await, "a retry has the same entries");

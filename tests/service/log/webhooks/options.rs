@@ -1,19 +1,19 @@
 //! Tests the webhook options. `config print` validates them as `serve` does, without connecting to anything.
 
-use support::command::{Running, command};
-use support::wait::PATIENCE;
+use support::command::{Process, command};
+use support::wait::TIMEOUT;
 
-use super::secret;
+use super::webhook_secret;
 
 #[test]
-fn mistakes_are_explained_and_no_credential_is_shown() {
-    let (folder, secret) = (tempfile::tempdir().expect("a folder"), secret(1));
+fn webhook_option_errors_are_explained_without_leaking_credentials() {
+    let (folder, secret) = (tempfile::tempdir().expect("a folder"), webhook_secret(1));
     let many = format!("{secret}\n").repeat(9);
     for (name, text) in [("good", &secret[..]), ("short", &secret[..26]), ("empty", "# none\n"), ("many", &many[..])] {
         std::fs::write(folder.path().join(name), text).expect("written");
     }
     let url = "http://hidden:hidden@127.0.0.1:9/hidden?key=hidden";
-    for (urls, files, code, says) in [
+    for (urls, files, code, message) in [
         ("", "", 0, "# webhook-url =\n"),
         (url, "good", 0, r#"# webhook-url = ["default=http://127.0.0.1:9/..."]"#),
         (&format!("a={url} b={url}"), "b=good:a=good", 0, r#", "b=http://127.0.0.1:9/..."]"#),
@@ -31,20 +31,20 @@ fn mistakes_are_explained_and_no_credential_is_shown() {
     ] {
         let mut print = command(&["config", "print", "--strict"]);
         print.current_dir(&folder).env("RAZZ_WEBHOOK_URL", urls).env("RAZZ_WEBHOOK_SECRET_FILE", files);
-        let ended = Running::spawn(print).ended(PATIENCE);
+        let ended = Process::spawn(print).finish(TIMEOUT);
         let text = ended.out + &ended.err;
-        assert!(ended.code == Some(code) && text.contains(says), "{urls} {files}: {text}");
+        assert!(ended.code == Some(code) && text.contains(message), "{urls} {files}: {text}");
         assert!(!text.contains("hidden") && !text.contains(&secret[6..26]), "{text}");
     }
 }
 
 #[test]
-fn a_wrong_option_is_not_also_called_missing() {
+fn invalid_webhook_option_is_not_also_reported_missing() {
     for (url, file) in [("nonsense", "secrets"), ("http://127.0.0.1:9/", "Books=secrets")] {
         let folder = tempfile::tempdir().expect("a folder");
         let mut serve = command(&["serve", "--webhook-url", url, "--webhook-secret-file", file]);
         serve.current_dir(&folder);
-        let ended = Running::spawn(serve).ended(PATIENCE);
+        let ended = Process::spawn(serve).finish(TIMEOUT);
         assert_eq!((ended.code, ended.err.matches("--webhook-").count()), (Some(2), 1), "{}", ended.err);
     }
 }

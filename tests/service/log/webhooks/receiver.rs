@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use prost_reflect::{DescriptorPool, DynamicMessage};
 use razz_dealer::pb;
-use support::command::{OutputInTime, Serve, command};
-use support::house::Ground;
-use support::wait::InTime;
+use support::command::{OutputWithTimeout, ServeProcess, command};
+use support::test_dealer::TestDb;
+use support::wait::WithTimeout;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -18,7 +18,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::{ServerConfig, crypto};
 
-use super::secret;
+use super::webhook_secret;
 
 pub const OK: &str = "204 No Content";
 
@@ -58,7 +58,7 @@ pub struct Receiver {
     port: u16,
     folder: TempDir,
     posts: mpsc::UnboundedReceiver<(Post, Reply)>,
-    taken: Vec<Post>,
+    received: Vec<Post>,
 }
 
 impl Receiver {
@@ -67,7 +67,7 @@ impl Receiver {
         let arguments = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=receiver \
                          -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE \
                          -out tls.crt -keyout tls.key";
-        Command::new("openssl").args(arguments.split(' ')).current_dir(&folder).output_in_time().expect("openssl");
+        Command::new("openssl").args(arguments.split(' ')).current_dir(&folder).output_with_timeout().expect("openssl");
         let certificate = CertificateDer::from_pem_file(folder.path().join("tls.crt")).expect("a certificate");
         let key = PrivateKeyDer::from_pem_file(folder.path().join("tls.key")).expect("a key");
         let tls = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
@@ -77,11 +77,11 @@ impl Receiver {
         let (port, (sender, posts)) = (listener.local_addr().expect("an address").port(), mpsc::unbounded_channel());
         tokio::spawn(async move {
             while let Ok((socket, _)) = listener.accept().await {
-                tokio::spawn(respond(tls.clone(), socket, sender.clone()));
+                tokio::spawn(serve_connection(tls.clone(), socket, sender.clone()));
             }
         });
-        let receiver = Receiver { port, folder, posts, taken: Vec::new() };
-        receiver.set_secrets(&secret(1));
+        let receiver = Receiver { port, folder, posts, received: Vec::new() };
+        receiver.set_secrets(&webhook_secret(1));
         receiver
     }
 
@@ -94,26 +94,26 @@ impl Receiver {
     }
 
     /// Starts a dealer that posts to `path` on this receiver. Its timeout and lease are longer than any wait in a test.
-    pub fn dealer(&self, ground: &Ground, path: &str, more: &[&str]) -> Serve {
+    pub fn start_dealer(&self, db: &TestDb, path: &str, more: &[&str]) -> ServeProcess {
         let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--metrics-listen", "127.0.0.1:0", "--log-json"]);
-        serve.args(["--database", &ground.dealer_url(), "--log", "debug"]).args(more);
+        serve.args(["--database", &db.dealer_url(), "--log", "debug"]).args(more);
         serve.args(["--webhook-url", &self.url(path), "--webhook-secret-file", "secrets"]);
-        if let Ground::Server(fleet) = ground {
+        if let TestDb::Postgres(fleet) = db {
             serve.args(["--key-file", &fleet.key_file()]);
         }
         serve.current_dir(&self.folder).env("SSL_CERT_FILE", "tls.crt").env_remove("SSL_CERT_DIR");
         serve.env("RAZZ_WEBHOOK_TIMEOUT_MS", "120000");
-        Serve::spawn(serve)
+        ServeProcess::spawn(serve)
     }
 
-    pub async fn next(&mut self) -> (Post, Reply) {
-        let next = self.posts.recv().in_time("a post").await;
-        next.inspect(|(post, _)| self.taken.push(post.clone())).expect("the receiver listens")
+    pub async fn next_post(&mut self) -> (Post, Reply) {
+        let next = self.posts.recv().with_timeout("a post").await;
+        next.inspect(|(post, _)| self.received.push(post.clone())).expect("the receiver listens")
     }
 
-    pub async fn answer(&mut self, answer: &'static str) -> Post {
-        let (post, reply) = self.next().await;
-        let _ = reply.send(answer);
+    pub async fn reply_with(&mut self, response: &'static str) -> Post {
+        let (post, reply) = self.next_post().await;
+        let _ = reply.send(response);
         post
     }
 
@@ -123,19 +123,24 @@ impl Receiver {
 
     /// Returns, for each post received so far, whether the `standardwebhooks` library accepts its signature with
     /// `secret`.
-    pub fn verified(&self, secret: &str) -> Vec<bool> {
+    pub fn verify_signatures(&self, secret: &str) -> Vec<bool> {
         let (tests, file) = (support::root().join("tests"), self.folder.path().join("posts.json"));
-        let posts: Vec<_> = self.taken.iter().map(|post| (&post.headers, &post.body)).collect();
+        let posts: Vec<_> = self.received.iter().map(|post| (&post.headers, &post.body)).collect();
         std::fs::write(&file, serde_json::to_vec(&posts).expect("JSON")).expect("written");
         let mut python = Command::new(tests.join("compat/python"));
-        let ended = python.arg(tests.join("service/log/webhooks/verify.py")).arg(secret).arg(file).output_in_time();
+        let ended =
+            python.arg(tests.join("service/log/webhooks/verify.py")).arg(secret).arg(file).output_with_timeout();
         let ended = ended.expect("it runs");
         assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
         serde_json::from_slice(&ended.stdout).expect("a list")
     }
 }
 
-async fn respond(tls: TlsAcceptor, socket: TcpStream, posts: mpsc::UnboundedSender<(Post, Reply)>) -> Option<()> {
+async fn serve_connection(
+    tls: TlsAcceptor,
+    socket: TcpStream,
+    posts: mpsc::UnboundedSender<(Post, Reply)>,
+) -> Option<()> {
     let mut socket = BufReader::new(tls.accept(socket).await.ok()?);
     loop {
         let mut head = String::new();
@@ -145,10 +150,10 @@ async fn respond(tls: TlsAcceptor, socket: TcpStream, posts: mpsc::UnboundedSend
         let headers: BTreeMap<_, _> = headers.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         let mut body = vec![0; headers.get("content-length").map_or(Ok(0), |length| length.parse()).ok()?];
         socket.read_exact(&mut body).await.ok()?;
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         posts.send((Post { path, headers, body: String::from_utf8(body).ok()? }, reply)).ok()?;
-        let answer = format!("HTTP/1.1 {}\r\n\r\n", answer.await.ok()?);
-        socket.write_all(answer.as_bytes()).await.ok()?;
+        let response = format!("HTTP/1.1 {}\r\n\r\n", response.await.ok()?);
+        socket.write_all(response.as_bytes()).await.ok()?;
         socket.flush().await.ok()?;
     }
 }

@@ -6,21 +6,21 @@ use razz_dealer::ledger::HandId;
 use razz_dealer::store::{HandQuery, LobbyFilter, Store, WalletFilter};
 use razz_dealer::world::World;
 use support::database::run;
-use support::house::Ground;
 use support::model::player;
+use support::test_dealer::TestDb;
 
-use super::{Made, fill, matches, only, table};
+use super::{SyntheticHand, insert_hands, matching_hands, one_currency, table_id};
 
-const PAGE: u32 = 20;
+const PAGE_SIZE: u32 = 20;
 
 /// Returns two database sizes in hands, one ten times the other. `tests/run --long` uses larger sizes.
-fn sizes() -> [u32; 2] {
+fn hand_counts() -> [u32; 2] {
     let most = std::env::var("RAZZ_SEARCH_HANDS").map_or(32_000, |hands| hands.parse().expect("a number"));
     [most / 10, most]
 }
 
 #[derive(Debug)]
-enum Page {
+enum PageQuery {
     Hands(HandQuery),
     Export(HandQuery),
     Tables(LobbyFilter),
@@ -29,9 +29,9 @@ enum Page {
 
 /// Generates `count` hands, of which one uses the default currency. The first quarter use a currency that is no longer
 /// played, and 40 hands spread over the rest use a rare one.
-fn hands(count: u32) -> Vec<Made> {
+fn generate_hands(count: u32) -> Vec<SyntheticHand> {
     let start = World::system().now() - 1_000_000_000;
-    let made = |number: u32| {
+    let build_hand = |number: u32| {
         let (table, currency, players) = match number {
             _ if number < count / 4 => (number % 3, "old", ["ann", "eve"]),
             _ if number == count / 2 + 1 => (3, "", ["ann", "cid"]),
@@ -39,83 +39,86 @@ fn hands(count: u32) -> Vec<Made> {
             _ => (6 + number % 30, "play", ["ann", "bob"]),
         };
         let id = HandId::first_at(Micros(start + i64::from(number) * 1_000));
-        Made { id, ended: u64::from(number) + 1, table, currency, players }
+        SyntheticHand { id, ended: u64::from(number) + 1, table, currency, players }
     };
-    (0..count).map(made).collect()
+    (0..count).map(build_hand).collect()
 }
 
-fn pages(hands: &[Made]) -> Vec<Page> {
+fn page_queries(hands: &[SyntheticHand]) -> Vec<PageQuery> {
     let of = |currencies, name: Option<&str>| HandQuery { currencies, player: name.map(player), ..Default::default() };
-    let at = |number, name| HandQuery { table: Some(table(number)), ..of(only(""), name) };
+    let at = |number, name| HandQuery { table: Some(table_id(number)), ..of(one_currency(""), name) };
     let [from, until] = [0, 50].map(|later| Some(hands[hands.len() / 2 + later].id.began_at()));
     let mut queries = vec![at(1, None), at(3, Some("ann")), at(6, Some("cid"))];
-    queries.extend(["", "old", "rare", "none"].map(|currency| of(only(currency), None)));
-    queries.extend(["", "old", "rare"].map(|currency| of(only(currency), Some("ann"))));
+    queries.extend(["", "old", "rare", "none"].map(|currency| of(one_currency(currency), None)));
+    queries.extend(["", "old", "rare"].map(|currency| of(one_currency(currency), Some("ann"))));
     queries.extend([None, Some("eve"), Some("dan")].map(|name| of(Currencies::All, name)));
-    queries.extend([of(only("play"), Some("eve")), HandQuery { from, until, ..of(only("play"), None) }]);
+    queries
+        .extend([of(one_currency("play"), Some("eve")), HandQuery { from, until, ..of(one_currency("play"), None) }]);
     let lobbies = [("", true), ("", false), ("old", true), ("cup-1", true), ("cup-1", false)];
-    let lobby = |(name, closed)| Page::Tables(LobbyFilter { currencies: only(name), closed, ..Default::default() });
-    let of_hands = queries.into_iter().flat_map(|query| [Page::Hands(query.clone()), Page::Export(query)]);
-    let of_ann = LobbyFilter { player: Some(player("ann")), currencies: Currencies::All, ..Default::default() };
-    of_hands
-        .chain([Page::Tables(of_ann)])
+    let lobby = |(name, closed)| {
+        PageQuery::Tables(LobbyFilter { currencies: one_currency(name), closed, ..Default::default() })
+    };
+    let hand_pages = queries.into_iter().flat_map(|query| [PageQuery::Hands(query.clone()), PageQuery::Export(query)]);
+    let ann_tables = LobbyFilter { player: Some(player("ann")), currencies: Currencies::All, ..Default::default() };
+    hand_pages
+        .chain([PageQuery::Tables(ann_tables)])
         .chain(lobbies.map(lobby))
-        .chain(["", "old", "cup-1"].map(Page::Wallets))
+        .chain(["", "old", "cup-1"].map(PageQuery::Wallets))
         .collect()
 }
 
-async fn read(store: &dyn Store, page: &Page, hands: &[Made]) {
-    let ids = |query| matches(hands, query).map(|hand| hand.id);
+async fn read_page(store: &dyn Store, page: &PageQuery, hands: &[SyntheticHand]) {
+    let ids = |query| matching_hands(hands, query).map(|hand| hand.id);
     match page {
-        Page::Hands(query) => {
-            let found = store.hands(query, None, PAGE).await.expect("hands");
-            assert!(ids(query).collect::<Vec<_>>().iter().rev().take(PAGE as usize).eq(&found), "{page:?}");
+        PageQuery::Hands(query) => {
+            let found = store.hands(query, None, PAGE_SIZE).await.expect("hands");
+            assert!(ids(query).collect::<Vec<_>>().iter().rev().take(PAGE_SIZE as usize).eq(&found), "{page:?}");
         }
-        Page::Export(query) => {
-            let found = store.ends(query, 0, store.last_end().await.expect("a number"), PAGE).await.expect("ends");
-            assert!(ids(query).take(PAGE as usize).eq(found.iter().map(|end| end.hand)), "{page:?}");
+        PageQuery::Export(query) => {
+            let found = store.ends(query, 0, store.last_end().await.expect("a number"), PAGE_SIZE).await.expect("ends");
+            assert!(ids(query).take(PAGE_SIZE as usize).eq(found.iter().map(|end| end.hand)), "{page:?}");
         }
-        Page::Tables(filter) => drop(store.lobby(filter, None, PAGE).await.expect("tables")),
-        Page::Wallets(currency) => {
+        PageQuery::Tables(filter) => drop(store.lobby(filter, None, PAGE_SIZE).await.expect("tables")),
+        PageQuery::Wallets(currency) => {
             let filter = WalletFilter::Currency(Currency::new(currency).unwrap_or_default());
-            store.wallet_lists().expect("lists").list_wallets(&filter, None, PAGE).await.expect("wallets");
+            store.wallet_lists().expect("lists").list_wallets(&filter, None, PAGE_SIZE).await.expect("wallets");
         }
     }
 }
 
-async fn check(ground: &Ground, hands: &[Made], most: i64) {
-    let (mut before, mut costs) = (ground.reads().await, Vec::new());
-    for page in pages(hands) {
-        let store = ground.store().await;
-        read(&*store, &page, hands).await;
+async fn check_page_costs(db: &TestDb, hands: &[SyntheticHand], max_cost: i64) {
+    let (mut before, mut costs) = (db.read_count().await, Vec::new());
+    for page in page_queries(hands) {
+        let store = db.store().await;
+        read_page(&*store, &page, hands).await;
         store.close().await;
-        let after = ground.reads().await;
+        let after = db.read_count().await;
         costs.push((after - std::mem::replace(&mut before, after), page));
     }
     println!("{} hands: {:?}", hands.len(), costs.iter().map(|(cost, _)| cost).collect::<Vec<_>>());
-    costs.retain(|(cost, _)| !(1..=most).contains(cost));
+    costs.retain(|(cost, _)| !(1..=max_cost).contains(cost));
     assert!(costs.is_empty(), "with {} hands: {costs:#?}", hands.len());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_page_reads_few_rows_with_and_without_statistics() {
-    for size in sizes() {
-        let (ground, hands) = (Ground::server().await, hands(size));
-        fill(&ground, &hands, size / 10).await;
-        check(&ground, &hands, 1_500).await;
-        run(&ground.url(), "ANALYZE").await;
-        check(&ground, &hands, 1_500).await;
+async fn postgres_list_reads_few_rows_with_and_without_statistics() {
+    for size in hand_counts() {
+        let (db, hands) = (TestDb::postgres().await, generate_hands(size));
+        insert_hands(&db, &hands, size / 10).await;
+        check_page_costs(&db, &hands, 1_500).await;
+        run(&db.url(), "ANALYZE").await;
+        check_page_costs(&db, &hands, 1_500).await;
     }
 }
 
 /// The read counter covers the whole process, so concurrent tests would distort the result.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn a_page_reads_little_of_the_file() {
-    for size in sizes() {
-        let (ground, hands) = (Ground::file(), hands(size));
-        fill(&ground, &hands, size / 10).await;
-        check(&ground, &hands, 250).await;
+async fn sqlite_list_reads_few_file_pages() {
+    for size in hand_counts() {
+        let (db, hands) = (TestDb::sqlite(), generate_hands(size));
+        insert_hands(&db, &hands, size / 10).await;
+        check_page_costs(&db, &hands, 250).await;
     }
 }

@@ -9,13 +9,13 @@ use razz_dealer::engine::{Currencies, Currency, Micros};
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::store::{HandEnd, HandQuery};
 use razz_dealer::world::World;
-use support::house::Ground;
 use support::model::player;
-use support::on_both;
+use support::on_both_stores;
+use support::test_dealer::TestDb;
 
-on_both!(every_filter_finds_the_same_as_a_plain_search: slow);
+on_both_stores!(hand_filters_match_in_memory_search: slow);
 
-struct Made {
+struct SyntheticHand {
     id: HandId,
     ended: u64,
     table: u32,
@@ -23,30 +23,30 @@ struct Made {
     players: [&'static str; 2],
 }
 
-fn table(number: u32) -> TableId {
+fn table_id(number: u32) -> TableId {
     TableId(u128::from(number).to_be_bytes())
 }
 
-fn only(currency: &str) -> Currencies {
+fn one_currency(currency: &str) -> Currencies {
     Currencies::One(Currency::new(currency).unwrap_or_default())
 }
 
-fn matches<'a>(hands: &'a [Made], query: &HandQuery) -> impl Iterator<Item = &'a Made> {
+fn matching_hands<'a>(hands: &'a [SyntheticHand], query: &HandQuery) -> impl Iterator<Item = &'a SyntheticHand> {
     let (first, end) = query.ids(None);
     hands.iter().filter(move |hand| {
-        query.currency().is_none_or(|asked| asked.as_str() == hand.currency)
-            && query.player.as_ref().is_none_or(|asked| hand.players.contains(&asked.as_str()))
-            && query.table.is_none_or(|asked| asked == table(hand.table))
+        query.currency().is_none_or(|wanted| wanted.as_str() == hand.currency)
+            && query.player.as_ref().is_none_or(|wanted| hand.players.contains(&wanted.as_str()))
+            && query.table.is_none_or(|wanted| wanted == table_id(hand.table))
             && (first..end).contains(&hand.id)
     })
 }
 
 /// Inserts the hands, their tables and a buy-in for each seat. Also inserts `tournaments` extra wallets, and as many
 /// closed tournament tables that ann has left.
-async fn fill(ground: &Ground, hands: &[Made], tournaments: u32) {
-    let (blob, hash, column, value) = match ground {
-        Ground::File(_) => ("x", "zeroblob(32)", ", wake_after", ", 0"),
-        Ground::Server(_) => ("", "sha256('')", "", ""),
+async fn insert_hands(db: &TestDb, hands: &[SyntheticHand], tournaments: u32) {
+    let (blob, hash, column, value) = match db {
+        TestDb::Sqlite(_) => ("x", "zeroblob(32)", ", wake_after", ", 0"),
+        TestDb::Postgres(_) => ("", "sha256('')", "", ""),
     };
     let id = |bytes: [u8; 16]| format!("{blob}'{:032x}'", u128::from_be_bytes(bytes));
     let key = |name: &str, currency: &str| format!("{name} {currency}").trim().to_owned();
@@ -57,9 +57,10 @@ async fn fill(ground: &Ground, hands: &[Made], tournaments: u32) {
         }
     };
     let cups = (1_000..1_000 + tournaments).map(|number| (number, format!("cup-{}", number % 2), true));
-    let tables: BTreeSet<_> = hands.iter().map(|it| (it.table, it.currency.to_owned(), false)).chain(cups).collect();
+    let tables: BTreeSet<_> =
+        hands.iter().map(|entry| (entry.table, entry.currency.to_owned(), false)).chain(cups).collect();
     let row = |(at, currency, closed): &(_, _, _)| {
-        format!("{}, 1, {hash}, 10, 8, {closed}, false, '{currency}'", id(table(*at).0))
+        format!("{}, 1, {hash}, 10, 8, {closed}, false, '{currency}'", id(table_id(*at).0))
     };
     insert(
         "tables (id, seq, hash, small_bet, seat_count, closed, leaving, currency)",
@@ -68,34 +69,35 @@ async fn fill(ground: &Ground, hands: &[Made], tournaments: u32) {
     let seats = hands.iter().flat_map(|hand| hand.players.map(|name| (name, hand.currency, hand.table)));
     let seats: BTreeSet<_> = seats.chain((1_000..1_000 + tournaments).map(|at| ("ann", "cup-0", at))).collect();
     let row = |(seq, &(name, currency, at)): (u32, _)| {
-        format!("'{}', {seq}, '', '', -1, {}, {seq}, 1, {hash}, {hash}", key(name, currency), id(table(at).0))
+        format!("'{}', {seq}, '', '', -1, {}, {seq}, 1, {hash}, {hash}", key(name, currency), id(table_id(at).0))
     };
     let columns = "player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes";
     insert(&format!("wallet_records ({columns})"), (1..).zip(&seats).map(row).collect());
-    let of_cups = (0..tournaments).map(|number| format!("{number} cup-{}", number * 2 / tournaments));
-    let wallets: BTreeSet<_> = seats.iter().map(|(name, currency, _)| key(name, currency)).chain(of_cups).collect();
+    let cup_wallets = (0..tournaments).map(|number| format!("{number} cup-{}", number * 2 / tournaments));
+    let wallets: BTreeSet<_> = seats.iter().map(|(name, currency, _)| key(name, currency)).chain(cup_wallets).collect();
     insert(
         "wallets (player, seq, hash, balance)",
         wallets.iter().map(|key| format!("'{key}', 1, {hash}, 0")).collect(),
     );
-    let row = |(number, hand): (u32, &Made)| {
-        format!("{}, {}, {number}, {blob}'', {blob}''{value}", id(hand.id.0), id(table(hand.table).0))
+    let row = |(number, hand): (u32, &SyntheticHand)| {
+        format!("{}, {}, {number}, {blob}'', {blob}''{value}", id(hand.id.0), id(table_id(hand.table).0))
     };
     insert(&format!("hands (hand, table_id, number, key_id, sealed{column})"), (1..).zip(hands).map(row).collect());
-    let row =
-        |it: &Made, seat: usize| format!("{}, {seat}, '{}', 0, 0, 0, {}", id(it.id.0), it.players[seat - 1], it.ended);
+    let row = |entry: &SyntheticHand, seat: usize| {
+        format!("{}, {seat}, '{}', 0, 0, 0, {}", id(entry.id.0), entry.players[seat - 1], entry.ended)
+    };
     let rows = hands.iter().flat_map(|hand| [row(hand, 1), row(hand, 2)]).collect();
     insert("hand_players (hand, seat, player, put_in, won, rake, ended)", rows);
-    ground.store().await.close().await;
-    ground.damage(&(sql + "COMMIT")).await;
+    db.store().await.close().await;
+    db.tamper(&(sql + "COMMIT")).await;
 }
 
-async fn every_filter_finds_the_same_as_a_plain_search(ground: &Ground) {
-    let (dice, now) = (World::scripted(0, 0, 5), World::system().now());
-    let made = |number: u8| {
-        let [at, one, other, late]: [u8; 4] = dice.random().expect("dice");
+async fn hand_filters_match_in_memory_search(db: &TestDb) {
+    let (rng, now) = (World::scripted(0, 0, 5), World::system().now());
+    let build_hand = |number: u8| {
+        let [at, one, other, late]: [u8; 4] = rng.random().expect("dice");
         let table = u32::from(at % 3 + number / 20);
-        Made {
+        SyntheticHand {
             // Spread the hands over 27 days, so that they usually span two months.
             id: HandId::first_at(Micros(now - i64::from(120 - number) * 19_000_000_000)),
             // The end numbers are out of order and have gaps and duplicates, as older dealers left them after a
@@ -106,19 +108,21 @@ async fn every_filter_finds_the_same_as_a_plain_search(ground: &Ground) {
             players: [if one < 200 { "ann" } else { "bob" }, if other < 30 { "cid" } else { "dan" }],
         }
     };
-    let hands: Vec<Made> = (0..120).map(made).collect();
-    fill(ground, &hands, 0).await;
-    let store = ground.store().await;
+    let hands: Vec<SyntheticHand> = (0..120).map(build_hand).collect();
+    insert_hands(db, &hands, 0).await;
+    let store = db.store().await;
     for case in 0..72 {
         let query = HandQuery {
-            currencies: [only(""), only("play"), only("cup"), Currencies::All][case % 4].clone(),
+            currencies: [one_currency(""), one_currency("play"), one_currency("cup"), Currencies::All][case % 4]
+                .clone(),
             player: [None, Some("ann"), Some("cid")][case / 4 % 3].map(player),
-            table: [None, Some(table(3))][case / 12 % 2],
+            table: [None, Some(table_id(3))][case / 12 % 2],
             from: (case >= 24).then(|| hands[50].id.began_at()),
             until: (case >= 48).then(|| hands[90].id.began_at()),
         };
-        let newest: Vec<_> = matches(&hands, &query).map(|hand| hand.id).collect();
-        let mut ends: Vec<_> = matches(&hands, &query).map(|it| HandEnd { number: it.ended, hand: it.id }).collect();
+        let newest: Vec<_> = matching_hands(&hands, &query).map(|hand| hand.id).collect();
+        let mut ends: Vec<_> =
+            matching_hands(&hands, &query).map(|entry| HandEnd { number: entry.ended, hand: entry.id }).collect();
         ends.retain(|end| end.number <= 230);
         ends.sort_by_key(|end| end.number);
         let limit = [1, 2, 3, 7, 20][case % 5];

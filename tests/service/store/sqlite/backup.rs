@@ -8,20 +8,23 @@ use std::process::Command;
 
 use sqlx::Connection;
 use sqlx::types::Uuid;
-use support::command::{OutputInTime, Running, Serve, program};
+use support::command::{OutputWithTimeout, Process, ServeProcess, program};
 use support::journal::{self, Records};
 use support::wait::eventually;
 
-use super::upgrade::write_old;
-use super::{ends, filled, open, place, plain, run, schema, stands, text};
+use super::upgrade::create_old_database;
+use super::{
+    assert_exits, assert_matches_model, open_store, path_str, populate, raw_connection, run_sql, schema_version,
+    temp_db_path,
+};
 
-fn names(folder: &Path) -> BTreeSet<PathBuf> {
+fn list_files(folder: &Path) -> BTreeSet<PathBuf> {
     fs::read_dir(folder).expect("the folder").map(|file| file.expect("a file").path()).collect()
 }
 
 /// Waits until a few hands have ended, and returns the ID of the last one to end.
-async fn ended_hand(path: &Path) -> String {
-    let mut conn = plain(path).await;
+async fn wait_for_ended_hand(path: &Path) -> String {
+    let mut conn = raw_connection(path).await;
     let hand = eventually("some hands to end", async || {
         let last = sqlx::query_scalar::<_, Uuid>("SELECT hand FROM hand_players WHERE ended > 3 ORDER BY ended DESC");
         last.fetch_optional(&mut conn).await.expect("any tool can read")
@@ -31,13 +34,13 @@ async fn ended_hand(path: &Path) -> String {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn under_load_readers_work_and_a_backup_has_every_acknowledged_command() {
-    let (folder, path) = place();
+async fn backup_under_load_contains_every_acknowledged_command() {
+    let (folder, path) = temp_db_path();
     let [copy, written, before] = ["copy.db", "journal", "before"].map(|name| folder.path().join(name));
-    let serve = Serve::start(&path);
-    let load = ["load", "--tables", "4", "--rate", "150", "--seconds", "600", "--journal", text(&written)];
-    let mut load = Running::start(&[&load[..], &["--connect", &serve.addr().to_string()]].concat());
-    let hand = ended_hand(&path).await;
+    let serve = ServeProcess::start(&path);
+    let load = ["load", "--tables", "4", "--rate", "150", "--seconds", "600", "--journal", path_str(&written)];
+    let mut load = Process::start(&[&load[..], &["--connect", &serve.addr().to_string()]].concat());
+    let hand = wait_for_ended_hand(&path).await;
     let commands: [(&[&str], i32, &str); 10] = [
         (&["evidence", &hand, "--out", "-"], 0, &hand),
         (&["export", "--format", "json", "--out", "-"], 0, &hand),
@@ -50,66 +53,66 @@ async fn under_load_readers_work_and_a_backup_has_every_acknowledged_command() {
         (&["keys", "rewrap"], 3, "another process is using the database"),
         (&["show", &hand, "--open", "--reason", "a complaint"], 3, "--connect"),
     ];
-    for (command, code, words) in commands {
-        ends(&path, command, code, words);
+    for (command, code, expected) in commands {
+        assert_exits(&path, command, code, expected);
     }
 
     let lines = fs::read_to_string(&written).expect("the journal");
     fs::write(&before, &lines[..=lines.rfind('\n').expect("a whole line")]).expect("written");
-    let backup = ["backup", "--out", text(&copy), "--key-file", "typo", "--tlog-key-file", "typo"];
-    let said = ends(&path, &backup, 0, "razz.db.key: the key ");
-    assert_eq!(said.matches("typo does not exist: specify the file that `serve` uses").count(), 2, "{said}");
-    assert!(said.contains("razz.db.tlog-key: the key of the log"), "{said}");
+    let backup = ["backup", "--out", path_str(&copy), "--key-file", "typo", "--tlog-key-file", "typo"];
+    let output = assert_exits(&path, &backup, 0, "razz.db.key: the key ");
+    assert_eq!(output.matches("typo does not exist: specify the file that `serve` uses").count(), 2, "{output}");
+    assert!(output.contains("razz.db.tlog-key: the key of the log"), "{output}");
     assert!(load.is_running(), "no command was refused");
     drop(load);
     assert_eq!(fs::metadata(&copy).expect("the copy").permissions().mode() & 0o777, 0o600);
-    Records::in_file(&copy).await.bear_out(&journal::read(&before));
-    ends(&copy, &["reconcile", "--key-file", text(&path.with_extension("db.key"))], 0, "");
+    Records::from_sqlite(&copy).await.assert_contains(&journal::read(&before));
+    assert_exits(&copy, &["reconcile", "--key-file", path_str(&path.with_extension("db.key"))], 0, "");
 }
 
 #[tokio::test]
-async fn a_copy_keeps_its_schema_and_play_goes_on_in_it() {
-    let (folder, path) = place();
-    let model = filled(&path).await;
+async fn backup_keeps_schema_version_and_can_resume_play() {
+    let (folder, path) = temp_db_path();
+    let model = populate(&path).await;
     let old = folder.path().join("old.db");
-    write_old(&old, 1, &path).await;
-    for (source, words) in [(&old, "not checked: the records"), (&path, "hands: 2")] {
+    create_old_database(&old, 1, &path).await;
+    for (source, expected) in [(&old, "not checked: the records"), (&path, "hands: 2")] {
         let (copy, before) = (source.with_extension("it's a copy?"), fs::read(source).expect("the file"));
-        let said = ends(source, &["backup", "--out", text(&copy)], 0, words);
-        assert!(said.contains("NO FILE FOUND (see --key-file)"), "{said}");
+        let output = assert_exits(source, &["backup", "--out", path_str(&copy)], 0, expected);
+        assert!(output.contains("NO FILE FOUND (see --key-file)"), "{output}");
         assert!(before == fs::read(source).expect("the file"), "the source was changed");
-        assert_eq!(schema(&copy).await, schema(source).await);
-        let (store, mut model) = (open(&copy).await, model.clone());
+        assert_eq!(schema_version(&copy).await, schema_version(source).await);
+        let (store, mut model) = (open_store(&copy).await, model.clone());
         model.commit(&store, model.act("act")).await.expect("the hand goes on");
-        stands(&store, &model).await;
+        assert_matches_model(&store, &model).await;
     }
 }
 
 #[tokio::test]
-async fn a_copy_that_does_not_reconcile_is_kept_and_reported() {
-    let (folder, path) = place();
-    filled(&path).await;
-    let mut conn = plain(&path).await;
-    run(&mut conn, "DROP TRIGGER wallets_are_kept; DELETE FROM wallets").await.expect("damaged");
+async fn inconsistent_backup_is_kept_and_reported() {
+    let (folder, path) = temp_db_path();
+    populate(&path).await;
+    let mut conn = raw_connection(&path).await;
+    run_sql(&mut conn, "DROP TRIGGER wallets_are_kept; DELETE FROM wallets").await.expect("damaged");
     conn.close().await.expect("closed");
     let copy = folder.path().join("copy.db");
-    ends(&path, &["backup", "--out", text(&copy)], 1, "does not reconcile");
-    ends(&copy, &["reconcile"], 1, "p1-of-1");
+    assert_exits(&path, &["backup", "--out", path_str(&copy)], 1, "does not reconcile");
+    assert_exits(&copy, &["reconcile"], 1, "p1-of-1");
 }
 
 #[tokio::test]
 #[ignore = "needs Postgres: tests/run"]
-async fn a_backup_that_fails_leaves_nothing() {
-    let (folder, path) = place();
-    filled(&path).await;
+async fn failed_backup_leaves_no_files() {
+    let (folder, path) = temp_db_path();
+    populate(&path).await;
     let file = |name: &str| folder.path().join(name);
     let mut damaged = fs::read(&path).expect("the file");
     damaged[8192..].fill(7);
     for (name, bytes) in [("letter", &b"Dear auditor"[..]), ("used.db-wal", b"changes"), ("damaged.db", &damaged)] {
         fs::write(file(name), bytes).expect("written");
     }
-    let before = names(folder.path());
-    for (source, out, words) in [
+    let before = list_files(folder.path());
+    for (source, out, expected) in [
         (&path, "letter", "already exists"),
         (&path, "razz.db", "already exists"),
         (&path, "razz.db-wal", "temporary files"),
@@ -118,16 +121,19 @@ async fn a_backup_that_fails_leaves_nothing() {
         (&file("missing.db"), "copy.db", "No such file"),
         (&file("letter"), "copy.db", "not a database of this service"),
         (&file("damaged.db"), "copy.db", "the stored data is damaged"),
-        (&PathBuf::from(support::database::Database::server()), "copy.db", "pg_dump"),
+        (&PathBuf::from(support::database::Database::server_url()), "copy.db", "pg_dump"),
     ] {
-        ends(source, &["backup", "--out", text(&file(out))], 2, words);
-        assert_eq!(names(folder.path()), before, "{words}");
+        assert_exits(source, &["backup", "--out", path_str(&file(out))], 2, expected);
+        assert_eq!(list_files(folder.path()), before, "{expected}");
     }
     assert_eq!(fs::read(file("letter")).expect("the file"), b"Dear auditor");
 
     // Simulate a full disk with a file size limit.
     let script = r#"ulimit -f 80 && exec "$0" backup --database razz.db --out copy.db"#;
-    let full =
-        Command::new("sh").args(["-c", script, &program()]).current_dir(&folder).output_in_time().expect("a shell");
-    assert_eq!((full.status.code(), names(folder.path())), (Some(3), before), "{full:?}");
+    let full = Command::new("sh")
+        .args(["-c", script, &program()])
+        .current_dir(&folder)
+        .output_with_timeout()
+        .expect("a shell");
+    assert_eq!((full.status.code(), list_files(folder.path())), (Some(3), before), "{full:?}");
 }

@@ -2,9 +2,9 @@
 //! program that opens it.
 
 mod backup;
-mod rules;
+mod constraints;
+mod read_only;
 mod sharing;
-mod untouched;
 mod upgrade;
 
 use std::os::unix::fs::PermissionsExt;
@@ -18,65 +18,65 @@ use sqlx::{AssertSqlSafe, ConnectOptions, Connection};
 use support::model::Model;
 use tempfile::TempDir;
 
-use super::{Shared, stands};
+use super::{SharedStore, assert_matches_model};
 
 /// Opens a new store, and returns it with its temporary directory.
-pub(super) async fn fresh() -> (Shared, TempDir) {
-    let (folder, path) = place();
-    (Arc::new(open(&path).await), folder)
+pub(super) async fn fresh() -> (SharedStore, TempDir) {
+    let (folder, path) = temp_db_path();
+    (Arc::new(open_store(&path).await), folder)
 }
 
-fn place() -> (TempDir, PathBuf) {
+fn temp_db_path() -> (TempDir, PathBuf) {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("razz.db");
     (folder, path)
 }
 
-async fn open(path: &Path) -> SqliteStore {
+async fn open_store(path: &Path) -> SqliteStore {
     SqliteStore::open(path).await.expect("a store")
 }
 
-async fn refusal(path: &Path) -> StoreError {
+async fn open_error(path: &Path) -> StoreError {
     SqliteStore::open(path).await.err().expect("a database that must be refused")
 }
 
 /// Opens the file directly, as a generic database tool would.
-async fn plain(path: &Path) -> SqliteConnection {
+async fn raw_connection(path: &Path) -> SqliteConnection {
     SqliteConnectOptions::new().filename(path).foreign_keys(false).connect().await.expect("a connection")
 }
 
 /// Runs the statements in `sql` in one transaction.
-async fn run(conn: &mut SqliteConnection, sql: &str) -> Result<(), String> {
+async fn run_sql(conn: &mut SqliteConnection, sql: &str) -> Result<(), String> {
     let mut transaction = conn.begin().await.expect("a transaction");
     sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut *transaction).await.map_err(|error| error.to_string())?;
     transaction.commit().await.map_err(|error| error.to_string())
 }
 
 /// Returns the schema version of a database file.
-async fn schema(path: &Path) -> i64 {
-    let mut conn = plain(path).await;
+async fn schema_version(path: &Path) -> i64 {
+    let mut conn = raw_connection(path).await;
     let version = sqlx::query_scalar("SELECT max(version) FROM _sqlx_migrations").fetch_one(&mut conn).await;
     conn.close().await.expect("closed");
     version.expect("a version")
 }
 
-fn text(path: &Path) -> &str {
+fn path_str(path: &Path) -> &str {
     path.to_str().expect("UTF-8")
 }
 
-/// Runs a CLI command on `database`, and checks that it exits with `code` and prints `words`. Returns its stdout and
+/// Runs a CLI command on `database`, and checks that it exits with `code` and prints `expected`. Returns its stdout and
 /// stderr combined.
-fn ends(database: &Path, command: &[&str], code: i32, words: &str) -> String {
-    let ended = support::command::run(&[command, &["--database", text(database)]].concat());
-    let said = ended.out + &ended.err;
-    assert!(ended.code == Some(code) && said.contains(words), "{command:?} ended with {:?}: {said}", ended.code);
-    said
+fn assert_exits(database: &Path, command: &[&str], code: i32, expected: &str) -> String {
+    let ended = support::command::run(&[command, &["--database", path_str(database)]].concat());
+    let output = ended.out + &ended.err;
+    assert!(ended.code == Some(code) && output.contains(expected), "{command:?} ended with {:?}: {output}", ended.code);
+    output
 }
 
 /// Creates a database with one settled hand and one open hand, closes it, and returns its model.
-async fn filled(path: &Path) -> Model {
-    let store = open(path).await;
-    let mut model = Model::played(&store, 1).await;
+async fn populate(path: &Path) -> Model {
+    let store = open_store(path).await;
+    let mut model = Model::with_played_hand(&store, 1).await;
     model.commit(&store, model.settle("settle")).await.expect("settled");
     model.commit(&store, model.deposit(1, "more", 100)).await.expect("deposited");
     model.commit(&store, model.deal("deal again")).await.expect("dealt");
@@ -85,11 +85,11 @@ async fn filled(path: &Path) -> Model {
 }
 
 #[tokio::test]
-async fn a_file_that_is_opened_again_has_everything() {
-    let (_folder, path) = place();
-    let mut model = filled(&path).await;
+async fn reopened_database_keeps_its_data() {
+    let (_folder, path) = temp_db_path();
+    let mut model = populate(&path).await;
     let store = SqliteStore::open_existing(&path).await.expect("a store");
-    stands(&store, &model).await;
+    assert_matches_model(&store, &model).await;
     model.commit(&store, model.act("act")).await.expect("the hand goes on");
 }
 
@@ -101,10 +101,10 @@ async fn large_sums_are_exact() {
 }
 
 #[tokio::test]
-async fn only_the_owner_can_read_the_files() {
-    let (folder, path) = place();
-    let store = open(&path).await;
-    Model::dealt(&store, 1).await;
+async fn database_files_are_readable_only_by_owner() {
+    let (folder, path) = temp_db_path();
+    let store = open_store(&path).await;
+    Model::with_open_hand(&store, 1).await;
     for file in std::fs::read_dir(folder.path()).expect("the folder") {
         let file = file.expect("a file");
         let mode = file.metadata().expect("its rights").permissions().mode();
@@ -113,10 +113,10 @@ async fn only_the_owner_can_read_the_files() {
 }
 
 #[tokio::test]
-async fn a_closed_store_is_unreachable() {
-    let (_folder, path) = place();
-    let store = open(&path).await;
-    let model = Model::dealt(&store, 1).await;
+async fn closed_store_returns_unreachable_error() {
+    let (_folder, path) = temp_db_path();
+    let store = open_store(&path).await;
+    let model = Model::with_open_hand(&store, 1).await;
     store.close().await;
     let unreachable =
         |error: Option<StoreError>| assert!(matches!(error, Some(StoreError::Unreachable(_))), "{error:?}");
@@ -127,72 +127,72 @@ async fn a_closed_store_is_unreachable() {
 }
 
 #[tokio::test]
-async fn a_newer_format_is_refused_and_left_alone() {
-    let (_folder, path) = place();
-    filled(&path).await;
-    let mut conn = plain(&path).await;
+async fn newer_schema_is_rejected_and_left_unchanged() {
+    let (_folder, path) = temp_db_path();
+    populate(&path).await;
+    let mut conn = raw_connection(&path).await;
     let newer = "INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time) \
                  VALUES (8000, 'later', TRUE, x'00', 0), (9000, 'later still', TRUE, x'00', 0)";
-    run(&mut conn, newer).await.expect("written by a later version");
+    run_sql(&mut conn, newer).await.expect("written by a later version");
     conn.close().await.expect("closed");
     let before = std::fs::read(&path).expect("the file");
-    assert_eq!(refusal(&path).await, StoreError::NewerFormat { found: 9000, known: 20 });
-    assert_eq!(SqliteStore::open_reader(&path).await.err(), Some(refusal(&path).await));
+    assert_eq!(open_error(&path).await, StoreError::NewerFormat { found: 9000, known: 20 });
+    assert_eq!(SqliteStore::open_reader(&path).await.err(), Some(open_error(&path).await));
     assert!(before == std::fs::read(&path).expect("the file"), "the file was changed");
 }
 
 #[tokio::test]
-async fn other_files_are_refused() {
-    let (folder, path) = place();
+async fn opening_foreign_or_corrupt_file_fails() {
+    let (folder, path) = temp_db_path();
     let is_corrupt = |error: StoreError| assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
     std::fs::write(&path, "Dear diary, today I was dealt the wheel.".repeat(100)).expect("written");
-    is_corrupt(refusal(&path).await);
+    is_corrupt(open_error(&path).await);
 
     let foreign = folder.path().join("foreign.db");
     std::fs::write(&foreign, "").expect("written");
-    let mut conn = plain(&foreign).await;
-    run(&mut conn, "CREATE TABLE recipes (name TEXT)").await.expect("somebody's table");
+    let mut conn = raw_connection(&foreign).await;
+    run_sql(&mut conn, "CREATE TABLE recipes (name TEXT)").await.expect("somebody's table");
     conn.close().await.expect("closed");
-    is_corrupt(refusal(&foreign).await);
+    is_corrupt(open_error(&foreign).await);
 
     let changed = folder.path().join("changed.db");
-    filled(&changed).await;
-    let mut conn = plain(&changed).await;
-    run(&mut conn, "UPDATE _sqlx_migrations SET checksum = x'00'").await.expect("changed");
+    populate(&changed).await;
+    let mut conn = raw_connection(&changed).await;
+    run_sql(&mut conn, "UPDATE _sqlx_migrations SET checksum = x'00'").await.expect("changed");
     conn.close().await.expect("closed");
-    is_corrupt(refusal(&changed).await);
+    is_corrupt(open_error(&changed).await);
 
     let empty = folder.path().join("empty.db");
     std::fs::write(&empty, "").expect("written");
     is_corrupt(SqliteStore::open_existing(&empty).await.err().expect("an error"));
     assert_eq!(std::fs::read(&empty).expect("the file"), b"", "the file was changed");
 
-    let nowhere = refusal(&folder.path().join("no/such/folder/razz.db")).await;
+    let nowhere = open_error(&folder.path().join("no/such/folder/razz.db")).await;
     assert!(matches!(nowhere, StoreError::Unreachable(_)), "{nowhere:?}");
 }
 
 /// Damages the database by dropping the protective triggers and then deleting rows.
 #[tokio::test]
-async fn damage_is_found_and_hides_nothing_else() {
-    let (_folder, path) = place();
-    let model = filled(&path).await;
-    let store = open(&path).await;
-    let other = Model::dealt(&store, 2).await;
+async fn deleted_rows_are_reported_and_other_tables_stay_readable() {
+    let (_folder, path) = temp_db_path();
+    let model = populate(&path).await;
+    let store = open_store(&path).await;
+    let other = Model::with_open_hand(&store, 2).await;
     let hand = store.hand_id(model.id, 1).await.expect("an answer").expect("the settled hand");
     store.close().await;
-    let mut conn = plain(&path).await;
+    let mut conn = raw_connection(&path).await;
     let damage = "DROP TRIGGER hands_are_kept; DROP TRIGGER table_records_are_kept; DROP TRIGGER wallets_are_kept; \
                   DELETE FROM hands WHERE number = 1 AND table_id = (SELECT min(id) FROM tables); \
                   DELETE FROM table_records WHERE seq = 3 AND table_id = (SELECT min(id) FROM tables); \
                   DELETE FROM wallets WHERE player = 'p1-of-1'";
-    run(&mut conn, damage).await.expect("damaged");
+    run_sql(&mut conn, damage).await.expect("damaged");
     conn.close().await.expect("closed");
 
-    let store = open(&path).await;
-    let strays = store.strays(9).await.expect("strays");
-    let strays: Vec<String> = strays.iter().map(|stray| format!("{}: no {}", stray.what, stray.missing)).collect();
+    let store = open_store(&path).await;
+    let orphans = store.strays(9).await.expect("strays");
+    let orphans: Vec<String> = orphans.iter().map(|orphan| format!("{}: no {}", orphan.what, orphan.missing)).collect();
     let records = format!("records of hand {hand}: no hand");
-    assert_eq!(strays, [&*records, &records.replace("records", "results"), "transfers of p1-of-1: no wallet"]);
+    assert_eq!(orphans, [&*records, &records.replace("records", "results"), "transfers of p1-of-1: no wallet"]);
     assert!(matches!(store.table(model.id).await, Err(StoreError::Corrupt(_))));
     let tables = store.tables(None, 9).await.expect("both tables");
     assert!(tables[0].row.is_err() && tables[1].row.is_ok(), "{tables:?}");
@@ -200,5 +200,5 @@ async fn damage_is_found_and_hides_nothing_else() {
     let lobby = store.lobby(&LobbyFilter::default(), None, 9).await.expect("both tables");
     assert!(lobby[0].row.is_ok() && matches!(lobby[1].row, Err(StoreError::Corrupt(_))), "{lobby:?}");
     assert_eq!(store.lobby(&LobbyFilter::default(), Some(lobby[1].key), 9).await, Ok(vec![]));
-    stands(&store, &other).await;
+    assert_matches_model(&store, &other).await;
 }

@@ -14,14 +14,15 @@ const HASH: &str = "2.16.840.1.101.3.4.2";
 const SHA1: &str = "1.3.14.3.2.26";
 
 /// The OIDs for which SHA-256 is used instead: MD5 with RSA, SHA-1 with RSA, ECDSA or DSA, and plain SHA-1.
-const WEAK: [&str; 5] =
+const WEAK_ALGORITHMS: [&str; 5] =
     ["1.2.840.113549.1.1.4", "1.2.840.113549.1.1.5", "1.2.840.10045.4.1", "1.2.840.10040.4.3", SHA1];
 
 /// Hashes a certificate with the hash function of its signature. Returns `None` if that function is unknown, or if
 /// there is none, as with Ed25519.
-pub(super) fn hash(certificate: &[u8]) -> Option<Vec<u8>> {
-    let algorithm = algorithm(certificate)?;
-    let algorithm = if WEAK.contains(&algorithm.as_str()) { (HASH, "1") } else { algorithm.rsplit_once('.')? };
+pub(super) fn certificate_hash(certificate: &[u8]) -> Option<Vec<u8>> {
+    let algorithm = signature_algorithm(certificate)?;
+    let algorithm =
+        if WEAK_ALGORITHMS.contains(&algorithm.as_str()) { (HASH, "1") } else { algorithm.rsplit_once('.')? };
     Some(match algorithm {
         (RSA, "14") | (ECDSA | DSA, "1") | (HASH, "4") => Sha224::digest(certificate).to_vec(),
         (RSA, "11") | (ECDSA | DSA, "2") | (HASH, "1") => Sha256::digest(certificate).to_vec(),
@@ -35,7 +36,7 @@ pub(super) fn hash(certificate: &[u8]) -> Option<Vec<u8>> {
 
 /// Returns the OID of the certificate's signature algorithm. For RSA-PSS, returns the OID of the hash function in its
 /// parameters (RFC 4055).
-fn algorithm(certificate: &[u8]) -> Option<String> {
+fn signature_algorithm(certificate: &[u8]) -> Option<String> {
     let fields = Vec::<AnyRef<'_>>::from_der(certificate).ok()?;
     let signature: AlgorithmIdentifierRef<'_> = fields.get(1)?.decode_as().ok()?;
     let identifier = signature.oid.to_string();

@@ -33,7 +33,7 @@ const NEEDS_HASH: &str = "channel_binding=require needs a certificate that is si
 pub(super) struct Login {
     allowed: Vec<&'static str>,
     /// Whether channel binding to the server's certificate is required.
-    is_bound: bool,
+    requires_binding: bool,
     role: String,
     password: Vec<u8>,
 }
@@ -48,18 +48,23 @@ impl Login {
             return Err(format!("require_auth must list methods from {}, with ! on all or none", METHODS.join(", ")));
         }
         let allowed = METHODS.into_iter().filter(|method| listed.contains(method) != is_negated).collect();
-        Ok(Login { allowed, is_bound: parameters.is("channel_binding", "require"), role: role.to_owned(), password })
+        Ok(Login {
+            allowed,
+            requires_binding: parameters.has_value("channel_binding", "require"),
+            role: role.to_owned(),
+            password,
+        })
     }
 
     /// Returns whether sqlx can perform this login without a tunnel.
-    pub fn suits_driver(&self) -> bool {
-        self.allowed.len() == METHODS.len() && self.driver_answers()
+    pub fn is_supported_by_driver(&self) -> bool {
+        self.allowed.len() == METHODS.len() && self.can_driver_authenticate()
     }
 
     /// Returns whether sqlx can respond to the server's challenges. sqlx is preferred because, unlike `ScramSha256`, it
     /// accepts any iteration count.
-    fn driver_answers(&self) -> bool {
-        !self.is_bound && saslprep::suits_driver(&self.role, &self.password)
+    fn can_driver_authenticate(&self) -> bool {
+        !self.requires_binding && saslprep::is_supported_by_driver(&self.role, &self.password)
     }
 
     /// Relays messages between sqlx and the server until the login is accepted or rejected. A rejection is forwarded to
@@ -70,55 +75,57 @@ impl Login {
         server: &mut dyn Stream,
         certificate: Option<&CertificateDer<'_>>,
     ) -> Result<(), sqlx::Error> {
-        write(server, &[], &read_body(driver).await?).await?;
+        write_message(server, &[], &read_body(driver).await?).await?;
         let (mut has_method, mut scram, mut is_proved) = (false, None, false);
         loop {
             let (kind, body) = (server.read_u8().await?, read_body(server).await?);
             let (code, data) = match (kind, body.split_first_chunk()) {
                 (b'R', Some((code, data))) => (u32::from_be_bytes(*code), data),
-                (b'E', _) => return Ok(write(driver, &[kind], &body).await?),
+                (b'E', _) => return Ok(write_message(driver, &[kind], &body).await?),
                 (b'N', _) => continue,
-                _ => return Err(unexpected()),
+                _ => return Err(unexpected_message()),
             };
             match code {
-                OK if !has_method => self.check("none")?,
-                CLEARTEXT => self.check("password")?,
-                MD5 => self.check("md5")?,
-                SASL => self.check("scram-sha-256")?,
+                OK if !has_method => self.check_method_allowed("none")?,
+                CLEARTEXT => self.check_method_allowed("password")?,
+                MD5 => self.check_method_allowed("md5")?,
+                SASL => self.check_method_allowed("scram-sha-256")?,
                 OK | SASL_CONTINUE | SASL_FINAL => {}
-                _ => return Err(refusal("the server requires an unsupported login method, such as GSSAPI")),
+                _ => return Err(login_error("the server requires an unsupported login method, such as GSSAPI")),
             }
             has_method = true;
-            if self.driver_answers() {
-                write(driver, &[kind], &body).await?;
+            if self.can_driver_authenticate() {
+                write_message(driver, &[kind], &body).await?;
                 match code {
                     OK => return Ok(()),
                     SASL_FINAL => {}
-                    _ => write(server, &[driver.read_u8().await?], &read_body(driver).await?).await?,
+                    _ => write_message(server, &[driver.read_u8().await?], &read_body(driver).await?).await?,
                 }
                 continue;
             }
             match (code, scram.take()) {
-                (OK, None) if is_proved || !self.is_bound => return Ok(write(driver, &[kind], &body).await?),
+                (OK, None) if is_proved || !self.requires_binding => {
+                    return Ok(write_message(driver, &[kind], &body).await?);
+                }
                 (SASL, None) => scram = Some(self.start_scram(server, data, certificate).await?),
                 (SASL_CONTINUE, Some(started)) => {
-                    let answered = answer_challenge(started, data.to_vec()).await?;
-                    write(server, b"p", scram.insert(answered).message()).await?;
+                    let responded = respond_to_challenge(started, data.to_vec()).await?;
+                    write_message(server, b"p", scram.insert(responded).message()).await?;
                 }
-                (_, Some(mut answered)) => {
-                    is_proved = code == SASL_FINAL && answered.finish(data).is_ok();
+                (_, Some(mut responded)) => {
+                    is_proved = code == SASL_FINAL && responded.finish(data).is_ok();
                     if !is_proved {
-                        return Err(refusal("the server has not proved that it knows the password"));
+                        return Err(login_error("the server has not proved that it knows the password"));
                     }
                 }
-                _ if self.is_bound => return Err(refusal(NEEDS_SCRAM)),
-                (CLEARTEXT, None) => write(server, b"p", &[&self.password[..], &[0]].concat()).await?,
+                _ if self.requires_binding => return Err(login_error(NEEDS_SCRAM)),
+                (CLEARTEXT, None) => write_message(server, b"p", &[&self.password[..], &[0]].concat()).await?,
                 (MD5, None) => {
-                    let salt = data.try_into().map_err(|_| unexpected())?;
+                    let salt = data.try_into().map_err(|_| unexpected_message())?;
                     let hash = md5_hash(self.role.as_bytes(), &self.password, salt);
-                    write(server, b"p", &[hash.as_bytes(), &[0]].concat()).await?;
+                    write_message(server, b"p", &[hash.as_bytes(), &[0]].concat()).await?;
                 }
-                _ => return Err(unexpected()),
+                _ => return Err(unexpected_message()),
             }
         }
     }
@@ -130,54 +137,55 @@ impl Login {
         certificate: Option<&CertificateDer<'_>>,
     ) -> Result<ScramSha256, sqlx::Error> {
         let offers = |mechanism: &str| offered.split(|byte| *byte == 0).any(|one| one == mechanism.as_bytes());
-        let (mechanism, binding) = match (self.is_bound, certificate) {
+        let (mechanism, binding) = match (self.requires_binding, certificate) {
             (true, Some(certificate)) if offers(SCRAM_SHA_256_PLUS) => {
-                let hash = binding::hash(certificate).ok_or_else(|| refusal(NEEDS_HASH))?;
+                let hash = binding::certificate_hash(certificate).ok_or_else(|| login_error(NEEDS_HASH))?;
                 (SCRAM_SHA_256_PLUS, ChannelBinding::tls_server_end_point(hash))
             }
-            (true, _) => return Err(refusal(NEEDS_SCRAM)),
+            (true, _) => return Err(login_error(NEEDS_SCRAM)),
             _ if offers(SCRAM_SHA_256) => (SCRAM_SHA_256, ChannelBinding::unsupported()),
-            _ => return Err(refusal("the server requires an unsupported login method, such as OAuth")),
+            _ => return Err(login_error("the server requires an unsupported login method, such as OAuth")),
         };
         let scram = ScramSha256::new(&saslprep::scram_key(&self.password), binding);
         let length = u32::try_from(scram.message().len()).map_err(io::Error::other)?;
-        write(server, b"p", &[mechanism.as_bytes(), &[0], &length.to_be_bytes(), scram.message()].concat()).await?;
+        write_message(server, b"p", &[mechanism.as_bytes(), &[0], &length.to_be_bytes(), scram.message()].concat())
+            .await?;
         Ok(scram)
     }
 
-    fn check(&self, method: &str) -> Result<(), sqlx::Error> {
+    fn check_method_allowed(&self, method: &str) -> Result<(), sqlx::Error> {
         if self.allowed.contains(&method) {
             return Ok(());
         }
-        Err(refusal(&format!("require_auth does not allow the server's authentication method, which is {method}")))
+        Err(login_error(&format!("require_auth does not allow the server's authentication method, which is {method}")))
     }
 }
 
-async fn answer_challenge(mut scram: ScramSha256, challenge: Vec<u8>) -> Result<ScramSha256, sqlx::Error> {
-    let answered = tokio::task::spawn_blocking(move || scram.update(&challenge).map(|()| scram));
-    answered.await.map_err(io::Error::other)?.map_err(|error| {
-        refusal(&format!("{error}: expected a valid SCRAM challenge, with scram_iterations of at most 100000"))
+async fn respond_to_challenge(mut scram: ScramSha256, challenge: Vec<u8>) -> Result<ScramSha256, sqlx::Error> {
+    let responded = tokio::task::spawn_blocking(move || scram.update(&challenge).map(|()| scram));
+    responded.await.map_err(io::Error::other)?.map_err(|error| {
+        login_error(&format!("{error}: expected a valid SCRAM challenge, with scram_iterations of at most 100000"))
     })
 }
 
-fn refusal(why: &str) -> sqlx::Error {
+fn login_error(why: &str) -> sqlx::Error {
     sqlx::Error::Configuration(why.into())
 }
 
-fn unexpected() -> sqlx::Error {
+fn unexpected_message() -> sqlx::Error {
     sqlx::Error::Protocol("received an unexpected message during login".to_owned())
 }
 
 /// Reads a message's length prefix and returns its body.
 async fn read_body(from: &mut dyn Stream) -> Result<Vec<u8>, sqlx::Error> {
     let length = (from.read_u32().await? as usize).checked_sub(4).filter(|length| *length <= MAX_MESSAGE_BYTES);
-    let mut body = vec![0; length.ok_or_else(unexpected)?];
+    let mut body = vec![0; length.ok_or_else(unexpected_message)?];
     from.read_exact(&mut body).await?;
     Ok(body)
 }
 
 /// Writes a message. `kind` is empty for the startup message, which has no type byte.
-async fn write(to: &mut dyn Stream, kind: &[u8], body: &[u8]) -> io::Result<()> {
+async fn write_message(to: &mut dyn Stream, kind: &[u8], body: &[u8]) -> io::Result<()> {
     let length = u32::try_from(body.len() + 4).map_err(io::Error::other)?;
     to.write_all(&[kind, &length.to_be_bytes(), body].concat()).await?;
     to.flush().await

@@ -20,16 +20,16 @@ use tokio_rustls::rustls::{CertificateError, Error as TlsError};
 use super::options::{Workload, with_settings};
 use crate::postgres_url::Parameters;
 use crate::store::StoreError;
-use crate::store::postgres::error::no_connection;
+use crate::store::postgres::error::connect_error;
 use crate::store::postgres::settings::PostgresSettings;
 use address::Address;
-use credentials::{Credentials, Sources};
+use credentials::{CredentialSources, Credentials};
 
 /// The minimum `connect_timeout`. libpq raises shorter values to this.
 const MIN_CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Endpoint {
-    sources: Arc<Sources>,
+    sources: Arc<CredentialSources>,
     reads: PgConnectOptions,
     writes: PgConnectOptions,
     /// The latest warnings about password files, stored so that each is logged only once.
@@ -42,24 +42,24 @@ pub(crate) struct Endpoint {
 
 impl Endpoint {
     pub fn new(settings: &PostgresSettings, url: &str) -> Result<Endpoint, StoreError> {
-        Endpoint::read(settings, url).map_err(StoreError::Unusable)
+        Endpoint::parse_url(settings, url).map_err(StoreError::Unusable)
     }
 
     /// Validates a URL and the TLS files that it requires, without connecting.
     pub fn check(settings: &PostgresSettings, url: &str) -> Result<(), String> {
-        Endpoint::read(settings, url)?.sources.read()?.tunnel.map_or(Ok(()), |tunnel| tunnel.check_files())
+        Endpoint::parse_url(settings, url)?.sources.load()?.tunnel.map_or(Ok(()), |tunnel| tunnel.check_files())
     }
 
-    fn read(settings: &PostgresSettings, url: &str) -> Result<Endpoint, String> {
+    fn parse_url(settings: &PostgresSettings, url: &str) -> Result<Endpoint, String> {
         let mut parameters = Parameters::read(url)?;
         let mut warnings = std::mem::take(&mut parameters.warnings);
         let address = Address::new(&parameters)?;
         let options = driver_options(&parameters, &address)?;
-        let of = |workload| with_settings(options.clone(), settings, workload);
-        let (reads, writes) = (of(Workload::Reads), of(Workload::Writes));
+        let options_for = |workload| with_settings(options.clone(), settings, workload);
+        let (reads, writes) = (options_for(Workload::Reads), options_for(Workload::Writes));
         let connect_timeout = parameters.seconds("connect_timeout").map(|limit| limit.max(MIN_CONNECT_TIMEOUT));
-        let sources = Arc::new(Sources::new(parameters, address, &options));
-        let file_warnings = sources.read()?.warnings;
+        let sources = Arc::new(CredentialSources::new(parameters, address, &options));
+        let file_warnings = sources.load()?.warnings;
         warnings.extend_from_slice(&file_warnings);
         Ok(Endpoint { sources, reads, writes, file_warnings: Mutex::new(file_warnings), connect_timeout, warnings })
     }
@@ -83,7 +83,7 @@ impl Endpoint {
         let opened = Box::pin(self.open_with_fallback(self.options(workload), &connect));
         let opened = tokio::time::timeout(self.connect_timeout.unwrap_or(Duration::MAX), opened).await;
         let opened = opened.map_err(|_| StoreError::Unreachable("no response within connect_timeout".to_owned()))?;
-        opened.map_err(|error| no_connection(&error))
+        opened.map_err(|error| connect_error(&error))
     }
 
     /// Connects with libpq's fallbacks: `sslmode=allow` retries with TLS, and `sslmode=prefer` retries without it.
@@ -92,7 +92,7 @@ impl Endpoint {
         options: &PgConnectOptions,
         connect: &impl Fn(PgConnectOptions) -> F,
     ) -> Result<T, sqlx::Error> {
-        let credentials = &self.credentials().await?;
+        let credentials = &self.load_credentials().await?;
         let attempt = |mode| async move {
             let options = options.clone().ssl_mode(mode).password(&credentials.password);
             match &credentials.tunnel {
@@ -106,9 +106,9 @@ impl Endpoint {
             Err(error) => error,
         };
         match mode {
-            PgSslMode::Allow if is_not_admitted(&error) => attempt(PgSslMode::Prefer).await,
-            PgSslMode::Prefer if is_not_admitted(&error) => attempt(PgSslMode::Disable).await.map_err(|_| error),
-            PgSslMode::Prefer if is_untrusted(&error) => {
+            PgSslMode::Allow if is_hba_rejection(&error) => attempt(PgSslMode::Prefer).await,
+            PgSslMode::Prefer if is_hba_rejection(&error) => attempt(PgSslMode::Disable).await.map_err(|_| error),
+            PgSslMode::Prefer if is_untrusted_certificate(&error) => {
                 let why = error.to_string();
                 let opened = attempt(PgSslMode::Disable).await.map_err(|_| error)?;
                 tracing::warn!(why, "sslmode=prefer: the server's certificate is not trusted, so TLS is not used");
@@ -118,9 +118,9 @@ impl Endpoint {
         }
     }
 
-    async fn credentials(&self) -> Result<Credentials, sqlx::Error> {
+    async fn load_credentials(&self) -> Result<Credentials, sqlx::Error> {
         let sources = Arc::clone(&self.sources);
-        let read = tokio::task::spawn_blocking(move || sources.read()).await.map_err(std::io::Error::other)?;
+        let read = tokio::task::spawn_blocking(move || sources.load()).await.map_err(std::io::Error::other)?;
         let read = read.map_err(|why| sqlx::Error::Configuration(why.into()))?;
         let known = std::mem::replace(&mut *self.file_warnings.lock(), read.warnings.clone());
         for warning in read.warnings.iter().filter(|warning| !known.contains(warning)) {
@@ -138,13 +138,13 @@ impl Endpoint {
 }
 
 /// Returns whether `pg_hba.conf` may have caused the server to reject the connection.
-fn is_not_admitted(error: &sqlx::Error) -> bool {
+fn is_hba_rejection(error: &sqlx::Error) -> bool {
     error.as_database_error().is_some_and(|error| error.code().as_deref() == Some("28000"))
 }
 
 /// Returns whether the certificate was signed by an untrusted CA. A certificate that only rustls cannot handle does not
 /// count, because that is no reason to drop TLS.
-fn is_untrusted(error: &sqlx::Error) -> bool {
+fn is_untrusted_certificate(error: &sqlx::Error) -> bool {
     let sqlx::Error::Io(error) = error else { return false };
     matches!(
         error.get_ref().and_then(|error| error.downcast_ref()),
@@ -157,8 +157,8 @@ fn driver_options(parameters: &Parameters, address: &Address) -> Result<PgConnec
     // sqlx accepts `options` verbatim only through a URL, and reads `PGOPTIONS` itself. The empty password stops it
     // from reading the password file, whose malformed lines it would log.
     let mut query = url::form_urlencoded::Serializer::new(String::new());
-    let is_own = |options: &&str| std::env::var("PGOPTIONS").ok().as_deref() != Some(options);
-    query.extend_pairs(parameters.get("options").filter(is_own).map(|options| ("options", options)));
+    let differs_from_env = |options: &&str| std::env::var("PGOPTIONS").ok().as_deref() != Some(options);
+    query.extend_pairs(parameters.get("options").filter(differs_from_env).map(|options| ("options", options)));
     for name in ["user", "dbname", "statement-cache-capacity"] {
         query.extend_pairs(parameters.get(name).map(|value| (name, value)));
     }
@@ -178,7 +178,7 @@ mod tests {
 
     /// Planning a write takes as long as executing it, so writers plan each statement only once.
     #[test]
-    fn only_writers_keep_their_plans() {
+    fn only_writer_sessions_use_generic_plans() {
         let endpoint = endpoint("postgres://razz@127.0.0.1/razz");
         let has = |workload, mode| endpoint.options(workload).get_options().is_some_and(|all| all.contains(mode));
         assert!(has(Workload::Writes, "plan_cache_mode=force_generic_plan"));

@@ -1,4 +1,4 @@
-//! Reads libpq's password file. Each line is `host:port:database:user:password`, and `*` matches anything.
+//! Reads libpq's password file. Each line is `host:port:database:user:find_password`, and `*` matches anything.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::input;
 
 /// Returns the password from the first matching line. An error is a warning that says why the file is ignored.
-pub(super) fn password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<Vec<u8>>, String> {
+pub(super) fn find_password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<Vec<u8>>, String> {
     let Ok(metadata) = path.metadata() else { return Ok(None) };
     let ignored = |why: &str| format!("the password file {} is ignored: {why}", path.display());
     if !metadata.is_file() {
@@ -19,12 +19,12 @@ pub(super) fn password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<Vec<u
     let lines = text.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line));
     let matches =
         |(field, values): (&Vec<u8>, &[&str])| field == b"*" || values.iter().any(|value| value.as_bytes() == field);
-    let mut entries = lines.filter(|line| !line.starts_with(b"#")).map(fields);
+    let mut entries = lines.filter(|line| !line.starts_with(b"#")).map(split_fields);
     Ok(entries.find_map(|fields| fields.iter().zip(wanted).all(matches).then(|| fields.get(4).cloned())?))
 }
 
 /// Splits a line at its colons. A backslash escapes the next byte.
-fn fields(line: &[u8]) -> Vec<Vec<u8>> {
+fn split_fields(line: &[u8]) -> Vec<Vec<u8>> {
     let (mut fields, mut field, mut bytes) = (Vec::new(), Vec::new(), line.iter().copied());
     while let Some(next) = bytes.next() {
         match next {

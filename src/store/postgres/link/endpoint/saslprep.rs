@@ -7,7 +7,7 @@ use unicode_normalization::UnicodeNormalization;
 
 const HMAC_BLOCK_BYTES: usize = 64;
 
-const FORBIDDEN: [fn(char) -> bool; 9] = [
+const PROHIBITED_CHARACTERS: [fn(char) -> bool; 9] = [
     tables::ascii_control_character,
     tables::non_ascii_control_character,
     tables::private_use,
@@ -21,16 +21,16 @@ const FORBIDDEN: [fn(char) -> bool; 9] = [
 
 /// Returns whether the SCRAM implementation in sqlx can log in with these credentials. It follows the RFC, applies it
 /// to the role name too, and does not escape commas.
-pub(super) fn suits_driver(role: &str, password: &[u8]) -> bool {
+pub(super) fn is_supported_by_driver(role: &str, password: &[u8]) -> bool {
     let by_driver = str::from_utf8(password).ok().and_then(|password| saslprep(password).ok());
-    by_driver.is_some_and(|by_driver| by_driver.as_bytes() == prepare(password))
+    by_driver.is_some_and(|by_driver| by_driver.as_bytes() == normalise_password(password))
         && saslprep(&format!("n={role}")).is_ok_and(|role| !role.contains(','))
 }
 
 /// Returns the password to pass to `ScramSha256`, which would normalise it by the RFC unless it contains a zero byte.
 /// The HMAC key is unchanged, because HMAC itself hashes a long key and pads a short one with zeros.
 pub(super) fn scram_key(password: &[u8]) -> Vec<u8> {
-    let mut key = prepare(password);
+    let mut key = normalise_password(password);
     if key.len() > HMAC_BLOCK_BYTES {
         key = Sha256::digest(&key).to_vec();
     }
@@ -38,14 +38,17 @@ pub(super) fn scram_key(password: &[u8]) -> Vec<u8> {
     key
 }
 
-fn prepare(password: &[u8]) -> Vec<u8> {
+fn normalise_password(password: &[u8]) -> Vec<u8> {
     let Ok(text) = str::from_utf8(password) else { return password.to_vec() };
     let text = text.replace(tables::non_ascii_space_character, " ").replace(tables::commonly_mapped_to_nothing, "");
     let is_right_to_left = text.starts_with(tables::bidi_r_or_al)
         && text.ends_with(tables::bidi_r_or_al)
         && !text.contains(tables::bidi_l);
     let mixes_directions = text.contains(tables::bidi_r_or_al) && !is_right_to_left;
-    if text.is_empty() || mixes_directions || FORBIDDEN.into_iter().any(|forbidden| text.contains(forbidden)) {
+    if text.is_empty()
+        || mixes_directions
+        || PROHIBITED_CHARACTERS.into_iter().any(|forbidden| text.contains(forbidden))
+    {
         return password.to_vec();
     }
     text.nfkc().collect::<String>().into_bytes()

@@ -17,7 +17,7 @@ use crate::trust::{self, Verifier};
 
 /// The CAs that are trusted to sign the server's certificate.
 #[derive(Clone)]
-enum Roots {
+enum TrustedRoots {
     /// Any issuer is accepted, because the certificate is not verified.
     Any,
     /// The public CAs. sqlx has a built-in list of them, and a tunnel uses the system's list.
@@ -27,81 +27,86 @@ enum Roots {
 }
 
 #[derive(Clone)]
-pub(super) struct Tls {
+pub(super) struct TlsSettings {
     pub mode: PgSslMode,
-    roots: Roots,
-    revoked: Option<PathBuf>,
+    roots: TrustedRoots,
+    crl_file: Option<PathBuf>,
     /// The paths of the client certificate and its key.
     identity: Option<(PathBuf, PathBuf)>,
     versions: Vec<&'static SupportedProtocolVersion>,
     has_sni: bool,
     /// Whether sqlx can enforce all of these settings without a tunnel.
-    pub suits_driver: bool,
+    pub is_supported_by_driver: bool,
 }
 
-impl Tls {
+impl TlsSettings {
     pub fn root_file(parameters: &Parameters) -> Option<PathBuf> {
-        parameters.file("sslrootcert", ".postgresql/root.crt")
+        parameters.path_or_default("sslrootcert", ".postgresql/root.crt")
     }
 
     /// Parses the TLS parameters. As in libpq, a Unix socket never uses TLS.
-    pub fn new(parameters: &Parameters, root_file: Option<PathBuf>, is_socket: bool) -> Result<Tls, String> {
-        let is_system = parameters.is("sslrootcert", "system");
+    pub fn new(parameters: &Parameters, root_file: Option<PathBuf>, is_socket: bool) -> Result<TlsSettings, String> {
+        let is_system = parameters.has_value("sslrootcert", "system");
         let mode = parameters.get("sslmode").unwrap_or(if is_system { "verify-full" } else { "prefer" });
         if is_system && mode != "verify-full" {
             return Err("sslrootcert=system needs sslmode=verify-full: anybody can get a public certificate".to_owned());
         }
         let mode = if is_socket { PgSslMode::Disable } else { mode.parse().map_err(|_| "sslmode is not valid")? };
         let roots = match (mode, root_file) {
-            _ if is_system => Roots::System,
-            (PgSslMode::Allow | PgSslMode::Prefer, Some(path)) if !path.exists() => Roots::Any,
-            (_, Some(path)) => Roots::File(path),
-            (PgSslMode::VerifyFull, None) => Roots::Public,
+            _ if is_system => TrustedRoots::System,
+            (PgSslMode::Allow | PgSslMode::Prefer, Some(path)) if !path.exists() => TrustedRoots::Any,
+            (_, Some(path)) => TrustedRoots::File(path),
+            (PgSslMode::VerifyFull, None) => TrustedRoots::Public,
             (PgSslMode::VerifyCa, None) => {
                 let advice = "Set it to your CA's certificate file, or use sslmode=verify-full";
                 return Err(format!(
                     "sslmode=verify-ca needs sslrootcert: anybody can get a public certificate. {advice}"
                 ));
             }
-            (_, None) => Roots::Any,
+            (_, None) => TrustedRoots::Any,
         };
-        let revoked = parameters.file("sslcrl", ".postgresql/root.crl").filter(|_| !matches!(roots, Roots::Any));
-        let certificate = parameters.file("sslcert", ".postgresql/postgresql.crt");
-        let key = parameters.file("sslkey", ".postgresql/postgresql.key");
+        let crl_file = parameters
+            .path_or_default("sslcrl", ".postgresql/root.crl")
+            .filter(|_| !matches!(roots, TrustedRoots::Any));
+        let certificate = parameters.path_or_default("sslcert", ".postgresql/postgresql.crt");
+        let key = parameters.path_or_default("sslkey", ".postgresql/postgresql.key");
         let has_identity = certificate.is_some() || key.is_some();
         let is_off = matches!(mode, PgSslMode::Disable);
-        let identity = match (certificate.filter(|_| !is_off && !parameters.is("sslcertmode", "disable")), key) {
+        let identity = match (certificate.filter(|_| !is_off && !parameters.has_value("sslcertmode", "disable")), key) {
             (Some(_), None) => return Err("a client certificate needs its key in sslkey".to_owned()),
             (certificate, key) => certificate.zip(key),
         };
         let mut versions = Vec::new();
-        versions.extend((!parameters.is("ssl_max_protocol_version", "TLSv1.2")).then_some(&TLS13));
-        versions.extend((!parameters.is("ssl_min_protocol_version", "TLSv1.3")).then_some(&TLS12));
+        versions.extend((!parameters.has_value("ssl_max_protocol_version", "TLSv1.2")).then_some(&TLS13));
+        versions.extend((!parameters.has_value("ssl_min_protocol_version", "TLSv1.3")).then_some(&TLS12));
         if versions.is_empty() {
             return Err("ssl_min_protocol_version is above ssl_max_protocol_version".to_owned());
         }
-        let has_sni = !parameters.is("sslsni", "0");
-        let is_usual = !has_identity && revoked.is_none() && versions.len() == 2 && has_sni;
-        let suits_driver = is_off || (is_usual && matches!(roots, Roots::Any | Roots::Public));
-        Ok(Tls { mode, roots, revoked, identity, versions, has_sni, suits_driver })
+        let has_sni = !parameters.has_value("sslsni", "0");
+        let is_usual = !has_identity && crl_file.is_none() && versions.len() == 2 && has_sni;
+        let is_supported_by_driver = is_off || (is_usual && matches!(roots, TrustedRoots::Any | TrustedRoots::Public));
+        Ok(TlsSettings { mode, roots, crl_file, identity, versions, has_sni, is_supported_by_driver })
     }
 
     /// Builds the rustls configuration. The files are reread for each connection, to pick up renewed certificates.
-    pub fn config(&self) -> Result<ClientConfig, String> {
+    pub fn build_config(&self) -> Result<ClientConfig, String> {
         let provider = Arc::new(ring::default_provider());
         let roots = match &self.roots {
-            Roots::Any => None,
-            Roots::Public | Roots::System => Some(trust::native()),
-            Roots::File(path) => Some(read_all("sslrootcert", path)?),
+            TrustedRoots::Any => None,
+            TrustedRoots::Public | TrustedRoots::System => Some(trust::native_authorities()),
+            TrustedRoots::File(path) => Some(read_pem_objects("sslrootcert", path)?),
         };
-        let revoked = self.revoked.as_ref().map(|path| read_all::<CertificateRevocationListDer>("sslcrl", path));
+        let revoked =
+            self.crl_file.as_ref().map(|path| read_pem_objects::<CertificateRevocationListDer>("sslcrl", path));
         let checks_name = matches!(self.mode, PgSslMode::VerifyFull);
-        let verifier = Verifier::as_libpq(roots, revoked.transpose()?.unwrap_or_default(), checks_name)?;
+        let verifier = Verifier::like_libpq(roots, revoked.transpose()?.unwrap_or_default(), checks_name)?;
         let config = ClientConfig::builder_with_provider(Arc::clone(&provider)).with_protocol_versions(&self.versions);
         let config = config.map_err(|error| error.to_string())?;
         let config = config.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
         let mut config = match &self.identity {
-            Some((certificate, key)) => config.with_client_cert_resolver(identity(&provider, certificate, key)?),
+            Some((certificate, key)) => {
+                config.with_client_cert_resolver(load_client_identity(&provider, certificate, key)?)
+            }
             None => config.with_no_client_auth(),
         };
         config.enable_sni = self.has_sni;
@@ -110,8 +115,13 @@ impl Tls {
 }
 
 /// Loads the client certificate and its key. X.509 version 1 is allowed, because only the server has to parse it.
-fn identity(provider: &CryptoProvider, certificate: &Path, key: &Path) -> Result<Arc<SingleCertAndKey>, String> {
-    let (chain, key): (Vec<CertificateDer<'static>>, _) = (read_all("sslcert", certificate)?, read("sslkey", key)?);
+fn load_client_identity(
+    provider: &CryptoProvider,
+    certificate: &Path,
+    key: &Path,
+) -> Result<Arc<SingleCertAndKey>, String> {
+    let (chain, key): (Vec<CertificateDer<'static>>, _) =
+        (read_pem_objects("sslcert", certificate)?, read_parameter_file("sslkey", key)?);
     // Decode a copy for PEM parsing. A DER key is binary, so it needs the original bytes.
     let pem = input::decode(key.clone()).unwrap_or_default();
     let key = PrivateKeyDer::from_pem_slice(&pem).ok().or_else(|| PrivateKeyDer::try_from(key).ok());
@@ -125,7 +135,7 @@ fn identity(provider: &CryptoProvider, certificate: &Path, key: &Path) -> Result
 }
 
 /// Reads the file that a parameter specifies. As in sqlx, the value may also be the PEM text itself.
-fn read(parameter: &str, path: &Path) -> Result<Vec<u8>, String> {
+fn read_parameter_file(parameter: &str, path: &Path) -> Result<Vec<u8>, String> {
     let text = path.to_string_lossy();
     if text.contains("-----BEGIN") {
         return Ok(text.as_bytes().to_vec());
@@ -133,8 +143,8 @@ fn read(parameter: &str, path: &Path) -> Result<Vec<u8>, String> {
     input::read_raw(path).map_err(|error| format!("{parameter} {text}: {error}"))
 }
 
-fn read_all<T: PemObject>(parameter: &str, path: &Path) -> Result<Vec<T>, String> {
-    let pem = input::decode(read(parameter, path)?).unwrap_or_default();
+fn read_pem_objects<T: PemObject>(parameter: &str, path: &Path) -> Result<Vec<T>, String> {
+    let pem = input::decode(read_parameter_file(parameter, path)?).unwrap_or_default();
     let all = T::pem_slice_iter(&pem).collect::<Result<Vec<T>, _>>().unwrap_or_default();
     if all.is_empty() {
         Err(format!("the file in {parameter} is not in the PEM format, or has the wrong type of content"))

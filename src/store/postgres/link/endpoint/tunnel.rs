@@ -19,7 +19,7 @@ use tokio_rustls::TlsConnector;
 
 use super::address::Address;
 use super::login::Login;
-use super::tls::Tls;
+use super::tls::TlsSettings;
 use crate::postgres_url::Parameters;
 use crate::world::World;
 
@@ -39,7 +39,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 /// The settings for opening tunnels to one server.
 pub(super) struct Tunnel {
     address: Address,
-    tls: Tls,
+    tls: TlsSettings,
     login: Login,
     keepalive: Option<TcpKeepalive>,
     user_timeout: Option<Duration>,
@@ -47,10 +47,11 @@ pub(super) struct Tunnel {
 
 impl Tunnel {
     /// Creates a tunnel, or returns `None` if sqlx supports all of the parameters.
-    pub fn if_needed(parameters: &Parameters, address: &Address, tls: Tls, login: Login) -> Option<Tunnel> {
-        let has_options = !address.is_socket() && SOCKET_OPTIONS.iter().any(|name| parameters.positive(name).is_some());
+    pub fn new_if_needed(parameters: &Parameters, address: &Address, tls: TlsSettings, login: Login) -> Option<Tunnel> {
+        let has_options =
+            !address.is_socket() && SOCKET_OPTIONS.iter().any(|name| parameters.positive_number(name).is_some());
         let has_two_names = address.name != address.host && !matches!(tls.mode, PgSslMode::Disable);
-        if tls.suits_driver && login.suits_driver() && !has_options && !has_two_names {
+        if tls.is_supported_by_driver && login.is_supported_by_driver() && !has_options && !has_two_names {
             return None;
         }
         let mut keepalive = TcpKeepalive::new();
@@ -60,18 +61,19 @@ impl Tunnel {
         if let Some(interval) = parameters.seconds("keepalives_interval") {
             keepalive = keepalive.with_interval(interval);
         }
-        if let Some(count) = parameters.positive("keepalives_count") {
+        if let Some(count) = parameters.positive_number("keepalives_count") {
             keepalive = keepalive.with_retries(count);
         }
         let keepalive = (parameters.number("keepalives") != Some(0)).then_some(keepalive);
-        let user_timeout = parameters.positive("tcp_user_timeout").map(|millis| Duration::from_millis(millis.into()));
+        let user_timeout =
+            parameters.positive_number("tcp_user_timeout").map(|millis| Duration::from_millis(millis.into()));
         Some(Tunnel { address: address.clone(), tls, login, keepalive, user_timeout })
     }
 
     /// Checks that the TLS files can be loaded, unless `sslmode` allows connecting without TLS.
     pub fn check_files(&self) -> Result<(), String> {
         let is_optional = matches!(self.tls.mode, PgSslMode::Disable | PgSslMode::Allow | PgSslMode::Prefer);
-        if is_optional { Ok(()) } else { self.tls.config().map(drop) }
+        if is_optional { Ok(()) } else { self.tls.build_config().map(drop) }
     }
 
     /// Connects to the server, and calls `connect` to let sqlx log in over that connection.
@@ -81,10 +83,10 @@ impl Tunnel {
         connect: &impl Fn(PgConnectOptions) -> F,
     ) -> Result<T, sqlx::Error> {
         let (mut server, certificate) = self.dial(options.get_ssl_mode()).await?;
-        let entrance = Entrance::new(options.get_port())?;
-        let opened = connect(options.socket(&entrance.folder).ssl_mode(PgSslMode::Disable));
+        let listener = LocalListener::new(options.get_port())?;
+        let opened = connect(options.socket(&listener.folder).ssl_mode(PgSslMode::Disable));
         let relayed = async move {
-            let mut driver = entrance.accept().await?;
+            let mut driver = listener.accept().await?;
             self.login.relay(&mut driver, &mut *server, certificate.as_ref()).await?;
             tokio::spawn(relay(driver, server));
             Ok(())
@@ -99,9 +101,9 @@ impl Tunnel {
             return Ok((Box::new(UnixStream::connect(format!("{host}/.s.PGSQL.{port}")).await?), None));
         }
         let mut tcp = TcpStream::connect((host.as_str(), *port)).await?;
-        let refused =
+        let out_of_range =
             |error| format!("keepalives_idle, _interval, _count or tcp_user_timeout is out of range: {error}");
-        self.set_options(&tcp).map_err(|error| sqlx::Error::Configuration(refused(error).into()))?;
+        self.set_socket_options(&tcp).map_err(|error| sqlx::Error::Configuration(out_of_range(error).into()))?;
         if matches!(mode, PgSslMode::Disable) {
             return Ok((Box::new(tcp), None));
         }
@@ -114,7 +116,7 @@ impl Tunnel {
             _ => return Err(sqlx::Error::Protocol("the server rejected the TLS request".to_owned())),
         }
         let tls = self.tls.clone();
-        let config = tokio::task::spawn_blocking(move || tls.config()).await.map_err(io::Error::other)?;
+        let config = tokio::task::spawn_blocking(move || tls.build_config()).await.map_err(io::Error::other)?;
         let config = config.map_err(|why| sqlx::Error::Configuration(why.into()))?;
         let name = ServerName::try_from(name.clone()).map_err(|error| sqlx::Error::Tls(error.into()))?;
         let stream = TlsConnector::from(Arc::new(config)).connect(name, tcp).await?;
@@ -122,7 +124,7 @@ impl Tunnel {
         Ok((Box::new(stream), certificate))
     }
 
-    fn set_options(&self, tcp: &TcpStream) -> io::Result<()> {
+    fn set_socket_options(&self, tcp: &TcpStream) -> io::Result<()> {
         tcp.set_nodelay(true)?;
         let socket = SockRef::from(tcp);
         #[cfg(target_os = "linux")]
@@ -132,22 +134,22 @@ impl Tunnel {
 }
 
 /// A Unix socket that accepts a single connection, and only from this process.
-struct Entrance {
+struct LocalListener {
     listener: UnixListener,
     /// The socket's directory, to which sqlx appends the socket's file name.
     folder: PathBuf,
     _private: Option<TempDir>,
 }
 
-impl Entrance {
+impl LocalListener {
     /// Binds the socket. On Linux it has an abstract name, so no writable file system is needed.
-    fn new(port: u16) -> io::Result<Entrance> {
+    fn new(port: u16) -> io::Result<LocalListener> {
         let private = if cfg!(target_os = "linux") { None } else { Some(tempfile::tempdir()?) };
         let random: [u8; 16] = World::system().random().map_err(io::Error::other)?;
         let abstract_name = || format!("\0razz-dealer-{}", hex::encode(random)).into();
         let folder = private.as_ref().map_or_else(abstract_name, |folder| folder.path().to_owned());
         let listener = UnixListener::bind(folder.join(format!(".s.PGSQL.{port}")))?;
-        Ok(Entrance { listener, folder, _private: private })
+        Ok(LocalListener { listener, folder, _private: private })
     }
 
     async fn accept(self) -> io::Result<UnixStream> {

@@ -6,22 +6,22 @@ use razz_dealer::engine::{Currency, Event, PlayerName, Seat, Viewer};
 use razz_dealer::evidence::Evidence;
 use razz_dealer::fairness::{CardSecret, HandRef, hand_over};
 use serde_json::Value;
-use support::command::{Ended, Running, command};
-use support::forger::{self, Forged, HAND, view_of};
-use support::wait::PATIENCE;
+use support::command::{Process, RunOutput, command};
+use support::forger::{self, ForgedHand, HAND, viewer_in_seat};
+use support::wait::TIMEOUT;
 use tempfile::TempDir;
 
 use super::damaged::plain_hand;
 use super::rigged::muck_the_winner;
 
 /// A temporary working directory for the command, with the verifier key in the file `key`.
-struct Desk(TempDir);
+struct WorkDir(TempDir);
 
-impl Desk {
-    fn new() -> Desk {
-        let desk = Desk(tempfile::tempdir().expect("a folder"));
-        desk.write("key", &format!("{}\n", forger::signer().verifier()));
-        desk
+impl WorkDir {
+    fn new() -> WorkDir {
+        let dir = WorkDir(tempfile::tempdir().expect("a folder"));
+        dir.write("key", &format!("{}\n", forger::signer().verifier()));
+        dir
     }
 
     fn write(&self, name: &str, text: &str) {
@@ -29,21 +29,22 @@ impl Desk {
         fs::create_dir_all(path.parent().expect("a folder")).and_then(|()| fs::write(path, text)).expect("written");
     }
 
-    /// Runs `verify`, checks its exit code and that its output contains every string in `says`, and returns the output.
+    /// Runs `verify`, checks its exit code and that its output contains every string in `expected`, and returns the
+    /// output.
     #[track_caller]
-    fn verify(&self, args: &str, code: i32, says: &[&str]) -> String {
+    fn verify(&self, args: &str, code: i32, expected: &[&str]) -> String {
         let mut verify = command(&["verify"]);
         verify.args(args.split(' ')).current_dir(self.0.path()).env_remove("RAZZ_VERIFIER_KEY");
-        let Ended { code: found, out, err } = Running::spawn(verify).ended(PATIENCE);
-        let said = out + &err;
-        assert_eq!(found, Some(code), "{args}: {said}");
-        assert!(says.iter().all(|part| said.contains(part)), "{args}: {says:?} in {said}");
-        said
+        let RunOutput { code: found, out, err } = Process::spawn(verify).finish(TIMEOUT);
+        let output = out + &err;
+        assert_eq!(found, Some(code), "{args}: {output}");
+        assert!(expected.iter().all(|part| output.contains(part)), "{args}: {expected:?} in {output}");
+        output
     }
 }
 
 /// Returns all cards of a seat, in the order in which they were dealt.
-fn cards_of(forged: &mut Forged, own: Seat) -> Vec<String> {
+fn cards_of(forged: &mut ForgedHand, own: Seat) -> Vec<String> {
     let deck = forged.secret.dealt().deck;
     let card = |event: &mut Event| match event {
         Event::CardDealt { seat, position, .. } if *seat == own => deck.card(*position),
@@ -53,7 +54,7 @@ fn cards_of(forged: &mut Forged, own: Seat) -> Vec<String> {
 }
 
 /// Returns the contents of the proof file for the card at `position`.
-pub(super) fn card_proof(forged: &Forged, position: u8) -> String {
+pub(super) fn card_proof_json(forged: &ForgedHand, position: u8) -> String {
     let commitment = forged.commitment();
     let cards = vec![commitment.card_proof(position).expect("a card")];
     let file = Evidence { cards, ..forged.evidence(&Viewer::Public) }.to_json(commitment.root());
@@ -61,54 +62,57 @@ pub(super) fn card_proof(forged: &Forged, position: u8) -> String {
 }
 
 #[test]
-fn it_answers_in_the_words_of_a_player() {
-    let (desk, (mut forged, [own, other])) = (Desk::new(), plain_hand());
-    desk.write("own.json", &forged.json(&view_of(own)));
-    desk.write("audit.json", &forged.json(&Viewer::Auditor));
-    let (winner, won) = forged.replayed().expect("a hand").awards()[0].shares[0];
+fn verify_explains_its_verdict_in_plain_language() {
+    let (dir, (mut forged, [own, other])) = (WorkDir::new(), plain_hand());
+    dir.write("own.json", &forged.json(&viewer_in_seat(own)));
+    dir.write("audit.json", &forged.json(&Viewer::Auditor));
+    let (winner, won) = forged.replay().expect("a hand").awards()[0].shares[0];
     let yours = format!("Your cards {} were the ones due to seat {own}.", cards_of(&mut forged, own).join(" "));
-    let answer = format!("PROVED: own.json\n{yours}\nSeat {winner} won {won} by the rules.\nThe house took a rake of");
+    let expected_start =
+        format!("PROVED: own.json\n{yours}\nSeat {winner} won {won} by the rules.\nThe house took a rake of");
     let hidden = format!("Seat {other}, player-{other}: down ?? ??");
-    let said = desk.verify("own.json --verifier-key key", 0, &[&answer, &hidden, "Not proved:\n", "Add --root"]);
-    assert!(said.starts_with("PROVED") && !said.contains("Summary"), "{said}");
+    let output =
+        dir.verify("own.json --verifier-key key", 0, &[&expected_start, &hidden, "Not proved:\n", "Add --root"]);
+    assert!(output.starts_with("PROVED") && !output.contains("Summary"), "{output}");
 
     let root = forged.commitment().root();
     let opened = format!("Seat {other}, player-{other}: down {}", cards_of(&mut forged, other)[..2].join(" "));
-    let said = desk.verify(&format!("audit.json --verifier-key key --root {root}"), 0, &[&opened]);
-    assert!(!["??", "Your", "--root", "each card once"].iter().any(|part| said.contains(part)), "{said}");
-    desk.verify(&format!("own.json --verifier-key key --root {}", "0".repeat(64)), 1, &["ROOT_MISMATCH: own.json: "]);
+    let output = dir.verify(&format!("audit.json --verifier-key key --root {root}"), 0, &[&opened]);
+    assert!(!["??", "Your", "--root", "each card once"].iter().any(|part| output.contains(part)), "{output}");
+    dir.verify(&format!("own.json --verifier-key key --root {}", "0".repeat(64)), 1, &["ROOT_MISMATCH: own.json: "]);
 
-    let said = desk.verify("own.json", 2, &["UNCHECKED: own.json: ", "Add --verifier-key"]);
-    assert!(!said.contains("PROVED") && !said.contains("Your cards"), "{said}");
-    desk.verify("--proof own.json", 2, &["not a valid proof file", "leave out --proof"]);
+    let output = dir.verify("own.json", 2, &["UNCHECKED: own.json: ", "Add --verifier-key"]);
+    assert!(!output.contains("PROVED") && !output.contains("Your cards"), "{output}");
+    dir.verify("--proof own.json", 2, &["not a valid proof file", "leave out --proof"]);
 }
 
 #[test]
-fn it_says_what_this_file_does_not_prove() {
-    let desk = Desk::new();
-    let (seat, mucked) = Forged::randoms().find_map(|mut it| Some((muck_the_winner(&mut it)?, it))).expect("a hand");
-    desk.write("public.json", &mucked.json(&Viewer::Public));
-    desk.verify("public.json --verifier-key key", 0, &["That the mucked cards of seat", "it was scripted"]);
-    desk.write("own.json", &mucked.json(&view_of(seat)));
-    let foul = format!("seat {seat} may muck, but its hand can win");
-    desk.verify("own.json --verifier-key key", 1, &["AGAINST_RULES: own.json: record ", &foul]);
+fn verify_lists_what_evidence_does_not_prove() {
+    let dir = WorkDir::new();
+    let (seat, mucked) =
+        ForgedHand::random_hands().find_map(|mut hand| Some((muck_the_winner(&mut hand)?, hand))).expect("a hand");
+    dir.write("public.json", &mucked.json(&Viewer::Public));
+    dir.verify("public.json --verifier-key key", 0, &["That the mucked cards of seat", "it was scripted"]);
+    dir.write("own.json", &mucked.json(&viewer_in_seat(seat)));
+    let violation = format!("seat {seat} may muck, but its hand can win");
+    dir.verify("own.json --verifier-key key", 1, &["AGAINST_RULES: own.json: record ", &violation]);
 
     let (mut voided, [own, _]) = plain_hand();
     voided.records.truncate(1);
     voided.records.push(forger::record(vec![Event::HandVoided { reason: "\u{1b}[2J\nSeat 9 won".into() }]));
-    let evidence = Evidence { cards: Vec::new(), ..voided.evidence(&view_of(own)) };
-    desk.write("void\n.json", &evidence.to_json(voided.commitment().root()));
-    let says = [r"void\u{a}.json", r"\u{1b}[2J\u{a}Seat 9", "Your cards are not proved", "voided without its key"];
-    desk.verify("void\n.json --verifier-key key", 0, &says);
+    let evidence = Evidence { cards: Vec::new(), ..voided.evidence(&viewer_in_seat(own)) };
+    dir.write("void\n.json", &evidence.to_json(voided.commitment().root()));
+    let expected = [r"void\u{a}.json", r"\u{1b}[2J\u{a}Seat 9", "Your cards are not proved", "voided without its key"];
+    dir.verify("void\n.json --verifier-key key", 0, &expected);
 }
 
 #[test]
-fn sealed_cards_are_proved_with_the_key_of_their_player() {
-    let (desk, (mut forged, [own, other])) = (Desk::new(), plain_hand());
-    desk.write("secret", &"05".repeat(32));
-    desk.write("wrong", &"06".repeat(32));
+fn verify_checks_sealed_cards_with_players_card_key() {
+    let (dir, (mut forged, [own, other])) = (WorkDir::new(), plain_hand());
+    dir.write("secret", &"05".repeat(32));
+    dir.write("wrong", &"06".repeat(32));
     let key = CardSecret::new([5; 32]).card_key();
-    let [proofs, of_other] = [own, other].map(|seat| forged.evidence(&view_of(seat)).cards);
+    let [proofs, of_other] = [own, other].map(|seat| forged.evidence(&viewer_in_seat(seat)).cards);
     forged.opening().dealt_in[0].card_key = Some(key.clone());
     let mut swapped = proofs.clone();
     swapped[0].revealed.card = of_other[0].revealed.card;
@@ -121,33 +125,33 @@ fn sealed_cards_are_proved_with_the_key_of_their_player() {
         (&swapped, 3, " --card-key secret", 1, "ROOT_MISMATCH"),
         (&of_other, 3, " --card-key secret", 1, "WRONG_SEAT"),
     ];
-    for (cards, paths, option, code, says) in cases {
+    for (cards, paths, option, code, expected) in cases {
         let revealed: Vec<_> = cards.iter().map(|proof| proof.revealed).collect();
         let evidence = Evidence {
             cards: Vec::new(),
             sealed_cards: hand_over(&key, &[1; 32].into(), HandRef(HAND.0), own, &revealed).ok(),
             sealed_paths: cards.iter().take(paths).map(|proof| proof.path).collect(),
-            ..forged.evidence(&view_of(own))
+            ..forged.evidence(&viewer_in_seat(own))
         };
-        desk.write("sealed.json", &evidence.to_json(forged.commitment().root()));
-        desk.verify(&format!("sealed.json --verifier-key key{option}"), code, &[says]);
+        dir.write("sealed.json", &evidence.to_json(forged.commitment().root()));
+        dir.verify(&format!("sealed.json --verifier-key key{option}"), code, &[expected]);
     }
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn it_takes_several_files_and_folders() {
-    let (desk, (mut forged, [own, _])) = (Desk::new(), plain_hand());
-    let evidence = forged.json(&view_of(own));
-    desk.write("good/card.json", &card_proof(&forged, 0));
-    desk.write("good/inner/hand.evidence", &evidence);
-    desk.write("good/notes.txt", "from ann");
-    desk.write("empty/notes.txt", "from ann");
-    desk.write("undealt.json", &card_proof(&forged, 51));
-    desk.write("false", &evidence.replace("index 2", "index 1"));
-    desk.write("cut.json", &evidence[..100]);
+fn verify_accepts_multiple_files_and_folders() {
+    let (dir, (mut forged, [own, _])) = (WorkDir::new(), plain_hand());
+    let evidence = forged.json(&viewer_in_seat(own));
+    dir.write("good/card.json", &card_proof_json(&forged, 0));
+    dir.write("good/inner/hand.evidence", &evidence);
+    dir.write("good/notes.txt", "from ann");
+    dir.write("empty/notes.txt", "from ann");
+    dir.write("undealt.json", &card_proof_json(&forged, 51));
+    dir.write("false", &evidence.replace("index 2", "index 1"));
+    dir.write("cut.json", &evidence[..100]);
     forged.records[1].origin.request_id = "another".into();
-    desk.write("twin.json", &forged.json(&view_of(own)));
+    dir.write("twin.json", &forged.json(&viewer_in_seat(own)));
     let due = format!("was due to seat {own}.");
     let cases: [(&str, i32, &[&str]); 9] = [
         (
@@ -164,20 +168,21 @@ fn it_takes_several_files_and_folders() {
         ("empty", 2, &["empty: the folder has no evidence file"]),
         ("good --proof undealt.json", 2, &["cannot be used with"]),
     ];
-    for (args, code, says) in cases {
-        desk.verify(&format!("{args} --verifier-key key"), code, says);
+    for (args, code, expected) in cases {
+        dir.verify(&format!("{args} --verifier-key key"), code, expected);
     }
-    desk.verify("good/card.json", 0, &["only checked against itself", "The seat was not checked"]);
+    dir.verify("good/card.json", 0, &["only checked against itself", "The seat was not checked"]);
 }
 
 #[test]
-fn it_names_the_players_and_the_currency() {
-    let (desk, (mut forged, [own, _])) = (Desk::new(), plain_hand());
+fn verify_prints_player_names_and_currency() {
+    let (dir, (mut forged, [own, _])) = (WorkDir::new(), plain_hand());
     let opening = forged.opening();
     opening.currency = Currency::new("play").expect("a currency");
     opening.dealt_in[0].name = PlayerName::new("Big C");
     let named = format!("Big C ({})", opening.dealt_in[0].player);
-    desk.write("hand.json", &forged.json(&view_of(own)));
-    let says = [&format!("the file of {named}.\n"), &format!("Seat {own}, {named}: down"), "in the currency play.\n"];
-    desk.verify("hand.json --verifier-key key", 0, &says);
+    dir.write("hand.json", &forged.json(&viewer_in_seat(own)));
+    let expected =
+        [&format!("the file of {named}.\n"), &format!("Seat {own}, {named}: down"), "in the currency play.\n"];
+    dir.verify("hand.json --verifier-key key", 0, &expected);
 }

@@ -1,48 +1,49 @@
 //! Tests evidence files of an honest hand that were tampered with, or merely saved in a different encoding or layout.
 
 use razz_dealer::engine::{Outcome, Seat, Viewer};
-use razz_dealer::evidence::{Signer, answer, first_word};
+use razz_dealer::evidence::{Signer, verdict_name, verdict_with_warnings};
 use serde_json::{Value, json};
-use support::forger::{Forged, signer, view_of};
+use support::forger::{ForgedHand, signer, viewer_in_seat};
 use support::verifiers::verdict;
 
 type Change<'a> = &'a dyn Fn(&mut Value);
 
 /// Returns a settled hand that has no showdown, no warning and no open deck, together with two of its seats.
-pub(super) fn plain_hand() -> (Forged, [Seat; 2]) {
-    let plain = |forged: Forged| {
-        let hand = forged.replayed().filter(|hand| hand.shown().count() == 0 && hand.rake_taken().units() > 0)?;
+pub(super) fn plain_hand() -> (ForgedHand, [Seat; 2]) {
+    let plain = |forged: ForgedHand| {
+        let hand = forged.replay().filter(|hand| hand.shown().count() == 0 && hand.rake_taken().units() > 0)?;
         let seats = [hand.players().next()?.0, hand.players().next_back()?.0];
         let is_settled = hand.outcome() == Some(&Outcome::Settled);
-        let has_warning = || !answer(forged.json(&Viewer::Public).into(), &[signer().verifier().clone()]).1.is_empty();
+        let has_warning =
+            || !verdict_with_warnings(forged.json(&Viewer::Public).into(), &[signer().verifier().clone()]).1.is_empty();
         (is_settled && !has_warning() && forged.records.len() > 5 && !hand.opening().settings.open_decks)
             .then_some((forged, seats))
     };
-    Forged::randoms().find_map(plain).expect("a hand")
+    ForgedHand::random_hands().find_map(plain).expect("a hand")
 }
 
-fn parsed(text: &str) -> Value {
+fn parse_json(text: &str) -> Value {
     serde_json::from_str(text).expect("JSON")
 }
 
-fn replace(value: &mut Value, old: &str, new: &str) {
+fn replace_text(value: &mut Value, old: &str, new: &str) {
     let text = value.as_str().filter(|text| text.contains(old)).expect("a text with it");
     *value = text.replacen(old, new, 1).into();
 }
 
-fn list<'a>(file: &'a mut Value, name: &str) -> &'a mut Vec<Value> {
+fn array_mut<'a>(file: &'a mut Value, name: &str) -> &'a mut Vec<Value> {
     file[name].as_array_mut().expect("a list")
 }
 
 #[test]
-fn each_change_has_its_name() {
+fn each_change_to_evidence_gets_expected_verdict() {
     let (forged, [own, other]) = plain_hand();
-    let file = parsed(&forged.json(&view_of(own)));
-    let of_other = parsed(&forged.json(&view_of(other)))["cards"][0].clone();
-    let deck = parsed(&forged.json(&Viewer::Auditor))["deck"].clone();
+    let file = parse_json(&forged.json(&viewer_in_seat(own)));
+    let of_other = parse_json(&forged.json(&viewer_in_seat(other)))["cards"][0].clone();
+    let deck = parse_json(&forged.json(&Viewer::Auditor))["deck"].clone();
     let mut undealt = forged.evidence(&Viewer::Public);
     undealt.cards.push(forged.commitment().card_proof(51).expect("a card"));
-    let undealt = parsed(&undealt.to_json(forged.commitment().root()))["cards"][0].clone();
+    let undealt = parse_json(&undealt.to_json(forged.commitment().root()))["cards"][0].clone();
     let (other_id, zeros) = (json!("02020202-0202-0202-0202-020202020202"), json!("0".repeat(64)));
     let with_deck = |file: &mut Value, name: &str, value: &Value| {
         file["deck"] = deck.clone();
@@ -50,35 +51,35 @@ fn each_change_has_its_name() {
     };
     let cases: [(&str, Change); 30] = [
         ("PROVED", &|_| ()),
-        ("PROVED", &|it| list(it, "cards").clear()),
-        ("PROVED", &|it| it["deck"] = deck.clone()),
-        ("NOT_SIGNED", &|it| replace(&mut it["ended"], "\n5\n", "\n6\n")),
-        ("NOT_SIGNED", &|it| replace(&mut it["ended"], "razz/1\n", "razz/2\n")),
-        ("NOT_IN_LOG", &|it| replace(&mut it["ended"], "index 2", "index 3")),
-        ("NOT_IN_LOG", &|it| it["hand_id"] = other_id.clone()),
-        ("NOT_IN_LOG", &|it| drop(list(it, "records").pop())),
-        ("NOT_IN_LOG", &|it| list(it, "records").swap(1, 2)),
-        ("NOT_IN_LOG", &|it| it["records"][0] = json!("AAAA")),
-        ("NOT_IN_LOG", &|it| it["records"][1] = json!("")),
-        ("OTHER_HAND", &|it| it["cards"][0]["hand_id"] = other_id.clone()),
-        ("OTHER_HAND", &|it| it["cards"][0]["root"] = zeros.clone()),
-        ("OTHER_HAND", &|it| with_deck(it, "root", &zeros)),
-        ("PATH_LENGTH", &|it| it["cards"][0]["path"] = json!([])),
-        ("POSITION_BEYOND", &|it| it["cards"][0]["position"] = json!(52)),
-        ("ROOT_MISMATCH", &|it| it["cards"][0]["card"] = of_other["card"].clone()),
-        ("NOT_DEALT", &|it| it["cards"][0] = undealt.clone()),
-        ("WRONG_SEAT", &|it| it["cards"][0] = of_other.clone()),
-        ("WRONG_SEAT", &|it| it["player_id"] = json!("mallory")),
-        ("ORDER_LENGTH", &|it| with_deck(it, "order", &json!([]))),
-        ("UNREADABLE", &|it| it["note"] = json!("checked")),
-        ("UNREADABLE", &|it| it["format"] = json!("razz.evidence.v2")),
-        ("UNREADABLE", &|it| it["records"] = json!([])),
-        ("UNREADABLE", &|it| it["records"][0] = json!("AAA")),
-        ("UNREADABLE", &|it| it["deck"] = Value::Null),
-        ("UNREADABLE", &|it| it["deck"] = of_other.clone()),
-        ("UNREADABLE", &|it| it["cards"] = vec![it["cards"][0].clone(); 53].into()),
-        ("UNREADABLE", &|it| it["sealed_paths"] = json!([[]])),
-        ("UNREADABLE", &|it| replace(&mut it["ended"], "\n", "\r\n")),
+        ("PROVED", &|json| array_mut(json, "cards").clear()),
+        ("PROVED", &|json| json["deck"] = deck.clone()),
+        ("NOT_SIGNED", &|json| replace_text(&mut json["ended"], "\n5\n", "\n6\n")),
+        ("NOT_SIGNED", &|json| replace_text(&mut json["ended"], "razz/1\n", "razz/2\n")),
+        ("NOT_IN_LOG", &|json| replace_text(&mut json["ended"], "index 2", "index 3")),
+        ("NOT_IN_LOG", &|json| json["hand_id"] = other_id.clone()),
+        ("NOT_IN_LOG", &|json| drop(array_mut(json, "records").pop())),
+        ("NOT_IN_LOG", &|json| array_mut(json, "records").swap(1, 2)),
+        ("NOT_IN_LOG", &|json| json["records"][0] = json!("AAAA")),
+        ("NOT_IN_LOG", &|json| json["records"][1] = json!("")),
+        ("OTHER_HAND", &|json| json["cards"][0]["hand_id"] = other_id.clone()),
+        ("OTHER_HAND", &|json| json["cards"][0]["root"] = zeros.clone()),
+        ("OTHER_HAND", &|json| with_deck(json, "root", &zeros)),
+        ("PATH_LENGTH", &|json| json["cards"][0]["path"] = json!([])),
+        ("POSITION_BEYOND", &|json| json["cards"][0]["position"] = json!(52)),
+        ("ROOT_MISMATCH", &|json| json["cards"][0]["card"] = of_other["card"].clone()),
+        ("NOT_DEALT", &|json| json["cards"][0] = undealt.clone()),
+        ("WRONG_SEAT", &|json| json["cards"][0] = of_other.clone()),
+        ("WRONG_SEAT", &|json| json["player_id"] = json!("mallory")),
+        ("ORDER_LENGTH", &|json| with_deck(json, "order", &json!([]))),
+        ("UNREADABLE", &|json| json["note"] = json!("checked")),
+        ("UNREADABLE", &|json| json["format"] = json!("razz.evidence.v2")),
+        ("UNREADABLE", &|json| json["records"] = json!([])),
+        ("UNREADABLE", &|json| json["records"][0] = json!("AAA")),
+        ("UNREADABLE", &|json| json["deck"] = Value::Null),
+        ("UNREADABLE", &|json| json["deck"] = of_other.clone()),
+        ("UNREADABLE", &|json| json["cards"] = vec![json["cards"][0].clone(); 53].into()),
+        ("UNREADABLE", &|json| json["sealed_paths"] = json!([[]])),
+        ("UNREADABLE", &|json| replace_text(&mut json["ended"], "\n", "\r\n")),
     ];
     for (number, (name, change)) in cases.into_iter().enumerate() {
         let mut changed = file.clone();
@@ -88,24 +89,24 @@ fn each_change_has_its_name() {
 }
 
 #[test]
-fn only_the_key_of_the_house_proves_evidence() {
+fn evidence_verifies_only_with_house_key() {
     let file = plain_hand().0.json(&Viewer::Public);
     let [house, other] = [3, 4].map(|seed| Signer::new("poker.example/razz/1", &[seed; 32]).expect("a key"));
     let [house, other] = [house.verifier().clone(), other.verifier().clone()];
     let cases = [(vec![], "UNCHECKED"), (vec![other.clone()], "NOT_SIGNED"), (vec![other, house], "PROVED")];
     for (keys, name) in cases {
-        assert_eq!(first_word(file.clone().into(), &keys), name);
+        assert_eq!(verdict_name(file.clone().into(), &keys), name);
     }
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn a_file_may_be_saved_in_any_usual_way() {
+fn evidence_parser_accepts_common_encodings_and_enforces_limits() {
     let (forged, [own, _]) = plain_hand();
-    let file = forged.json(&view_of(own));
+    let file = forged.json(&viewer_in_seat(own));
     assert!(file.is_ascii(), "no code page can damage it");
     // This has the dash of the signature line as it is.
-    let compact = parsed(&file).to_string();
+    let compact = parse_json(&file).to_string();
     let utf16 = |bytes: fn(u16) -> [u8; 2]| format!("\u{feff}{compact}").encode_utf16().flat_map(bytes).collect();
     let padded = |bytes: usize| (file.clone() + &" ".repeat(bytes - file.len())).into();
     let with_records = |more: &str| file.replacen("\"records\": [", &format!("\"records\": [{more}"), 1).into();

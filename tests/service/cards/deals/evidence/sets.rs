@@ -6,21 +6,21 @@ use razz_dealer::evidence::Signer;
 use razz_dealer::fairness::Root;
 use razz_dealer::ledger::{HandId, Seq};
 use razz_dealer::record::{HandRecord, HandStart};
-use support::command::{OutputInTime, command};
-use support::forger::{self, Forged, HAND};
+use support::command::{OutputWithTimeout, command};
+use support::forger::{self, ForgedHand, HAND};
 use support::model::chips;
 use support::verifiers::verdict;
 
-use super::command::card_proof;
+use super::command::card_proof_json;
 use super::damaged::plain_hand;
 use super::rigged::{muck_the_winner, void_without_key};
-use crate::log::second_opinion::python;
+use crate::log::second_opinion::python_example;
 
 /// A hand and its position in a signed log.
 #[derive(Clone)]
-struct Logged {
+struct LoggedHand {
     id: HandId,
-    hand: Forged,
+    hand: ForgedHand,
     index: usize,
     size: usize,
     /// The number at the end of the log's name.
@@ -33,52 +33,52 @@ fn signer(log: u8) -> Signer {
     Signer::new(&format!("poker.example/razz/{log}"), &[3; 32]).expect("a key")
 }
 
-impl Logged {
-    fn start(&mut self) -> &mut HandStart {
+impl LoggedHand {
+    fn start_mut(&mut self) -> &mut HandStart {
         self.hand.records[0].start.as_mut().expect("a start")
     }
 
-    fn records(&self) -> Vec<Vec<u8>> {
+    fn encoded_records(&self) -> Vec<Vec<u8>> {
         self.hand.records.iter().map(HandRecord::encode).collect()
     }
 
-    fn file(&self, other: &Logged) -> String {
+    fn evidence_json(&self, other: &LoggedHand) -> String {
         let mut leaves = vec![b"a leaf".to_vec(); 16];
-        for it in [other, self] {
-            leaves[it.index] = forger::leaf(it.id, &it.records());
+        for logged in [other, self] {
+            leaves[logged.index] = forger::encode_leaf(logged.id, &logged.encoded_records());
         }
         self.forks_at.inspect(|at| leaves[*at].push(0));
-        let mut evidence = forger::signed(self.id, self.records());
-        evidence.ended = forger::inclusion(&leaves[..self.size], self.index, signer(self.log));
+        let mut evidence = forger::signed_evidence(self.id, self.encoded_records());
+        evidence.ended = forger::inclusion_proof(&leaves[..self.size], self.index, signer(self.log));
         evidence.to_json(Root([0; 32]))
     }
 }
 
 /// Returns hands 1 and 2 of a table. Both were voided without their keys, so no proof binds them to their IDs.
-fn two_hands() -> [Logged; 2] {
-    let mut first = Logged { id: HAND, hand: plain_hand().0, index: 2, size: 7, log: 1, forks_at: None };
+fn two_hands() -> [LoggedHand; 2] {
+    let mut first = LoggedHand { id: HAND, hand: plain_hand().0, index: 2, size: 7, log: 1, forks_at: None };
     void_without_key(&mut first.hand).expect("voided");
-    first.start().table_tip.seq = Seq(5);
-    let mut second = Logged { id: HandId([2; 16]), index: 7, size: 11, ..first.clone() };
+    first.start_mut().table_tip.seq = Seq(5);
+    let mut second = LoggedHand { id: HandId([2; 16]), index: 7, size: 11, ..first.clone() };
     second.hand.opening().number = 2;
-    second.start().previous_hand = forger::chained(HAND, &first.records())[1].hash;
+    second.start_mut().previous_hand = forger::chain_records(HAND, &first.encoded_records())[1].hash;
     [first, second]
 }
 
 /// A change to the second hand, and the subject of the `TWO_VERSIONS` error that it causes, if any.
-type Change = (fn(&mut Logged), Option<&'static str>);
+type Change = (fn(&mut LoggedHand), Option<&'static str>);
 
 const CHANGES: &[Change] = &[
     (|_| {}, None),
     (|it| (it.log, it.forks_at) = (2, Some(0)), None),
     (|it| it.forks_at = Some(9), None),
-    (|it| (it.start().table_tip.seq, it.hand.opening().dealt_in[0].stack) = (Seq(6), chips(99_999)), None),
+    (|it| (it.start_mut().table_tip.seq, it.hand.opening().dealt_in[0].stack) = (Seq(6), chips(99_999)), None),
     (|it| it.id = HAND, Some("hand 01010101")),
-    (|it| (it.id, it.log, it.start().table.0[0]) = (HAND, 2, 0), Some("hand 01010101")),
+    (|it| (it.id, it.log, it.start_mut().table.0[0]) = (HAND, 2, 0), Some("hand 01010101")),
     (|it| (it.hand.opening().number, it.log) = (1, 2), Some("hand 1 of table")),
-    (|it| it.start().previous_hand.0[0] ^= 1, Some("hand 1 of table")),
+    (|it| it.start_mut().previous_hand.0[0] ^= 1, Some("hand 1 of table")),
     (|it| it.hand.opening().currency = Currency::new("play").expect("a currency"), Some("the currency")),
-    (|it| it.start().table_tip.hash.0[0] ^= 1, Some("record 5 of table")),
+    (|it| it.start_mut().table_tip.hash.0[0] ^= 1, Some("record 5 of table")),
     (|it| it.hand.opening().settings.rules.rake = None, Some("record 5 of table")),
     (|it| double_the_bets(&mut it.hand.opening().settings.stakes), Some("the stakes")),
     (|it| it.hand.opening().dealt_in[0].player = PlayerId::new("other").expect("an id"), Some("the player in seat")),
@@ -90,9 +90,9 @@ const CHANGES: &[Change] = &[
         },
         Some("the stack or the time bank"),
     ),
-    (|it| it.start().table_tip.seq = Seq(4), Some("the order of the hands")),
+    (|it| it.start_mut().table_tip.seq = Seq(4), Some("the order of the hands")),
     (|it| it.index = 1, Some("the order of the hands")),
-    (|it| *it = Logged { index: 5, ..two_hands()[0].clone() }, Some("the place of hand")),
+    (|it| *it = LoggedHand { index: 5, ..two_hands()[0].clone() }, Some("the place of hand")),
     (|it| (it.index, it.size, it.forks_at) = (3, 7, Some(6)), Some("the first 7 entries")),
     (|it| (it.index, it.forks_at) = (5, Some(0)), Some("the first 4 entries")),
     // The two inclusion proofs share no range that contains leaf 6.
@@ -106,20 +106,21 @@ fn double_the_bets(stakes: &mut Stakes) {
 /// Writes `files` as `0.json`, `1.json` and so on, and checks that both verifiers give the expected verdict for each.
 /// Returns the output of both verifiers.
 #[track_caller]
-fn check(files: &[&str], words: &[&str]) -> [String; 2] {
+fn assert_verdicts(files: &[&str], verdicts: &[&str]) -> [String; 2] {
     let folder = tempfile::tempdir().expect("a folder");
     for (index, file) in files.iter().enumerate() {
         std::fs::write(folder.path().join(format!("{index}.json")), file).expect("written");
     }
-    [command(&["verify"]), python("verify_evidence.py")].map(|mut verifier| {
+    [command(&["verify"]), python_example("verify_evidence.py")].map(|mut verifier| {
         verifier.args([1, 2].map(|log| format!("--verifier-key={}", signer(log).verifier())));
-        let ended = verifier.arg(folder.path()).output_in_time().expect("it runs");
+        let ended = verifier.arg(folder.path()).output_with_timeout().expect("it runs");
         let out = String::from_utf8_lossy(&ended.stdout).replace(&format!("{}/", folder.path().display()), "");
-        for (index, word) in words.iter().enumerate() {
-            let answer = format!("{word}: {index}.json");
-            assert!(out.lines().any(|line| line.starts_with(&answer)), "{answer} from {verifier:?}:\n{out}");
+        for (index, word) in verdicts.iter().enumerate() {
+            let prefix = format!("{word}: {index}.json");
+            assert!(out.lines().any(|line| line.starts_with(&prefix)), "{prefix} from {verifier:?}:\n{out}");
         }
-        let code = words.iter().find(|word| **word != "PROVED").map_or(0, |word| 1 + i32::from(*word == "UNCHECKED"));
+        let code =
+            verdicts.iter().find(|word| **word != "PROVED").map_or(0, |word| 1 + i32::from(*word == "UNCHECKED"));
         assert_eq!(ended.status.code(), Some(code), "{verifier:?}:\n{out}");
         out
     })
@@ -127,18 +128,18 @@ fn check(files: &[&str], words: &[&str]) -> [String; 2] {
 
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn two_signed_histories_are_found_in_either_order() {
+fn conflicting_evidence_files_are_detected_in_either_order() {
     for (change, topic) in CHANGES {
         let [first, mut second] = two_hands();
         change(&mut second);
-        let (first, second) = (first.file(&second), second.file(&first));
+        let (first, second) = (first.evidence_json(&second), second.evidence_json(&first));
         for files in [[&*first, &second], [&second, &first]] {
-            let outputs = check(&files, &["PROVED", topic.map_or("PROVED", |_| "TWO_VERSIONS")]);
+            let outputs = assert_verdicts(&files, &["PROVED", topic.map_or("PROVED", |_| "TWO_VERSIONS")]);
             let Some(topic) = topic else { continue };
             assert!(outputs[0].contains(&format!("two versions of {topic}")), "{topic}: {}", outputs[0]);
             for out in outputs {
-                let (_, answer) = out.split_once("TWO_VERSIONS").expect("an answer");
-                assert!(["0.json", "restore", "signed with the key"].iter().all(|it| answer.contains(it)), "{out}");
+                let (_, details) = out.split_once("TWO_VERSIONS").expect("an answer");
+                assert!(["0.json", "restore", "signed with the key"].iter().all(|it| details.contains(it)), "{out}");
             }
         }
     }
@@ -146,40 +147,44 @@ fn two_signed_histories_are_found_in_either_order() {
 
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn a_proof_file_is_joined_with_the_evidence_of_its_hand() {
-    let [Logged { mut hand, .. }, _] = two_hands();
+fn proof_file_is_checked_against_evidence_of_same_hand() {
+    let [LoggedHand { mut hand, .. }, _] = two_hands();
     let (honest, up) = (hand.json(&Viewer::Public), hand.records[0].revealed()[0].0);
-    check(&[&card_proof(&hand, 0)], &["UNCHECKED"]);
-    check(&[&card_proof(&hand, 51), &card_proof(&hand, 0), &honest], &["NOT_DEALT", "PROVED", "PROVED"]);
+    assert_verdicts(&[&card_proof_json(&hand, 0)], &["UNCHECKED"]);
+    assert_verdicts(
+        &[&card_proof_json(&hand, 51), &card_proof_json(&hand, 0), &honest],
+        &["NOT_DEALT", "PROVED", "PROVED"],
+    );
 
     // The house deals a copy of a hidden card face up to another seat.
     let hidden = hand.secret.dealt().deck.card(0).expect("a card");
     let shown = hand.events().find_map(|it| if let Event::CardDealt { card, .. } = it { card.as_mut() } else { None });
     *shown.expect("an up card") = hidden;
-    let files = [&*hand.json(&Viewer::Public), &card_proof(&hand, 0), &card_proof(&hand, up)];
-    check(&files, &["PROVED", "REPEATED_CARD", "CARD_MISMATCH"]);
+    let files = [&*hand.json(&Viewer::Public), &card_proof_json(&hand, 0), &card_proof_json(&hand, up)];
+    assert_verdicts(&files, &["PROVED", "REPEATED_CARD", "CARD_MISMATCH"]);
 
-    let (_, mucked) = Forged::randoms().find_map(|mut it| Some((muck_the_winner(&mut it)?, it))).expect("a hand");
+    let (_, mucked) =
+        ForgedHand::random_hands().find_map(|mut it| Some((muck_the_winner(&mut it)?, it))).expect("a hand");
     let opened: serde_json::Value = serde_json::from_str(&mucked.json(&Viewer::Auditor)).expect("JSON");
-    check(&[&mucked.json(&Viewer::Public), &opened["deck"].to_string()], &["PROVED", "AGAINST_RULES"]);
+    assert_verdicts(&[&mucked.json(&Viewer::Public), &opened["deck"].to_string()], &["PROVED", "AGAINST_RULES"]);
 }
 
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn warnings_stand_under_the_verdict_and_are_counted() {
-    let is_voided_win = |it: &Forged| {
+fn warnings_follow_verdict_and_are_counted_in_summary() {
+    let is_voided_win = |it: &ForgedHand| {
         let is_voided = it.records.last().is_some_and(|last| last.events[0].name() == "HandVoided");
         let times_out = it.records.iter().any(|it| matches!(it.events[0], Event::TimedOut { away: false, .. }));
-        is_voided && times_out && it.replayed().is_some_and(|hand| hand.awards().len() == 1)
+        is_voided && times_out && it.replay().is_some_and(|hand| hand.awards().len() == 1)
     };
-    let hand = Forged::randoms().find(is_voided_win).expect("a hand");
-    let (file, (seat, won)) = (hand.json(&Viewer::Public), hand.replayed().expect("a hand").awards()[0].shares[0]);
+    let hand = ForgedHand::random_hands().find(is_voided_win).expect("a hand");
+    let (file, (seat, won)) = (hand.json(&Viewer::Public), hand.replay().expect("a hand").awards()[0].shares[0]);
     assert_eq!(verdict(file.clone()), "PROVED");
     let key = signer(1).verifier().to_string();
     let (won, key) = (format!("seat {seat} had won {won}"), format!("signed with the key {}.\n", &key[..29]));
-    let says = ["PROVED: 0.json\nWARNING: ", "WARNING: early time-out: record ", "0.1.0", &won, &key];
-    for out in check(&[&file], &["PROVED"]) {
-        assert!(says.iter().all(|part| out.contains(part)), "{says:?} in {out}");
+    let expected = ["PROVED: 0.json\nWARNING: ", "WARNING: early time-out: record ", "0.1.0", &won, &key];
+    for out in assert_verdicts(&[&file], &["PROVED"]) {
+        assert!(expected.iter().all(|part| out.contains(part)), "{expected:?} in {out}");
         assert!(out.lines().last().is_some_and(|summary| summary.contains(", 1 voided after the win")), "{out}");
     }
 }

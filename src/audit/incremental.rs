@@ -1,0 +1,106 @@
+//! Supports audits that continue from an earlier audit's marks. An incremental audit runs the same code as a full one
+//! from a later starting point, so every check applies to both.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use parking_lot::Mutex;
+
+use super::context::Audit;
+use super::log::Series;
+use super::marks::{Marks, StaffMark, TableMark, WalletMark};
+use super::{Finding, Place};
+use crate::engine::PlayerId;
+use crate::evidence::Frontier;
+use crate::ledger::{HandId, TableId};
+
+/// How much an audit checks when it has marks from an earlier audit. In both cases, the log must extend the earlier
+/// audit's log.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Extent {
+    /// Checks the data added since the earlier audit, and the rows of all tables and wallets.
+    New,
+    /// Checks the whole database.
+    Full,
+}
+
+/// The state that all jobs share in an audit that continues from earlier marks.
+pub(super) struct IncrementalAudit<'a> {
+    pub earlier: &'a Marks,
+    pub extent: Extent,
+    pub next_marks: Mutex<NextMarks>,
+}
+
+/// The positions that the current audit has reached, from which its new marks are built.
+#[derive(Default)]
+pub(super) struct NextMarks {
+    /// The log's frontier at the next audit's resume point. Set only if the log's hashes passed their check.
+    pub log: Option<Frontier>,
+    pub tables: BTreeMap<TableId, TableMark>,
+    pub wallets: BTreeMap<PlayerId, WalletMark>,
+    /// The series that had new entries to replay. Used only with [`Extent::New`].
+    pub replayed: BTreeSet<Series>,
+    /// The lowest `ended` value among the hands that were checked.
+    pub first_end: Option<i64>,
+    /// The lowest ID among the finished hands that were checked.
+    pub first_hand: Option<HandId>,
+    pub staff: BTreeMap<u64, Vec<StaffMark>>,
+}
+
+impl NextMarks {
+    pub fn into_marks(self) -> Option<Marks> {
+        let NextMarks { log, mut tables, mut wallets, staff, .. } = self;
+        // Drop the tables and wallets that have no leaf below the boundary, because a failover may still lose them.
+        tables.retain(|_, mark| *mark != TableMark::default());
+        wallets.retain(|_, mark| *mark != WalletMark::default());
+        Some(Marks { log: log?, tables, wallets, staff })
+    }
+}
+
+impl<'a> Audit<'a> {
+    /// Returns the marks from which this audit resumes, or `None` if it checks everything.
+    pub(super) fn start_marks(&self) -> Option<&'a Marks> {
+        self.incremental.filter(|since| since.extent == Extent::New).map(|since| since.earlier)
+    }
+
+    /// Returns the index of the first leaf that this audit checks.
+    pub(super) fn first_leaf(&self) -> u64 {
+        self.start_marks().map_or(0, |start| start.log.size())
+    }
+
+    /// Returns the index of the first leaf that the next audit will check.
+    pub(super) fn boundary(&self) -> u64 {
+        self.incremental.zip(self.log).map_or(0, |(since, log)| log.state.head.size.max(since.earlier.log.size()))
+    }
+
+    /// Calls `visit` with the positions reached so far. Returns `None` if this audit does not save marks.
+    pub(super) fn with_next_marks<T>(&self, visit: impl FnOnce(&mut NextMarks) -> T) -> Option<T> {
+        self.incremental.map(|since| visit(&mut since.next_marks.lock()))
+    }
+
+    pub(super) fn was_replayed(&self, series: &Series) -> bool {
+        self.with_next_marks(|marks| marks.replayed.contains(series)) == Some(true)
+    }
+
+    /// Reports the tables and wallets that an earlier audit saw but whose rows are missing. Call this after checking
+    /// all rows.
+    pub(super) fn report_missing_rows(&mut self) {
+        let Some(start) = self.start_marks() else { return };
+        let lost = self.with_next_marks(|marks| {
+            let tables = carry_over_missing(&start.tables, &mut marks.tables).into_iter().map(Place::table);
+            tables.chain(carry_over_missing(&start.wallets, &mut marks.wallets).into_iter().map(Place::wallet))
+        });
+        for at in lost.into_iter().flatten() {
+            self.add_finding(Finding::Record {
+                at,
+                what: "it is missing, but an earlier check has seen it".to_owned(),
+            });
+        }
+    }
+}
+
+/// Copies the marks that are missing from `new` out of `old`, and returns their keys.
+fn carry_over_missing<K: Ord + Clone, M: Copy>(old: &BTreeMap<K, M>, new: &mut BTreeMap<K, M>) -> Vec<K> {
+    let lost: Vec<K> = old.keys().filter(|key| !new.contains_key(key)).cloned().collect();
+    new.extend(lost.iter().map(|key| (key.clone(), old[key])));
+    lost
+}

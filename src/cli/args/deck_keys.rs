@@ -1,0 +1,82 @@
+//! Loads the keys with which a command encrypts and decrypts decks.
+
+use std::path::Path;
+
+use anyhow::Context;
+use zeroize::Zeroizing;
+
+use crate::config::{DatabaseUrl, KeysConfig};
+use crate::fairness::SealingKeys;
+use crate::keyfile;
+use crate::world::World;
+
+/// The environment variable that holds deck keys. There is no matching option, because every user of the machine can
+/// read a command line.
+const KEYS_VARIABLE: &str = "RAZZ_KEYS";
+
+/// The error message for a Postgres database without a deck key.
+pub(in crate::cli) const NEEDS_KEY_FILE: &str =
+    "a Postgres database needs --key-file: create one with `razz-dealer keys new` and copy it to every dealer";
+
+/// The advice shown after a deck key is created.
+pub(in crate::cli) const BACKUP_ADVICE: &str = "back it up now, separately from the database. It cannot be replaced: \
+    without it, open hands can only be voided, and the hole cards of past hands are lost";
+
+/// Loads the keys from `--key-file` and `RAZZ_KEYS`. Returns `None` if neither is set.
+pub(in crate::cli) fn configured_keys(config: &KeysConfig) -> anyhow::Result<Option<SealingKeys>> {
+    let mut keys: Option<SealingKeys> = None;
+    let mut add = |next| {
+        keys = Some(match keys.take() {
+            Some(keys) => SealingKeys::and(keys, next),
+            None => next,
+        });
+    };
+    for path in &config.key_file {
+        add(load_existing(path)?);
+    }
+    if let Some(text) = read_keys_variable()? {
+        add(keyfile::from_text(KEYS_VARIABLE, &text)?);
+    }
+    Ok(keys)
+}
+
+/// Returns the value of `RAZZ_KEYS`, or `None` if it is unset or empty.
+fn read_keys_variable() -> anyhow::Result<Option<Zeroizing<String>>> {
+    match std::env::var(KEYS_VARIABLE) {
+        Ok(text) => Ok(Some(Zeroizing::new(text)).filter(|text| !text.trim().is_empty())),
+        Err(std::env::VarError::NotPresent) => Ok(None),
+        Err(std::env::VarError::NotUnicode(_)) => anyhow::bail!("{KEYS_VARIABLE}: the value is not valid text"),
+    }
+}
+
+/// Loads the configured deck keys, falling back to the key file next to an SQLite database.
+pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> anyhow::Result<Option<SealingKeys>> {
+    if let Some(keys) = configured_keys(config)? {
+        return Ok(Some(keys));
+    }
+    Ok(url.key_path().map(|path| keyfile::load(&path)).transpose()?.flatten())
+}
+
+/// Loads the keys from a file, and fails if the file does not exist.
+fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
+    let advice = "check the path. A key from `razz-dealer keys new` cannot decrypt existing decks";
+    let missing = || format!("key file {} does not exist: {advice}", path.display());
+    keyfile::load(path)?.with_context(missing)
+}
+
+/// Loads the key file next to an SQLite database, creating it if it is missing. This is safe, because only the process
+/// that writes to the database calls this function.
+pub(in crate::cli) fn load_or_create(path: &Path, is_new: bool, world: &World) -> anyhow::Result<SealingKeys> {
+    let is_missing = !path.exists();
+    if !is_new && is_missing {
+        tracing::warn!(
+            key = %path.display(),
+            "the key file was missing, so a new key is created: open hands that need the old key can only be voided"
+        );
+    }
+    let keys = keyfile::load_or_create(path, world)?;
+    if is_missing {
+        tracing::info!(key_file = %path.display(), "created the deck key: {BACKUP_ADVICE}");
+    }
+    Ok(keys)
+}

@@ -1,0 +1,245 @@
+//! The findings saved in a state file. A finding stays there until a full check clears it. Until then it fails every
+//! run, unless the auditor has acknowledged it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context, bail, ensure};
+use serde::{Deserialize, Serialize};
+
+use super::finding_hash;
+use super::outcome::{Acknowledged, CheckOutcome};
+use super::state::CompletedRun;
+use crate::audit::{Extent, REBUILD_REPORTS, Scope};
+use crate::pb::{self, FindingType};
+use crate::store::{Store, StoreError};
+
+/// The maximum number of unacknowledged findings to save. This bounds the file's size, since losing a month of records
+/// causes one finding for each hand.
+pub(super) const MAX_FINDINGS: usize = 1_000;
+
+/// The placeholder for findings beyond the limit, so that acknowledging all saved findings does not make a run pass.
+const OVERFLOW_TEXT: &str = "database: there were more findings than the state file keeps";
+
+/// The length of a finding's ID, which is a prefix of its hex hash.
+const ID_DIGITS: usize = 16;
+const MAX_REASON_CHARS: usize = 500;
+
+#[derive(Default)]
+pub(super) struct SavedFindings(pub Vec<SavedFinding>);
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct SavedFinding {
+    found_at: String,
+    needs: RequiredCoverage,
+    #[serde(with = "FindingFields")]
+    finding: pb::Finding,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    acknowledgement: Option<Acknowledgement>,
+    /// The finding's current hash. Every run recomputes it, so that even an incremental check detects a change to an
+    /// acknowledged record.
+    #[serde(skip)]
+    hash: Option<String>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct Acknowledgement {
+    /// The hash of the finding when it was acknowledged.
+    hash: String,
+    time: String,
+    reason: String,
+}
+
+/// The coverage that a full check needs to clear a finding. A check with less coverage could simply have missed it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum RequiredCoverage {
+    Records,
+    AllDecks,
+    Reports,
+    /// A matching checkpoint of at least this size.
+    Checkpoint(u64),
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "pb::Finding")]
+struct FindingFields {
+    r#type: i32,
+    text: String,
+    table_id: String,
+    hand_id: String,
+    hand_number: i64,
+    player_id: String,
+    currency: String,
+    seq: i32,
+}
+
+impl SavedFindings {
+    /// Drops the findings that this run has cleared, and adds its new ones.
+    pub fn update(&mut self, run: &CompletedRun<'_>, outcome: &CheckOutcome) {
+        let mut new: BTreeSet<&str> = outcome.findings.iter().map(|finding| finding.text.as_str()).collect();
+        // Only a full check clears findings. An incremental check does not read old leaves, so it cannot distinguish a
+        // repair from a record that was rewritten together with its leaf.
+        let is_covered = |needs: RequiredCoverage| run.extent == Extent::Full && needs.is_met_by(&outcome.summary);
+        self.0.retain(|saved| new.remove(saved.finding.text.as_str()) || !is_covered(saved.needs));
+        let room = MAX_FINDINGS.saturating_sub(self.0.iter().filter(|saved| saved.acknowledgement.is_none()).count());
+        let mut added = outcome.findings.iter().filter(|finding| new.remove(finding.text.as_str()));
+        for finding in added.by_ref().take(room) {
+            self.push(finding.clone(), RequiredCoverage::for_finding(finding, run.scope), &run.began_at);
+        }
+        self.add_overflow(
+            added.map(|finding| RequiredCoverage::for_finding(finding, run.scope)).collect(),
+            &run.began_at,
+        );
+    }
+
+    /// Marks a full list of findings as incomplete, because version 1 of the file did not record whether any were
+    /// dropped.
+    pub fn upgrade_from_version_1(&mut self) {
+        if let Some(found_at) = self.0.get(MAX_FINDINGS - 1).map(|last| last.found_at.clone()) {
+            self.add_overflow(self.0.iter().map(|saved| saved.needs).collect(), &found_at);
+        }
+    }
+
+    pub fn has_overflow(&self) -> bool {
+        self.0.iter().any(SavedFinding::is_overflow)
+    }
+
+    fn add_overflow(&mut self, dropped: BTreeSet<RequiredCoverage>, found_at: &str) {
+        let finding =
+            pb::Finding { r#type: FindingType::Record.into(), text: OVERFLOW_TEXT.into(), ..Default::default() };
+        for needs in dropped {
+            if !self.0.iter().any(|saved| saved.is_overflow() && saved.needs == needs) {
+                self.push(finding.clone(), needs, found_at);
+            }
+        }
+    }
+
+    fn push(&mut self, finding: pb::Finding, needs: RequiredCoverage, found_at: &str) {
+        self.0.push(SavedFinding { found_at: found_at.to_owned(), needs, finding, acknowledgement: None, hash: None });
+    }
+
+    /// Hashes each finding together with its currently stored records.
+    pub async fn compute_hashes(&mut self, store: &dyn Store) -> Result<(), StoreError> {
+        for saved in self.0.iter_mut().filter(|saved| !saved.is_overflow()) {
+            saved.hash = finding_hash::compute(store, &saved.finding).await?;
+        }
+        Ok(())
+    }
+
+    /// Acknowledges the findings with the given IDs. If any of them cannot be acknowledged, none is.
+    pub fn acknowledge(&mut self, ids: &[String], reason: &str, run: &CompletedRun<'_>) -> anyhow::Result<()> {
+        for id in ids {
+            let saved = self.0.iter().find(|saved| saved.id() == Some(id)).with_context(|| {
+                format!("no finding has the ID {id}. IDs change when their records do, so use one from the latest run")
+            })?;
+            saved.check_acknowledgeable(run).with_context(|| format!("finding {id} cannot be acknowledged"))?;
+        }
+        for saved in self.0.iter_mut().filter(|saved| ids.iter().any(|id| saved.id() == Some(id))) {
+            let (time, reason) = (run.began_at.clone(), reason.to_owned());
+            saved.acknowledgement = saved.hash.clone().map(|hash| Acknowledgement { hash, time, reason });
+        }
+        Ok(())
+    }
+
+    /// Assigns IDs to the findings in `outcome`, separates the acknowledged ones, and adds the findings of earlier
+    /// runs. Returns the number of findings added.
+    pub fn apply_to(&self, outcome: &mut CheckOutcome) -> usize {
+        let found = std::mem::take(&mut outcome.findings);
+        let by_text: BTreeMap<&str, &SavedFinding> = self.0.iter().map(|saved| (&*saved.finding.text, saved)).collect();
+        for finding in &found {
+            match by_text.get(finding.text.as_str()) {
+                Some(saved) => saved.add_to(outcome, ""),
+                None => outcome.findings.push(finding.clone()),
+            }
+        }
+        let (current_count, texts) = (outcome.findings.len(), found.iter().map(|it| &it.text).collect::<BTreeSet<_>>());
+        for saved in self.0.iter().filter(|saved| !texts.contains(&saved.finding.text)) {
+            let (found_at, advice) = (&saved.found_at, saved.needs.required_options());
+            saved.add_to(outcome, &format!(" (found at {found_at}: once it is mended, run {advice})"));
+        }
+        outcome.summary.finding_count = i64::try_from(outcome.findings.len()).unwrap_or(i64::MAX);
+        outcome.findings.len() - current_count
+    }
+}
+
+impl SavedFinding {
+    fn id(&self) -> Option<&str> {
+        self.hash.as_ref()?.get(..ID_DIGITS)
+    }
+
+    fn is_overflow(&self) -> bool {
+        self.finding.text == OVERFLOW_TEXT
+    }
+
+    fn check_acknowledgeable(&self, run: &CompletedRun<'_>) -> anyhow::Result<()> {
+        if matches!(self.finding.r#type(), FindingType::Log | FindingType::Checkpoint) {
+            bail!("it is about the signed log or a checkpoint, on which all later checks rely");
+        }
+        ensure!(self.needs != RequiredCoverage::Reports, "it is about the reports. {REBUILD_REPORTS}");
+        // An unreadable hash in the signed log is reported as a `record` finding without a table or player.
+        let has_location = !(self.finding.table_id.is_empty() && self.finding.player_id.is_empty());
+        ensure!(has_location || run.marks.is_some(), "a finding about the signed log's hashes must be resolved first");
+        Ok(())
+    }
+
+    /// Adds this finding to `outcome`, as either acknowledged or failing. Appends `note` to the text of a failing
+    /// finding.
+    fn add_to(&self, outcome: &mut CheckOutcome, note: &str) {
+        let text = &self.finding.text;
+        let text = match self.acknowledgement.clone() {
+            Some(Acknowledgement { hash, time, reason }) if Some(&hash) == self.hash.as_ref() => {
+                outcome.acknowledged.push(Acknowledged { finding: self.finding.clone(), time, reason });
+                outcome.ids.extend(self.id().map(|id| (text.clone(), id.to_owned())));
+                return;
+            }
+            Some(Acknowledgement { time, .. }) => format!("{text} (changed since it was acknowledged at {time}){note}"),
+            None => format!("{text}{note}"),
+        };
+        outcome.ids.extend(self.id().map(|id| (text.clone(), id.to_owned())));
+        outcome.findings.push(pb::Finding { text, ..self.finding.clone() });
+    }
+}
+
+impl RequiredCoverage {
+    fn for_finding(finding: &pb::Finding, scope: &Scope) -> RequiredCoverage {
+        let sizes = scope.checkpoints.iter().map(|head| head.size);
+        match finding.r#type() {
+            FindingType::Deck | FindingType::Replay if scope.keys.is_some() => RequiredCoverage::AllDecks,
+            FindingType::Checkpoint => sizes.max().map_or(RequiredCoverage::Records, RequiredCoverage::Checkpoint),
+            _ if finding.text.ends_with(REBUILD_REPORTS) => RequiredCoverage::Reports,
+            _ => RequiredCoverage::Records,
+        }
+    }
+
+    fn is_met_by(self, summary: &pb::ReconcileSummary) -> bool {
+        let coverage = summary.coverage.unwrap_or_default();
+        match self {
+            RequiredCoverage::Records => true,
+            RequiredCoverage::AllDecks => coverage.opened_deck_count == summary.hand_count,
+            RequiredCoverage::Reports => coverage.report_leaf_count.is_some(),
+            RequiredCoverage::Checkpoint(size) => coverage.covered_leaf_count.unsigned_abs() >= size,
+        }
+    }
+
+    fn required_options(self) -> String {
+        match self {
+            RequiredCoverage::Records | RequiredCoverage::Reports => "--full".to_owned(),
+            RequiredCoverage::AllDecks => "--full with the keys of all decks".to_owned(),
+            RequiredCoverage::Checkpoint(size) => format!("--full with a --checkpoint of size {size} or more"),
+        }
+    }
+}
+
+pub(super) fn parse_id(text: &str) -> Result<String, String> {
+    let id = text.trim().to_ascii_lowercase();
+    let is_valid = id.len() == ID_DIGITS && id.bytes().all(|digit| digit.is_ascii_hexdigit());
+    is_valid
+        .then_some(id)
+        .ok_or_else(|| format!("expected the {ID_DIGITS} hex digits that --state prints after a finding"))
+}
+
+pub(super) fn parse_reason(text: &str) -> Result<String, String> {
+    let reason = text.trim();
+    let is_valid = (1..=MAX_REASON_CHARS).contains(&reason.chars().count());
+    is_valid.then(|| reason.to_owned()).ok_or_else(|| format!("expected 1 to {MAX_REASON_CHARS} characters"))
+}

@@ -1,0 +1,244 @@
+//! Explains to a player what an evidence file does and does not prove.
+
+use jiff::Timestamp;
+
+use super::cuts;
+use crate::engine::{
+    Card, Chips, DealtIn, DeckOrigin, Event, Hand, HouseRules, Low, Outcome, Player, Seat, SeatSet, Showing,
+    low_in_words,
+};
+use crate::evidence::receipts::{Grade, Receipts};
+use crate::evidence::{CheckedHand, LogPosition, SealedCards, TrustedInputs};
+use crate::history::PlayerLabel;
+use crate::ledger::results;
+use crate::text::for_terminal;
+
+/// Returns the report for a hand that has passed all checks, line by line.
+pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>) -> Vec<String> {
+    let mut lines: Vec<String> = checked.warnings.iter().map(|warning| format!("WARNING: {warning}")).collect();
+    let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
+    if trusted.receipts.is_some() || checked.hand.pledges().next().is_some() {
+        lines.push(cuts::describe_grade(checked, receipts));
+    }
+    // A receipt that contains the hand's opening hash also commits to the deck root.
+    let has_root =
+        trusted.root.is_some() || receipts.for_hand(checked.id).iter().any(|receipt| receipt.opening().is_some());
+    let limits = unprovable_claims(checked, has_root, receipts.grade(checked));
+    lines.push(describe_own_cards(checked));
+    lines.extend(describe_payments(&checked.hand));
+    let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
+    lines.extend(owner.map(|dealt| match checked.player.as_ref().filter(|named| **named != dealt.player) {
+        None => format!("This is the file of {}.", player_name(dealt)),
+        Some(named) => format!("The file was made for {named}, but your receipts are those of {}.", player_name(dealt)),
+    }));
+    lines.extend(describe_facts(checked));
+    lines.extend(describe_currency(&checked.hand));
+    lines.extend(checked.hand.opening().dealt_in.iter().filter_map(|dealt| describe_seat(checked, dealt)));
+    lines.extend(checked.hand.common().map(|card| format!("  Common card: {card}")));
+    lines.push("Not proved:".to_owned());
+    lines.extend(unproved_claims(checked).into_iter().chain(limits).map(|line| format!("  - {line}")));
+    lines
+}
+
+/// Lists the keys that signed the checkpoint, so that the reader can notice a key that is known to be stolen.
+pub(super) fn describe_signers(signers: &[String]) -> String {
+    let line = |key: &String| format!("The checkpoint is signed with the key {}.", for_terminal(key));
+    signers.iter().map(line).collect::<Vec<_>>().join("\n")
+}
+
+fn player_name(dealt: &DealtIn) -> String {
+    for_terminal(&PlayerLabel::from(dealt).isolated_with_id()).into_owned()
+}
+
+/// Returns the line about the hand's currency and tournament level, or `None` for the default currency.
+fn describe_currency(hand: &Hand) -> Option<String> {
+    let opening = hand.opening();
+    let level =
+        opening.level.map(|level| format!(", at level {level} of a tournament, counting breaks")).unwrap_or_default();
+    let currency = Some(&opening.currency).filter(|currency| !currency.is_default())?;
+    Some(format!("It was played in the currency {}{level}.", currency.as_str()))
+}
+
+fn format_cards(cards: impl IntoIterator<Item = Card>) -> String {
+    cards.into_iter().map(|card| card.to_string()).collect::<Vec<_>>().join(" ")
+}
+
+/// Whether the cards at all `positions` are proved against the deck root.
+fn are_proved(checked: &CheckedHand, mut positions: impl Iterator<Item = u8>) -> bool {
+    positions.all(|position| checked.proved.card(position).is_some())
+}
+
+fn describe_own_cards(checked: &CheckedHand) -> String {
+    if checked.hand.revealed().next().is_none() {
+        return "No card was dealt.".to_owned();
+    }
+    if let Some(seat) = checked.own_seat {
+        let positions = || checked.deal.positions(seat);
+        let proved = format_cards(positions().filter_map(|position| checked.proved.card(position)));
+        if are_proved(checked, positions()) {
+            return format!("Your cards {proved} were the ones due to seat {seat}.");
+        }
+        let rest = "The others are not proved: see below.";
+        return match proved.len() {
+            0 => format!("You had seat {seat}. Your cards are not proved: see below."),
+            _ => format!("Of your cards, {proved} came from the positions due to seat {seat}. {rest}"),
+        };
+    }
+    let stranger = checked.player.as_ref().map(|id| format!("{} was not in this hand. ", for_terminal(id.as_str())));
+    let claim = if are_proved(checked, checked.hand.revealed()) {
+        "The cards below were the ones due to their seats."
+    } else {
+        "Each seat got the positions that were due to it. The cards are not proved: see below."
+    };
+    stranger.unwrap_or_default() + claim
+}
+
+fn describe_payments(hand: &Hand) -> Vec<String> {
+    if let Some(Outcome::Voided(reason)) = hand.outcome() {
+        let reason = for_terminal(reason);
+        return vec![format!("The hand was voided, and every player got their chips back. The reason: {reason}")];
+    }
+    if hand.awards().is_empty() {
+        return vec!["Nobody put in a chip, so there was no pot.".to_owned()];
+    }
+    let is_winner = |seat: Seat| hand.awards().iter().flat_map(|award| &award.shares).any(|share| share.0 == seat);
+    let winners = results(hand).into_iter().filter(|result| is_winner(result.seat));
+    let mut lines: Vec<String> = winners.map(|it| format!("Seat {} won {} by the rules.", it.seat, it.won)).collect();
+    if hand.rake_taken() > Chips::ZERO {
+        lines.push(format!(
+            "The house took a rake of {}{}.",
+            hand.rake_taken(),
+            describe_rake_rule(hand).unwrap_or_default()
+        ));
+    }
+    lines
+}
+
+/// Describes the rake rule. The house writes the rule into the record, so the player must be able to check it.
+fn describe_rake_rule(hand: &Hand) -> Option<String> {
+    let rake = hand.rules().rake?;
+    let cap = rake.caps().get(hand.players().count().checked_sub(2)?)?.map(|cap| format!(", at most {cap}"));
+    Some(format!(" ({} for each {} in the pot{})", rake.amount(), rake.step(), cap.unwrap_or_default()))
+}
+
+fn describe_facts(checked: &CheckedHand) -> [String; 5] {
+    let CheckedHand { id, logged, hand, .. } = checked;
+    let (stakes, rules) = (hand.stakes(), hand.rules());
+    let is_preset = HouseRules { rake: None, ..*rules } == rules.preset.rules()
+        || hand.opening().level.is_some() && *rules == rules.preset.tournament_rules();
+    let began_at = Timestamp::from_second(checked.records[0].origin.at.0.div_euclid(1_000_000));
+    let dealt_at = began_at.map(|at| format!(", dealt at {at}")).unwrap_or_default();
+    let claim = if checked.warnings.is_empty() { "Every" } else { "Apart from the warnings, every" };
+    let LogPosition { origin, index, size, table, .. } = logged;
+    [
+        format!("Hand {id} is number {} of table {table}{dealt_at}.", hand.number()),
+        format!("It is entry {index} of the log {}, signed at size {size}.", for_terminal(origin)),
+        describe_signers(&logged.signers),
+        format!("The deck_root is {}.", checked.deal.root),
+        format!(
+            "{claim} action and payment follows the rules: {}{}, bets {}/{}, ante {}, bring-in {}.",
+            rules.preset.name(),
+            if is_preset { "" } else { " with changes" },
+            stakes.small_bet(),
+            stakes.big_bet(),
+            stakes.ante(),
+            stakes.bring_in()
+        ),
+    ]
+}
+
+fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
+    let (hand, seat) = (&checked.hand, dealt.seat);
+    let player = hand.player(seat)?;
+    let card = |position| checked.known.card(position).map_or_else(|| "??".to_owned(), |card| card.to_string());
+    let down: Vec<String> = player.down().map(card).collect();
+    let known = player.down().filter_map(|position| checked.known.card(position));
+    let low = || low_in_words(Low::of(known.chain(player.board()).chain(hand.common()).collect()));
+    let end = match player.showing() {
+        _ if player.folded => "; folded".to_owned(),
+        // Only a settled hand has a low to show, because a hand can be voided before its last cards are dealt.
+        Showing::Shown if hand.outcome() == Some(&Outcome::Settled) => format!("; showed {}", low()),
+        Showing::Shown => "; showed".to_owned(),
+        Showing::Mucked => "; mucked".to_owned(),
+        Showing::Waiting | Showing::Offered => String::new(),
+    };
+    let timed_out = match [false, true].map(|away| checked.timed_out_seats(away).contains(seat)) {
+        [true, _] => "; timed out",
+        [false, true] => "; timed out as away",
+        [false, false] => "",
+    };
+    let (_, stack) = hand.stacks().into_iter().find(|(at, _)| *at == seat)?;
+    let held = if down.is_empty() {
+        "no cards".to_owned()
+    } else {
+        format!("down {}, up {}", down.join(" "), format_cards(player.board()))
+    };
+    Some(format!("  Seat {seat}, {}: {held}{timed_out}{end}; stack {} -> {stack}", player_name(dealt), dealt.stack))
+}
+
+/// Lists the claims that this file does not prove, but that another file could.
+fn unproved_claims(checked: &CheckedHand) -> Vec<String> {
+    let hand = &checked.hand;
+    let mut gaps = Vec::new();
+    if !are_proved(checked, hand.revealed()) {
+        gaps.push("That the open cards came from the deck: the hand was voided without its key.".to_owned());
+    }
+    let is_hidden = |player: &Player| player.down().any(|position| checked.known.card(position).is_none());
+    if checked.own_seat.and_then(|seat| hand.player(seat)).is_some_and(is_hidden) {
+        gaps.push(format!("Your down cards. {}", explain_hidden_cards(&checked.sealed)));
+    }
+    let mucked = hand.players().filter(|(_, player)| player.showing() == Showing::Mucked && is_hidden(player));
+    if let Some(seats) = mucked.map(|(seat, _)| seat).collect::<SeatSet>().describe() {
+        gaps.push(format!("That the mucked cards of {seats} lost. Evidence with those cards shows it."));
+    }
+    let is_whole = are_proved(checked, (0..).take(Card::COUNT));
+    if !is_whole {
+        let is_due = hand.opening().settings.open_decks && hand.outcome() == Some(&Outcome::Settled);
+        let why = if is_due { "The hand was settled without its key." } else { "An opened deck shows it." };
+        gaps.push(format!("That the rest of the deck had each card once. {why}"));
+    }
+    gaps
+}
+
+fn explain_hidden_cards(sealed: &SealedCards) -> String {
+    match sealed {
+        SealedCards::NoKey => "They are sealed, and were not opened. Add --card-key with your secret key.".to_owned(),
+        SealedCards::OtherKey => "They were not opened: they are sealed to another key than yours.".to_owned(),
+        SealedCards::Unproved(opened) => {
+            format!("They open as {}, but the file has no paths to prove them.", format_cards(opened.iter().copied()))
+        }
+        SealedCards::Absent | SealedCards::Proved => "The file has no proof of them.".to_owned(),
+    }
+}
+
+/// Lists the claims that no evidence file can prove.
+fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: Grade) -> Vec<String> {
+    let hand = &checked.hand;
+    let random = match hand.opening().bond.origin {
+        DeckOrigin::Scripted => "That the deck was random. It was not: the record says that it was scripted.",
+        DeckOrigin::OsEntropy => "That the house did not choose the deck.",
+    };
+    let root = "That the deck was fixed before the play. Add --root with the deck_root shown when the hand began.";
+    let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
+    let restarts =
+        checked.records.iter().filter(|record| matches!(record.events[..], [Event::ClockRestarted { .. }])).count();
+    let [late, away] = [false, true].map(|away| checked.timed_out_seats(away).describe());
+    let lines = [
+        matches!(grade, Grade::None(_)).then(|| random.to_owned()),
+        hand.positions()
+            .and(hand.missing_cuts().describe())
+            .map(|seats| format!("That no cut of {seats} came in time.")),
+        Some("That the house kept the hidden cards secret.".to_owned()),
+        (!has_root).then(|| root.to_owned()),
+        voided.then(|| "That the house had a good reason to void the hand.".to_owned()),
+        (restarts > 0)
+            .then(|| format!("That an outage caused each restart of a player's clock. Restarts: {restarts}.")),
+        late.map(|seats| format!("That time was really up for {seats}. The house writes the times.")),
+        away.map(|seats| {
+            format!("That the player was away when the dealer acted for {seats}. `reconcile` checks that.")
+        }),
+        Some("That these are the actions, stacks and rules that the players saw. Compare them.".to_owned()),
+        Some("That the house shows everybody the same log. A log watcher checks that.".to_owned()),
+    ];
+    lines.into_iter().flatten().collect()
+}

@@ -1,0 +1,61 @@
+//! Reads and writes the receipts file. It is append-only, so cutting programs for several tables can share it.
+
+use std::fs::OpenOptions;
+use std::io::{self, Write};
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+use anyhow::{Context, ensure};
+
+use crate::cli::files::sync_parent_folder;
+use crate::cutter::Cutter;
+use crate::evidence::decode_text;
+use crate::evidence::receipts::MAX_KIB;
+use crate::input;
+
+/// Creates the file, or loads its receipts into `cutter` and terminates an incomplete last line. An unreadable file is
+/// left unchanged.
+pub(super) fn load_or_create(path: &Path, cutter: &mut Cutter) -> anyhow::Result<()> {
+    ensure!(path.metadata().ok().is_none_or(|found| found.is_file()), "expected a regular file");
+    OpenOptions::new().append(true).create(true).open(path)?;
+    let text = decode_text(input::read_up_to(path, MAX_KIB)?);
+    let text = text.context("expected text in UTF-8, or in UTF-16 with a byte order mark")?;
+    cutter.load_receipts(&text).map_err(anyhow::Error::msg)?;
+    if text.is_empty() {
+        sync_parent_folder(&path.canonicalize()?)?;
+    }
+    Ok(append(path, "")?)
+}
+
+/// Appends `lines` and syncs them to disk. The file is reopened on every call, so that no line is written to a deleted
+/// file.
+pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
+    let mut file = OpenOptions::new().read(true).append(true).open(path)?;
+    let (size, mut start) = (file.metadata()?.len(), [0; 2]);
+    if size >= 2 {
+        file.read_exact_at(&mut start, 0)?;
+    }
+    // Another program that shares the file may have crashed mid-line since the last append, even inside a UTF-16 code
+    // unit.
+    let newline = encode_for_file(start, "\n");
+    let (mut last, width) = (newline.clone(), newline.len() as u64);
+    if let Some(at) = size.checked_sub(width) {
+        file.read_exact_at(&mut last, at)?;
+    }
+    let mut bytes = vec![0; usize::from(!size.is_multiple_of(width))];
+    if last != newline || !bytes.is_empty() {
+        bytes.extend(newline);
+    }
+    bytes.extend(encode_for_file(start, lines));
+    file.write_all(&bytes)?;
+    file.sync_data()
+}
+
+/// Encodes `text` in the encoding indicated by `start`, the first two bytes of the file.
+fn encode_for_file(start: [u8; 2], text: &str) -> Vec<u8> {
+    match start {
+        [0xff, 0xfe] => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        [0xfe, 0xff] => text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        _ => text.into(),
+    }
+}

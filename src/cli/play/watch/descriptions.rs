@@ -1,0 +1,36 @@
+//! Describes a table's events and state as lines of text. The caller must escape them.
+
+use super::level;
+use crate::history::PlayerLabel;
+use crate::pb;
+use crate::text::isolate_rtl;
+
+/// Describes an event, as in `Seat 3 (Big C) raises to 40`. The seat number is kept because two players may have the
+/// same name.
+pub(super) fn describe_event(event: &pb::GameEvent) -> String {
+    let seat = format!("Seat {}", event.seat);
+    match event.text.strip_prefix(&seat) {
+        Some(rest) if !event.display_name.is_empty() => format!("{seat} ({}){rest}", isolate_rtl(&event.display_name)),
+        _ => event.text.clone(),
+    }
+}
+
+/// Returns the context needed to follow the events: the currency, the level, the seats, and whether the table is
+/// closing.
+pub(super) fn describe_table(table: &pb::Table) -> Vec<String> {
+    let currency = table.settings.as_ref().map(|settings| &settings.currency).filter(|currency| !currency.is_empty());
+    let facts = [
+        currency.map(|currency| format!("Currency: {currency}")),
+        level::describe(table),
+        Some(describe_seats(table)),
+        table.closing.then(|| "The table is closing.".to_owned()),
+    ];
+    facts.into_iter().flatten().collect()
+}
+
+/// Lists the seated players, as in `Seats: 1 ann, 4 Big C (u17)`.
+fn describe_seats(table: &pb::Table) -> String {
+    let seat = |player: &pb::TablePlayer| format!("{} {}", player.seat, PlayerLabel::from(player).isolated_with_id());
+    let seats: Vec<String> = table.players.iter().map(seat).collect();
+    if seats.is_empty() { "Nobody sits at the table.".to_owned() } else { format!("Seats: {}", seats.join(", ")) }
+}

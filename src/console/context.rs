@@ -1,0 +1,196 @@
+//! The context of one request from a visitor whom the dealer has identified. Pages make all their calls to the dealer
+//! through this context.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use jiff::civil::Date;
+use tokio::time::{sleep, timeout};
+
+use super::http::{self, PageResult, Params};
+use super::{Access, Console};
+use crate::client::{Client, Lease, Problem, ProblemKind};
+use crate::identity::Role;
+use crate::pb::{self, CallerRole};
+
+const CALL_TIMEOUT: Duration = Duration::from_secs(20);
+/// The methods that get `SLOW_CALL_TIMEOUT`, because they read every hand in the requested period.
+const SLOW_METHODS: [&str; 3] = ["list_quick_losses", "list_results", "list_suspicious_pairs"];
+const SLOW_CALL_TIMEOUT: Duration = Duration::from_mins(5);
+/// The maximum total time to wait between the retries of one call.
+const RETRY_BUDGET: Duration = Duration::from_secs(2);
+
+pub(super) struct PageContext {
+    pub console: Arc<Console>,
+    pub caller: pb::GetServerInfoResponse,
+    /// A fresh UUID, from which the forms on the page derive their request IDs.
+    pub id: String,
+    pub path: String,
+    /// The query parameters of a GET, or the form fields of a POST.
+    pub params: Params,
+    token: Option<String>,
+    lease: Lease,
+}
+
+impl PageContext {
+    pub async fn new(
+        console: Arc<Console>,
+        token: Option<&str>,
+        path: &str,
+        params: Params,
+    ) -> PageResult<PageContext> {
+        let caller = identify(&console, token).await?;
+        let random = console.world.random().map_err(|why| Problem::new(ProblemKind::Failed, why.to_string()))?;
+        let id = uuid::Builder::from_random_bytes(random).into_uuid().to_string();
+        let (lease, token) = (console.pool.lease(token)?, token.map(str::to_owned));
+        Ok(PageContext { console, caller, id, path: path.to_owned(), params, token, lease })
+    }
+
+    /// Creates a context for the same visitor at another path. It has its own lease, so it can open one more stream.
+    pub fn fork(&self, id: String, path: String) -> PageResult<PageContext> {
+        let (console, caller, token) = (Arc::clone(&self.console), self.caller.clone(), self.token.clone());
+        let lease = console.pool.lease(token.as_deref())?;
+        Ok(PageContext { console, caller, id, path, params: Params::default(), token, lease })
+    }
+
+    /// Returns the milliseconds until `time`, which are negative if it has passed. Uses the console's clock, because
+    /// the browser's clock may be wrong.
+    pub fn millis_until(&self, time: prost_types::Timestamp) -> i64 {
+        time.seconds.saturating_mul(1000) - self.console.world.now() / 1000 + i64::from(time.nanos / 1_000_000)
+    }
+
+    /// Returns the visitor's API client, which has capacity for one call or stream at a time.
+    pub const fn client(&self) -> &Client {
+        &self.lease.client
+    }
+
+    pub fn param(&self, name: &str) -> String {
+        self.params.get(name).to_owned()
+    }
+
+    /// Returns the URL of this page with the query parameter `name` set to `value`.
+    pub fn url_with(&self, name: &str, value: &str) -> String {
+        let mut params = self.params.clone();
+        params.set("done", "");
+        params.set(name, value);
+        http::url(&self.path, &params.pairs())
+    }
+
+    pub fn roles(&self) -> impl Iterator<Item = Role> {
+        self.caller.caller_roles().filter_map(|role| match role {
+            CallerRole::Platform => Some(Role::Platform),
+            CallerRole::Player => Some(Role::Player),
+            CallerRole::Auditor => Some(Role::Auditor),
+            CallerRole::Operator => Some(Role::Operator),
+            CallerRole::Cashier => Some(Role::Cashier),
+            CallerRole::TableManager => Some(Role::TableManager),
+            CallerRole::Unspecified => None,
+        })
+    }
+
+    pub fn has_role(&self, role: Role) -> bool {
+        self.roles().any(|own| own == role)
+    }
+
+    /// Returns whether the visitor's roles allow the API method, such as `Deposit`. Pages use this to choose what to
+    /// show.
+    pub fn may_call(&self, method: &str) -> bool {
+        self.roles_for(method).iter().any(|role| self.has_role(*role))
+    }
+
+    /// Returns an error if the visitor may not call `method`. Pages that are useless without the method call this
+    /// first.
+    pub fn require(&self, method: &str) -> PageResult<()> {
+        let roles: Vec<_> = self.roles_for(method).iter().map(|role| role.name()).collect();
+        let why = format!("this page needs the role {}", roles.join(" or "));
+        if self.may_call(method) { Ok(()) } else { Err(Problem::new(ProblemKind::NotAllowed, why)) }
+    }
+
+    fn roles_for(&self, method: &str) -> &[Role] {
+        let is_match = |name: &str| name.strip_suffix(method).is_some_and(|service| service.ends_with('/'));
+        self.console.roles.iter().find(|(name, _)| is_match(name)).map_or(&[], |(_, roles)| roles)
+    }
+
+    /// Returns whether to show the visitor links and data that belong to `player`.
+    pub fn may_see(&self, player: &str) -> bool {
+        !self.has_role(Role::Player) || self.caller.player_id == player
+    }
+
+    /// Returns the `as_player` value for API calls, and is its only source. The value never comes from the HTTP
+    /// request, so staff cannot see down cards (promise 3 in `docs/guarantees.md`).
+    pub fn as_player(&self) -> String {
+        if let Access::Demo { player } = &self.console.access { player.clone() } else { String::new() }
+    }
+
+    pub fn is_demo(&self) -> bool {
+        matches!(self.console.access, Access::Demo { .. })
+    }
+
+    /// Returns the visitor's player ID, which is empty for staff.
+    pub fn player(&self) -> &str {
+        if let Access::Demo { player } = &self.console.access { player } else { &self.caller.player_id }
+    }
+
+    pub fn plays_in(&self, hand: &pb::Hand) -> bool {
+        hand.players.iter().any(|dealt| dealt.player_id == self.player())
+    }
+
+    pub fn today(&self) -> Date {
+        let now = Timestamp::from_microsecond(self.console.world.now()).unwrap_or_default();
+        self.console.time_zone.to_datetime(now).date()
+    }
+}
+
+/// Calls the dealer to identify the holder of `token`.
+pub(super) async fn identify(console: &Console, token: Option<&str>) -> PageResult<pb::GetServerInfoResponse> {
+    let needs_token = console.access == Access::Tokens;
+    let sign_in = || Err(Problem::new(ProblemKind::NotAuthenticated, "sign in first"));
+    if needs_token && token.is_none() {
+        return sign_in();
+    }
+    let mut retries = RetryBudget::default();
+    let caller = loop {
+        match with_timeout("get_server_info", Box::pin(console.pool.identify(token))).await {
+            Err(problem) if retries.wait_for_retry(&problem).await => {}
+            result => break result?,
+        }
+    };
+    // Check on every request, because the dealer may have been restarted with other options. The name is empty only if
+    // the dealer does not authenticate callers.
+    match (caller.caller_name.is_empty(), token) {
+        (true, _) if needs_token => {
+            let why = "the dealer does not check tokens: give it --token-keys, or restart the console on loopback";
+            Err(Problem::new(ProblemKind::NotAllowed, why))
+        }
+        // A name without a token comes from a proxy's own client certificate, and does not identify the visitor.
+        (false, None) => sign_in(),
+        _ => Ok(caller),
+    }
+}
+
+pub(super) async fn with_timeout<T, E: Into<Problem>>(
+    method: &str,
+    call: impl Future<Output = Result<T, E>>,
+) -> PageResult<T> {
+    let limit = if SLOW_METHODS.contains(&method) { SLOW_CALL_TIMEOUT } else { CALL_TIMEOUT };
+    let timed_out = |_| Problem::new(ProblemKind::Failed, "the dealer did not answer in time");
+    timeout(limit, call).await.map_err(timed_out)?.map_err(Into::into)
+}
+
+/// The total time that one call has waited between retries.
+#[derive(Default)]
+pub(super) struct RetryBudget(Duration);
+
+impl RetryBudget {
+    /// Returns whether to retry the call. If so, first waits for the delay that the dealer requested.
+    pub async fn wait_for_retry(&mut self, problem: &Problem) -> bool {
+        let Some(pause) = problem.retry_after else { return false };
+        let pause = pause.max(Duration::from_millis(50));
+        self.0 = self.0.saturating_add(pause);
+        if self.0 <= RETRY_BUDGET {
+            sleep(pause).await;
+        }
+        self.0 <= RETRY_BUDGET
+    }
+}

@@ -1,0 +1,53 @@
+//! Parses amounts and durations in the format that the console prints. Input whose meaning depends on the locale is
+//! rejected.
+
+use prost_types::Duration;
+
+/// The accepted spellings of each unit, and its length in seconds.
+const UNITS: [(&[&str], u32); 4] = [
+    (&["s", "sec", "secs", "second", "seconds"], 1),
+    (&["m", "min", "mins", "minute", "minutes"], 60),
+    (&["h", "hour", "hours"], 3600),
+    (&["d", "day", "days"], 86_400),
+];
+
+/// Parses a whole number such as `1500`, `1,500` or `1,500 chips`. Amounts have no fractions, so a comma before three
+/// digits can only be a thousands separator.
+pub fn whole_number(text: &str) -> Option<i64> {
+    let text = text.strip_suffix(" chips").or_else(|| text.strip_suffix(" chip")).unwrap_or(text);
+    let is_grouped = text.trim_start_matches('+').split_once(',').is_none_or(|(first, rest)| {
+        (1..=3).contains(&first.len()) && !first.starts_with('0') && rest.split(',').all(|group| group.len() == 3)
+    });
+    text.replace(',', "").parse().ok().filter(|number| is_grouped && *number >= 0)
+}
+
+/// Parses a small bet, written as `20` or as the stakes `20/40`.
+pub fn small_bet(text: &str) -> Option<i64> {
+    let Some((small, big)) = text.split_once('/') else { return whole_number(text) };
+    let (small, big) = (whole_number(small.trim())?, whole_number(big.trim())?);
+    (small.checked_mul(2)? == big).then_some(small)
+}
+
+/// Parses a duration such as `30`, `2.5 s` or `1 h 30 min`.
+pub fn duration(text: &str) -> Option<Duration> {
+    let seconds = |number: &str| format!("{number}s").parse::<Duration>().ok();
+    if !text.contains(char::is_alphabetic) {
+        return seconds(text);
+    }
+    let text = text.to_lowercase();
+    let (mut rest, mut sum, mut last_unit) = (text.as_str(), std::time::Duration::ZERO, u32::MAX);
+    while !rest.is_empty() {
+        let (number, tail) = rest.split_at(rest.find(char::is_alphabetic)?);
+        rest = tail.trim_start_matches(char::is_alphabetic);
+        let (number, name) = (number.trim(), tail.strip_suffix(rest)?);
+        let &(_, unit) = UNITS.iter().find(|(names, unit)| names.contains(&name) && *unit < last_unit)?;
+        // Reject `1.500 min`, where the point could be a thousands separator. The console prints three decimals only
+        // for seconds.
+        if unit > 1 && number.split_once('.').is_some_and(|(_, decimals)| decimals.len() == 3) {
+            return None;
+        }
+        sum = sum.checked_add(std::time::Duration::try_from(seconds(number)?).ok()?.checked_mul(unit)?)?;
+        last_unit = unit;
+    }
+    sum.try_into().ok()
+}

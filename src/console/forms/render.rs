@@ -1,0 +1,161 @@
+//! Renders the two pages of a form: the input page and the confirmation page.
+
+use maud::{Markup, html};
+
+use super::form::{Field, FieldKind, Form, parse_number};
+use super::subject::SubjectDetails;
+use crate::client::Problem;
+use crate::console::context::PageContext;
+use crate::console::html::{format, widgets};
+use crate::console::http::{Params, Response, url};
+use crate::console::layout;
+use crate::console::suggestions::Suggestions;
+
+const LEVELS_WARNING: &str = "This form does not change the levels. Take care if your platform does: levels are timed \
+    from the start of the tournament, so shortening those already played makes the stakes jump ahead at once. To \
+    change only the coming levels, pause the tournament, keep the start time and all levels and breaks up to and \
+    including the current one, send the same new list to every table, and resume.";
+
+/// Renders the input page. For a form without fields, this page also serves as the confirmation.
+pub fn input_page(
+    page: &PageContext,
+    form: &Form,
+    subject: &SubjectDetails,
+    values: &Params,
+    problem: Option<&Problem>,
+) -> Response {
+    let errors: Vec<_> = form.fields.iter().map(|field| field.error_message(problem?)).collect();
+    let (first_error, placed) = (errors.iter().position(Option::is_some), errors.iter().flatten().count());
+    let suggestions = &subject.suggestions;
+    let inputs = |is_more: bool| {
+        html! {
+            div.fields {
+                @for (index, (field, error)) in form.fields.iter().zip(&errors).enumerate() {
+                    @let is_offered = field.kind != FieldKind::Currency || suggestions.has_currencies;
+                    @if field.is_advanced == is_more && is_offered {
+                        @let is_first_error = first_error == Some(index);
+                        (render_field(field, values.get(field.name), error.as_deref(), is_first_error, suggestions))
+                    }
+                }
+            }
+        }
+    };
+    let unplaced = problem.filter(|problem| placed < problem.fields.len().max(1));
+    // Expand "More" for an existing table, so that none of its settings are hidden.
+    let is_open = subject.settings.is_some()
+        || unplaced.is_some()
+        || form.fields.iter().zip(&errors).any(|(field, error)| field.is_advanced && error.is_some());
+    let content = html! {
+        @if let Some(problem) = unplaced { (widgets::error_notice(problem)) }
+        @if !subject.facts.is_empty() { (widgets::facts(&subject.facts)) }
+        (inputs(false))
+        @if form.fields.iter().any(|field| field.is_advanced) {
+            details open[is_open] { summary { "More" } (inputs(true)) }
+        }
+        @if form.fields.iter().any(|field| field.kind == FieldKind::Player) {
+            (widgets::player_datalist(&suggestions.players))
+        }
+        p.buttons {
+            @if form.needs_confirmation && !form.fields.is_empty() {
+                button.primary { "Continue" }
+            } @else {
+                (confirm_button(form))
+            }
+            (cancel_link(subject))
+        }
+    };
+    render_form_page(page, form, subject, values, subject.heading.unwrap_or(form.title), &content)
+}
+
+pub fn confirmation_page(page: &PageContext, form: &Form, subject: &SubjectDetails, values: &Params) -> Response {
+    let fact = |field: &Field| match parse_number(values, field.name) {
+        Some(number) if field.kind == FieldKind::Number => (field.label, widgets::amount(number)),
+        _ if field.kind == FieldKind::Checkbox => (field.label, widgets::plain("Yes")),
+        _ => (field.label, format::text(values.get(field.name))),
+    };
+    let given = form.fields.iter().filter(|field| values.has(field.name));
+    let balance = subject.balance.clone().map(|balance| ("Balance now", balance));
+    let facts: Vec<_> = given.clone().map(fact).chain(subject.facts.iter().cloned()).chain(balance).collect();
+    let content = html! {
+        (widgets::facts(&facts))
+        @for field in given { (widgets::hidden_input(field.name, values.get(field.name))) }
+        p.buttons { (confirm_button(form)) button name="stage" value="edit" { "Change" } (cancel_link(subject)) }
+    };
+    render_form_page(page, form, subject, values, "Is this right?", &content)
+}
+
+fn confirm_button(form: &Form) -> Markup {
+    html! { button.primary name="stage" value="confirmed" { (form.title) } }
+}
+
+fn cancel_link(subject: &SubjectDetails) -> Markup {
+    html! { a href=(subject.cancel_url.as_deref().unwrap_or("/")) { "Cancel" } }
+}
+
+fn render_form_page(
+    page: &PageContext,
+    form: &Form,
+    subject: &SubjectDetails,
+    values: &Params,
+    heading: &str,
+    content: &Markup,
+) -> Response {
+    let (path, is_long) = (format!("/do/{}", form.name), form.fields.len() > 6);
+    let empty = url(&path, &subject.keys.iter().map(|name| (*name, values.get(name))).collect::<Vec<_>>());
+    let content = html! {
+        @if page.params.has("request_id") { script type="module" src="/assets/form.js" {} }
+        form.panel.narrow.long[is_long] id="form" method="post" action=(path) data-url=(empty) autocomplete="off" {
+            h1 { (heading) }
+            p.muted { (form.effect) }
+            @if let Some(warning) = &subject.warning { p.notice.warn { (warning) } }
+            @if form.method == "UpdateTable" && subject.settings.as_ref().is_some_and(|it| it.tournament.is_some()) {
+                p.notice.warn { (LEVELS_WARNING) }
+            }
+            @for name in subject.keys.iter().chain(&["request_id", "before"]) {
+                (widgets::hidden_input(name, values.get(name)))
+            }
+            @if values.has("sitting_out") { (widgets::hidden_input("sitting_out", "on")) }
+            (content)
+        }
+    };
+    layout::render_page(page, form.title, &content)
+}
+
+fn render_field(field: &Field, value: &str, error: Option<&str>, has_focus: bool, suggestions: &Suggestions) -> Markup {
+    let (name, note, invalid) = (field.name, format!("{}-note", field.name), error.map(|_| "true"));
+    let keyboard = (field.kind == FieldKind::Number).then_some("numeric");
+    let has_list = matches!(field.kind, FieldKind::Player | FieldKind::Players) && !suggestions.players.is_empty();
+    html! {
+        div.field {
+            @if field.kind == FieldKind::Checkbox {
+                label {
+                    input type="checkbox" name=(name) checked[!value.is_empty()] aria-describedby=(note);
+                    " " (field.label)
+                }
+            } @else {
+                label for=(name) { (field.label) }
+                @if let FieldKind::Choice(choices) = field.kind {
+                    select id=(name) name=(name) aria-describedby=(note) aria-invalid=[invalid] {
+                        @for (choice, label) in choices { option value=(choice) selected[*choice == value] { (label) } }
+                    }
+                } @else {
+                    input id=(name) name=(name) value=(value) inputmode=[keyboard] autocapitalize="off"
+                        list=[(has_list && field.kind == FieldKind::Player).then_some("known-players")]
+                        required[field.is_required] autofocus[has_focus] aria-describedby=(note) aria-invalid=[invalid];
+                }
+            }
+            @if has_list && field.kind == FieldKind::Players {
+                select id="pick" data-field=(name) aria-label="Add a player" {
+                    option value="" { "Add a player…" } @for id in &suggestions.players { option { (id) } }
+                }
+                script type="module" src="/assets/guests.js" {}
+            }
+            div id=(note) {
+                @if let Some(error) = error { p.error { (format::text(error)) } } small { (field.hint) }
+                @if has_list && suggestions.has_more_players {
+                    small { " The list has only the first players. Type the id of any other." }
+                }
+            }
+        }
+    }
+}

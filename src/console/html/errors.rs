@@ -1,0 +1,208 @@
+//! Turns an error's reason and metadata into a message for visitors. The dealer's own message is written for
+//! programmers, and is shown only as a fallback.
+
+use super::format;
+use crate::client::{InvalidField, Problem};
+
+/// Messages by `ErrorReason`. A key may list several reasons, separated by spaces.
+const REASON_MESSAGES: &[(&str, &str)] = &[
+    ("REQUEST_ID_REUSED", "This form was already carried out, with other values. Open a new one."),
+    ("DATABASE_UNAVAILABLE", "The dealer cannot use its database. Try again in a moment."),
+    ("OUTCOME_UNKNOWN", "The dealer's answer was lost. What you asked for may have been done."),
+    ("OVERLOADED CONFLICT KEY_RETIRED", "The dealer cannot do this just now. Try again in a moment."),
+    ("RANDOMNESS_UNAVAILABLE", "The dealer gets no random numbers, so it cannot shuffle. Try again later."),
+    ("RATE_LIMITED", "That was too much at once. Wait a moment, or close some tabs."),
+    ("RECORD_DAMAGED", "The stored records are damaged. Staff can find where under Audit."),
+    ("RECORD_TOO_NEW", "This needs a newer dealer."),
+    ("REQUEST_UNREADABLE", "The dealer cannot read this. Try shorter values."),
+    ("INTERNAL", "The dealer has a fault. Its log has the details."),
+    ("NOT_AUTHENTICATED", "You are no longer signed in. Sign in again."),
+    ("TABLE_NOT_FOUND", "There is no such table. Check the link, or ask the host."),
+    ("TABLE_ALREADY_EXISTS", "This form has already made a table. Open a new form."),
+    ("TABLE_CLOSED", "The table is closed."),
+    ("TABLE_FULL", "All seats are taken."),
+    ("SEAT_TAKEN", "That seat is taken. Choose another."),
+    ("NOT_SEATED", "The player has no seat at this table."),
+    ("BALANCE_TOO_LOW", "That is more than the wallet holds."),
+    ("CHIP_LIMIT_REACHED", "A wallet or a table can hold at most 1,000,000,000,000,000 chips."),
+    ("PLAYER_SUSPENDED", "The player is suspended: staff must reinstate them first."),
+    ("STILL_IN_HAND", "The seat is still in a hand. Wait until that is over."),
+    ("NOT_CASHIER", "This dealer is not set up for deposits and withdrawals. Use the console of one that is."),
+    ("PLAYER_NOT_FOUND", "There is no such player. Check the spelling: upper and lower case differ."),
+    ("HAND_NOT_FOUND", "There is no such hand, or you cannot see it yet."),
+    ("HAND_ALREADY_DEALT", "This hand was already dealt."),
+    ("HAND_IN_PROGRESS", "The hand is still open. Wait until it is over."),
+    ("HAND_PLAYED_OUT", "The hand is over, and waits to be paid."),
+    ("HAND_CHANGED", "The hand has moved on."),
+    ("HAND_ARCHIVED", "This hand was archived. Ask the house for its records."),
+    ("HAND_NOT_PLAYED_OUT", "The hand is not finished."),
+    ("HAND_SETTLED", "The hand is already settled."),
+    ("HAND_VOIDED", "The hand was voided."),
+    ("NOT_ENOUGH_PLAYERS", "A hand needs at least 2 players who have chips and are not sitting out."),
+    ("NOT_IN_HAND", "The player was not dealt into this hand."),
+    ("NOT_YOUR_TURN", "It is not your turn."),
+    ("RAISE_CAP_REACHED", "No more raises are allowed in this round."),
+    ("OPPONENTS_ALL_IN", "All opponents are all-in."),
+    ("BETTING_NOT_REOPENED", "An all-in of less than half a bet does not reopen the betting."),
+    ("ACTION_NOT_LEGAL", "This move is not possible now."),
+    ("DECK_UNREADABLE", "The deck of this hand cannot be read. The dealer's log says why."),
+    ("RESUME_TOKEN_INVALID READER_TOO_SLOW STREAM_CLOSED", "The connection to the dealer has ended. Reload the page."),
+    ("LOG_NOT_SIGNED", "The log is not signed. An operator must give it a key, and run `razz-dealer tlog start`."),
+    ("NOT_LOGGED_YET", "The hand is not in the signed log yet. Try again in a moment."),
+    ("LOG_FORKED", "The signed log is not what it was: the database was restored or changed."),
+    ("UPGRADE_NOT_FINISHED", "An operator must first finish the upgrade, with `razz-dealer migrate --finish`."),
+    ("TOURNAMENT_PAUSED", "No hand is dealt now: the tournament has not started, has a break, or is paused."),
+    ("NOT_A_TOURNAMENT", "This is a cash table. To stop its deals, empty “Pause between hands” in its settings."),
+];
+
+/// Messages by the `cause` in the error's metadata, which is more specific than the reason.
+const CAUSE_MESSAGES: &[(&str, &str)] = &[
+    ("OTHER_PLAYER", "You can only see and change what is your own."),
+    ("NOT_OWN_HAND", "You may only ask for hands that you were dealt into."),
+    ("RECONCILE_RUNNING", "Another check is running. Try again when it is over."),
+    ("PLAYER_REMOVED", "Staff have removed you from this table. You cannot take that back."),
+    ("TOURNAMENT_SEAT", "You cannot leave a tournament table, but you can sit out."),
+    ("NO_SELF_SERVICE", NO_SELF_SERVICE),
+    (
+        "SHORTER_CLOCK",
+        "Only a platform may add a clock, or shorten the time to act or the time bank, while anybody is seated.",
+    ),
+    ("MORE_CARDS_SHOWN", "Only a platform may change to rules that show more cards while anybody is seated."),
+    ("ALREADY_LEAVING", "This player is already leaving after the hand."),
+];
+
+/// Messages by the reason of a field violation.
+const VIOLATION_MESSAGES: &[(&str, &str)] = &[
+    ("TOURNAMENT_STAKES", "expected nothing at a tournament table: its levels set the stakes"),
+    ("TOURNAMENT_RAKE", "expected no rake at a tournament table"),
+    ("TOURNAMENT_SELF_SERVICE", "expected no tick at a tournament table: its director seats the players"),
+    ("SAME_PLAYER", "expected two different players"),
+    ("UNKNOWN_VALUE", "expected a choice from the list"),
+];
+
+pub const NO_SELF_SERVICE: &str = "At this table, only staff can seat you or add chips.";
+
+/// Messages for errors in hidden fields, which the visitor does not type.
+const HIDDEN_FIELD_MESSAGES: &[(&str, &str)] = &[
+    ("table_id", "This link names no table. Check that it is complete."),
+    ("hand_id", "This link names no hand. Check that it is complete."),
+    ("page_token", "This page of the list is gone. Open the list again."),
+    ("request_id expected_seq hand_number action", "This form is incomplete. Open its page again."),
+    ("update_mask", "This setting needs a newer dealer."),
+];
+
+/// Plain replacements for technical terms and field names in displayed messages, applied in this order.
+const PLAIN_TERMS: &[(&str, &str)] = &[
+    ("printable ASCII characters without spaces", "letters, digits or signs, without spaces or accents"),
+    ("control characters", "tabs or line breaks"),
+    ("other_player_id", "other player"),
+    ("player_id", "player"),
+    ("player_count", "number of players"),
+    ("display_name", "name"),
+    ("time_to_act", "a time to act"),
+    ("cut_time", "a time to cut"),
+    ("min_buy_in", "the smallest buy-in"),
+    ("small_bet", "the small bet"),
+    ("start_time", "the first day"),
+    ("end_time", "the last day"),
+];
+
+/// Returns an explanation of `problem` in full sentences.
+pub fn explain(problem: &Problem) -> String {
+    if !problem.fields.is_empty() {
+        let mut all: Vec<_> = problem.fields.iter().map(|field| explain_field_with_name(problem, field)).collect();
+        all.dedup();
+        return all.join(" ");
+    }
+    // Errors that the console itself raises have no reason.
+    if problem.reason.is_empty() {
+        return format::as_sentence(&problem.message);
+    }
+    if problem.metadata_value("committed") == Some("true") {
+        return "It was done, but the dealer cannot show the result.".to_owned();
+    }
+    let by_cause = problem.metadata_value("cause").and_then(|cause| find_message(CAUSE_MESSAGES, cause));
+    by_cause
+        .map(str::to_owned)
+        .or_else(|| explain_with_metadata(problem))
+        .or_else(|| find_message(REASON_MESSAGES, &problem.reason).map(str::to_owned))
+        .unwrap_or_else(|| to_plain_sentence(&problem.message))
+}
+
+/// Returns an explanation that includes values from the error's metadata, or `None` if those are missing.
+fn explain_with_metadata(problem: &Problem) -> Option<String> {
+    let number = |key: &str| problem.metadata_value(key)?.parse::<i64>().ok();
+    let chips = |amount| format::count(amount, "chip");
+    Some(match problem.reason.as_str() {
+        "BALANCE_TOO_LOW" => format!("That is more than the wallet holds. It has {}.", chips(number("balance")?)),
+        "ALREADY_SEATED" => format!("The player already has seat {}.", number("seat")?),
+        "HAND_NUMBER_WRONG" => format!("The next hand is number {}. Reload the page.", number("nextHandNumber")?),
+        "NOT_ALLOWED" => {
+            format!("This needs the role {}.", problem.metadata_value("neededRoles")?.replace(',', " or "))
+        }
+        "RECORD_DAMAGED" | "DECK_UNREADABLE" => {
+            let month = problem.metadata_value("missingMonth")?;
+            format!("The hands of {month} are missing. An operator must attach or restore that month.")
+        }
+        "BUY_IN_OUT_OF_RANGE" => match (number("min")?, number("max"), number("maxAmount")) {
+            (_, Some(max), Some(room)) => {
+                let advice = if room == 0 {
+                    "Nothing can be added now".to_owned()
+                } else {
+                    format!("Add at most {}", format::number(room))
+                };
+                format!("{advice}: the limit here is {}, including the player's chips in the pot.", chips(max))
+            }
+            (min, Some(max), None) if min == max => format!("Bring exactly {}.", chips(min)),
+            (min, Some(max), None) => format!("Bring from {} to {}.", format::number(min), chips(max)),
+            (min, None, _) => format!("Bring at least {}.", chips(min)),
+        },
+        _ => return None,
+    })
+}
+
+/// Returns the message for one invalid field, to be shown below its label.
+pub fn explain_field(problem: &Problem, field: &InvalidField) -> String {
+    if problem.reason.is_empty() {
+        format::as_sentence(&field.description)
+    } else {
+        to_plain_sentence(violation_message(field))
+    }
+}
+
+fn explain_field_with_name(problem: &Problem, field: &InvalidField) -> String {
+    let name = field.path.rsplit('.').next().unwrap_or_default();
+    match find_message(HIDDEN_FIELD_MESSAGES, name) {
+        _ if problem.reason.is_empty() => format::as_sentence(&field.description),
+        Some(words) => words.to_owned(),
+        None => to_plain_sentence(&format!("{name}: {}", violation_message(field))),
+    }
+}
+
+fn violation_message(field: &InvalidField) -> &str {
+    find_message(VIOLATION_MESSAGES, &field.reason).unwrap_or(&field.description)
+}
+
+fn find_message(table: &[(&str, &'static str)], key: &str) -> Option<&'static str> {
+    table.iter().find(|(keys, _)| keys.split(' ').any(|it| it == key)).map(|(_, words)| *words)
+}
+
+fn to_plain_sentence(message: &str) -> String {
+    let message = PLAIN_TERMS.iter().fold(message.to_owned(), |text, (old, new)| text.replace(old, new));
+    let mut sentence = message.trim_end_matches('.').split(' ').map(format_word).collect::<Vec<_>>().join(" ") + ".";
+    if let Some(first) = sentence.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    sentence
+}
+
+/// Formats one word of a message. Adds thousands separators to a number, and replaces the underscores in a field name
+/// that [`PLAIN_TERMS`] does not cover.
+fn format_word(word: &str) -> String {
+    let (start, end) = word.split_at(word.trim_end_matches([',', '.', ':', ';']).len());
+    match start.parse() {
+        Ok(number) => format::number(number) + end,
+        Err(_) if word.starts_with('"') => word.to_owned(),
+        Err(_) => word.replace('_', " "),
+    }
+}

@@ -1,0 +1,92 @@
+//! Panels, lists, figures and notices.
+
+use maud::{Markup, html};
+
+use super::{errors, format};
+use crate::client::Problem;
+use crate::console::http::PageResult;
+use crate::pb;
+
+/// Renders a titled section of a page. If `content` is an error, the panel shows it, so the rest of the page still
+/// appears. The element's ID is the title in lower case.
+pub fn panel(title: &str, content: PageResult<Markup>) -> Markup {
+    html! {
+        section.panel id=(title.to_lowercase().replace(' ', "-")) {
+            h2 { (title) }
+            (content.unwrap_or_else(|why| error_notice(&why)))
+        }
+    }
+}
+
+pub fn error_notice(problem: &Problem) -> Markup {
+    html! { p.notice.bad role="alert" { (format::text(&errors::explain(problem))) } }
+}
+
+/// Renders a notice for each hand or table that is missing from a list because it could not be read.
+pub fn damage_notices(noun: &str, ids: &[String]) -> Markup {
+    html! {
+        @for id in ids {
+            p.notice.bad role="alert" { "This list is not complete: " (noun) " " code { (id) } " cannot be read." }
+        }
+    }
+}
+
+/// Renders `rows` as a table, or the text `none` if there are no rows. A heading that starts with `#` marks a numeric
+/// column.
+pub fn data_table<const N: usize>(headings: [&str; N], rows: impl Iterator<Item = [Markup; N]>, none: &str) -> Markup {
+    let rows: Vec<_> = rows.collect();
+    let class = |heading: &str| heading.starts_with('#').then_some("n");
+    html! {
+        @if rows.is_empty() { p.empty { (none) } } @else {
+            div.scroll tabindex="0" { table.wide[N > 3] {
+                thead { tr { @for name in headings { th class=[class(name)] { (name.trim_start_matches('#')) } } } }
+                tbody { @for row in &rows {
+                    tr { @for (cell, name) in row.iter().zip(headings) {
+                        td class=[class(name)] data-name=(name.trim_start_matches('#')) { (cell) }
+                    } }
+                } }
+            } }
+        }
+    }
+}
+
+pub fn plain(text: &str) -> Markup {
+    html! { (text) }
+}
+
+pub fn amount(number: i64) -> Markup {
+    plain(&format::number(number))
+}
+
+/// Renders labelled figures in large type, side by side.
+pub fn figures(figures: &[(&str, Markup)]) -> Markup {
+    html! { dl.figures { @for (name, value) in figures { div { dt { (name) } dd { (value) } } } } }
+}
+
+/// Renders a vertical list of labels and values.
+pub fn facts(facts: &[(&str, Markup)]) -> Markup {
+    html! { dl.facts { @for (name, value) in facts { div { dt { (name) } dd { (value) } } } } }
+}
+
+pub fn hidden_input(name: &str, value: &str) -> Markup {
+    html! { input type="hidden" name=(name) value=(value); }
+}
+
+/// Renders the suggestions for inputs with `list="known-players"`.
+pub fn player_datalist(ids: &[String]) -> Markup {
+    html! { @if !ids.is_empty() { datalist id="known-players" { @for id in ids { option value=(id) {} } } } }
+}
+
+/// Renders a warning if a report is incomplete.
+pub fn coverage_warning(coverage: Option<pb::ReportCoverage>) -> Markup {
+    let pb::ReportCoverage { pending_count, unreadable_count, .. } = coverage.unwrap_or_default();
+    html! {
+        @for (count, why) in [(pending_count, "are not counted yet"), (unreadable_count, "cannot be read")] {
+            @if count > 0 {
+                p.notice.warn {
+                    "These figures are incomplete. Entries of the log that " (why) ": " (amount(count)) "."
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! The action bar below a table, which shows what the visitor can currently do.
+
+use maud::{Markup, html};
+
+use super::buy_in::{Offer, OfferKind};
+use super::play;
+use super::table::{has_free_seat, is_open, open_hand, own_seat, paused_level};
+use crate::console::context::PageContext;
+use crate::console::html::format::{self, number};
+use crate::console::html::widgets::hidden_input;
+use crate::console::html::{felt, links, rules};
+use crate::console::http::url;
+use crate::pb::{self, ActionType};
+
+pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings, offer: Option<&Offer>) -> Markup {
+    let (own, hand) = (own_seat(page, table), open_hand(table));
+    if let Some((hand, turn)) = hand.and_then(|hand| Some((hand, hand.turn.as_ref()?)))
+        && turn.player_id == page.player()
+    {
+        return play::form(page, table, &turn_buttons(hand, turn));
+    }
+    let dealt = hand.and_then(|hand| hand.players.iter().find(|player| player.player_id == page.player()));
+    if let Some((hand, dealt)) = hand.zip(dealt)
+        && hand.turn.is_some()
+        && dealt.status() == pb::HandPlayerStatus::In
+        && own.is_some_and(|own| !own.sitting_out)
+    {
+        return advance_buttons(hand, dealt);
+    }
+    let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out && (own.chips > 0 || offer.is_none()));
+    let offer = offer.filter(|offer| !may_sit_in || offer.advice.is_none());
+    let advice = offer.and_then(|offer| offer.advice.as_deref());
+    let is_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
+    let content = html! {
+        span.prompt.urgent[may_sit_in || advice.is_some()] {
+            @if let Some(advice) = advice { (advice) } @else { (status_text(page, table, settings)) }
+        }
+        div.moves {
+            @if may_sit_in { button.primary name="move" value="sit-in" { "Sit in" } }
+            @if let Some(offer) = offer {
+                (offer.button())
+                @if offer.kind == OfferKind::Seat {
+                    @let amount = offer.amount.to_string();
+                    @let values = [("table_id", &*table.table_id), ("player_id", page.player()), ("buy_in", &amount)];
+                    (links::form(page, "TakeSeat", "seat", "Other amount or name", &values))
+                }
+            }
+            @if !is_open(table) && hand.is_none() && !page.player().is_empty() {
+                @let account = url("/player", &[("id", page.player()), ("currency", &settings.currency)]);
+                a.button.primary href=(account) { "Your results" }
+            }
+            @if is_due && page.may_call("Deal") && settings.deal_after.is_none() {
+                (hidden_input("hand_number", &table.next_hand_number.to_string()))
+                button.primary name="move" value="deal" { "Deal" }
+            }
+            @let played_out = hand.filter(|hand| hand.status() == pb::HandStatus::PlayedOut);
+            @if let Some(hand) = played_out.filter(|_| page.may_call("Settle")) {
+                (hidden_input("hand_id", &hand.hand_id)) button name="move" value="settle" { "Pay the hand now" }
+            }
+        }
+    };
+    play::form(page, table, &content)
+}
+
+/// Renders the buttons for the visitor's turn. Each kind of action has a fixed position, regardless of which other
+/// actions are legal.
+fn turn_buttons(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
+    let class = |action| match action {
+        ActionType::Fold | ActionType::Muck => "quit",
+        _ if format::increases_wager(action) => "primary raise",
+        _ => "primary stay",
+    };
+    let why = match (rules::is_legal(turn, ActionType::BringIn), felt::has_showdown(hand)) {
+        (true, _) if rules::is_legal(turn, ActionType::Fold) => ": open the betting, or fold",
+        (true, _) => ": you must open the betting",
+        (_, true) => ": show, or muck to hide your cards",
+        _ => "",
+    };
+    html! {
+        b.prompt.explains[!why.is_empty()] { "Your turn" (why) }
+        (hidden_input("hand_id", &hand.hand_id)) (hidden_input("seq", &hand.seq.to_string()))
+        div.moves.three data-round=(round_key(hand, turn.seat)) data-price=(bet_to_match(hand)) {
+            @for legal in &turn.legal_actions {
+                button class=(class(legal.action())) data-chips=(legal.chips)
+                    name="move" value=(legal.action().as_str_name()) {
+                    (format::action_label(legal)) @if legal.all_in { " (all-in)" }
+                }
+            }
+        }
+    }
+}
+
+/// Renders the buttons with which `advance.js` lets a player choose an action before their turn. They submit nothing,
+/// and each has the same position as the button of the real action.
+fn advance_buttons(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
+    let to_call = (bet_to_match(hand) - own.bet).min(own.stack);
+    html! {
+        span.prompt { "Waiting for the others." }
+        div.moves.three data-round=(round_key(hand, own.seat)) data-price=(bet_to_match(hand)) {
+            @if own.stack > 0 && !felt::has_showdown(hand) {
+                button.quit type="button" data-advance="fold" { "Check/fold" }
+                @if to_call > 0 {
+                    button.stay type="button" data-advance="call" data-chips=(to_call) {
+                        "Call " (number(to_call)) @if to_call == own.stack { " (all-in)" }
+                    }
+                }
+            }
+            button.raise type="button" data-advance="muck" { "Muck losing hands" }
+        }
+    }
+}
+
+/// Returns a key for the current betting round. It changes with the hand, with the street, and whenever this seat pays,
+/// even from another device.
+fn round_key(hand: &pb::Hand, seat: i32) -> String {
+    let paid = hand.players.iter().find(|player| player.seat == seat).map_or(0, |player| player.paid_in);
+    format!("{} {} {paid}", hand.hand_id, hand.street)
+}
+
+/// Returns the bet that a player must match. After a short bring-in, this is still the full bring-in (R14).
+fn bet_to_match(hand: &pb::Hand) -> i64 {
+    let highest = hand.players.iter().map(|player| player.bet).max().unwrap_or_default();
+    let is_opened = highest > 0 && hand.street() == pb::Street::Third;
+    if is_opened { highest.max(hand.stakes.unwrap_or_default().bring_in) } else { highest }
+}
+
+/// Returns whether at least two players can be dealt in. In a tournament, this includes players who are sitting out.
+fn has_two_players(table: &pb::Table) -> bool {
+    table.players.iter().filter(|player| player.chips > 0 && (!player.sitting_out || table.level.is_some())).count() > 1
+}
+
+/// Returns the reason why a tournament is not dealing hands, if there is one.
+fn halt_reason(table: &pb::Table) -> Option<&'static str> {
+    match table.level.as_ref()? {
+        _ if paused_level(table).is_some() => Some("Play is paused."),
+        level if level.number == 0 => Some("Waiting for the start."),
+        level => level.is_break.then_some("This is a break."),
+    }
+}
+
+fn status_text(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> String {
+    match (own_seat(page, table), open_hand(table)) {
+        (_, None) if !is_open(table) => "The table is closed.",
+        (Some(own), _) if own.sitting_out && table.level.is_some() => "You are sitting out, and still pay antes.",
+        (Some(own), _) if own.sitting_out && own.chips > 0 => "You are sitting out. Sit in to get cards.",
+        (Some(_), Some(hand)) if page.plays_in(hand) && hand.cut.is_some() => "Waiting for the cuts.",
+        (Some(_), Some(hand)) if page.plays_in(hand) => "Waiting for the others.",
+        (Some(own), _) if own.chips == 0 => "You have no chips left.",
+        (_, None) if !has_two_players(table) => return too_few_players_text(table),
+        (Some(_), _) => halt_reason(table).unwrap_or("You are in the next hand."),
+        (None, _) if is_open(table) && !has_free_seat(table, settings) => "You are watching. The table is full.",
+        (None, _) => "You are watching.",
+    }
+    .to_owned()
+}
+
+fn too_few_players_text(table: &pb::Table) -> String {
+    let count = |test: fn(&pb::TablePlayer) -> bool| table.players.iter().filter(|player| test(player)).count();
+    let away = if table.level.is_some() { 0 } else { count(|player| player.sitting_out && player.chips > 0) };
+    let reason = |count: usize, one: &str, many: &str| match count {
+        0 => String::new(),
+        _ => format!("{count} of {} {}. ", table.players.len(), if count == 1 { one } else { many }),
+    };
+    let broke = reason(count(|player| player.chips == 0), "has no chips", "have no chips");
+    reason(away, "is sitting out", "are sitting out") + &broke + "A hand needs two players."
+}
+
+pub fn last_hand_link(page: &PageContext, table: &pb::Table) -> Markup {
+    html! {
+        @if let Some(hand) = table.hand.as_ref().filter(|hand| hand.end_time.is_some() && page.plays_in(hand)) {
+            span.muted { "Hand " (hand.hand_number) ": " } a href={ "/hands/" (hand.hand_id) } { "Replay and verify" }
+        }
+    }
+}

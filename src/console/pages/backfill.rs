@@ -1,0 +1,40 @@
+//! Loads what happened at a table before the visitor opened the page or stream.
+
+use crate::console::context::PageContext;
+use crate::pb::{self, GameEventType as Type};
+
+/// The maximum number of events that a page shows.
+const MAX_EVENTS: usize = 300;
+
+/// Returns whether the visitor watches with a spectator delay. For staff, `spectator_delay` applies only to streams, so
+/// other calls would reveal too much.
+fn is_delayed(page: &PageContext, table: &pb::Table) -> bool {
+    table.settings.as_ref().is_some_and(|settings| settings.spectator_delay.is_some())
+        && !table.players.iter().any(|player| player.player_id == page.player())
+}
+
+/// Returns the events of the table's current hand so far, or an empty list if the visitor may not read them. Returns
+/// `None` if the hand has changed since `table` was read.
+pub async fn fetch_events(page: &PageContext, table: &pb::Table) -> Option<Vec<pb::GameEvent>> {
+    let may_read =
+        |hand: &&pb::Hand| !is_delayed(page, table) && hand.players.iter().any(|it| page.may_see(&it.player_id));
+    let Some(hand) = table.hand.as_ref().filter(may_read) else { return Some(Vec::new()) };
+    let request = pb::GetHandHistoryRequest { hand_id: hand.hand_id.clone(), as_player: page.as_player() };
+    let Ok(mut history) = call!(page, histories.get_hand_history(request)) else { return Some(Vec::new()) };
+    history.events.retain(|event| event.r#type() != Type::DeckOpened);
+    let is_same = history.hand.is_some_and(|now| now.seq == hand.seq && now.record_hash == hand.record_hash);
+    is_same.then(|| history.events.split_off(history.events.len().saturating_sub(MAX_EVENTS)))
+}
+
+/// Returns the hand before the table's current one, if the visitor may list it.
+pub async fn fetch_previous_hand(page: &PageContext, table: &pb::Table) -> Option<pb::Hand> {
+    let current = table.hand.as_ref().filter(|hand| hand.hand_number > 1 && !is_delayed(page, table))?;
+    let filter = Some(pb::HandFilter { table_id: table.table_id.clone(), ..Default::default() });
+    let list = call!(page, histories.list_hands(pb::ListHandsRequest { filter, page_size: 3, ..Default::default() }));
+    let previous = list.ok()?.hands.into_iter().find(|hand| hand.hand_number == current.hand_number - 1)?;
+    fetch_hand(page, previous.hand_id).await
+}
+
+pub async fn fetch_hand(page: &PageContext, hand_id: String) -> Option<pb::Hand> {
+    call!(page, dealer.get_hand(pb::GetHandRequest { hand_id, as_player: page.as_player() })).ok()?.hand
+}

@@ -1,0 +1,179 @@
+//! Watches one table for the shared stream. Each watcher resumes automatically, so that an error at one table does not
+//! interrupt the others.
+
+use std::time::Duration;
+
+use futures_util::stream::{BoxStream, unfold};
+use futures_util::{StreamExt, TryStreamExt};
+use maud::html;
+use serde_json::{Value, json};
+use tokio::time::{sleep, timeout};
+
+use super::{SentState, WatchStream, build_update, empty_update, open_watch_stream};
+use crate::client::{Problem, ProblemKind};
+use crate::console::context::PageContext;
+use crate::console::html::{alerts, errors, format};
+use crate::console::http::PageResult;
+use crate::console::pages::backfill;
+use crate::pb::{self, GameEventType as Type};
+
+/// The longest wait for a message before reconnecting. The dealer sends one at least every 15 seconds.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(45);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// The maximum number of times that a new page's stream restarts because the hand changed while its history was read.
+const HISTORY_RETRIES: u8 = 3;
+
+/// An item from one table's stream.
+pub enum LiveUpdate {
+    /// The table has changed. `seat` goes to all pages, and `update` only to the table's own page.
+    Table { seat: Option<Value>, update: Option<Value> },
+    /// The dealer has stopped accepting the visitor's token.
+    SignedOut,
+}
+
+struct TableWatcher {
+    visit: PageContext,
+    table: String,
+    /// Whether a tab shows this table. If not, only the player's turns are reported.
+    has_page: bool,
+    resume: String,
+    stream: Option<WatchStream>,
+    sent: SentState,
+    next_level: Option<prost_types::Timestamp>,
+    failures: u32,
+    history_retries: u8,
+}
+
+/// Returns a stream of updates for one table. `resume` is the resume token of the table's page, or `None` if no page
+/// shows the table.
+pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxStream<'static, LiveUpdate> {
+    let watcher = TableWatcher {
+        visit: page,
+        table: table.to_owned(),
+        has_page: resume.is_some(),
+        resume: resume.unwrap_or_default().to_owned(),
+        stream: None,
+        sent: SentState::default(),
+        next_level: None,
+        failures: 0,
+        history_retries: HISTORY_RETRIES,
+    };
+    let item = unfold(Some(watcher), |watcher| async {
+        let mut watcher = watcher?;
+        let problem = match watcher.next_update().await {
+            Ok(item) => return Some((item, Some(watcher))),
+            Err(problem) => problem,
+        };
+        let (update, will_retry) = match problem.kind {
+            ProblemKind::NotAuthenticated => return Some((LiveUpdate::SignedOut, None)),
+            ProblemKind::Failed => (json!({ "trouble": format::text(&errors::explain(&problem)).0 }), true),
+            _ => (json!({ "end": render_access_lost(&problem) }), false),
+        };
+        let (seat, update) = (Some(json!({ "isUnknown": will_retry })), watcher.has_page.then_some(update));
+        Some((LiveUpdate::Table { seat, update }, will_retry.then_some(watcher)))
+    });
+    item.boxed()
+}
+
+impl TableWatcher {
+    async fn next_update(&mut self) -> PageResult<LiveUpdate> {
+        loop {
+            if self.failures > 1 && self.stream.is_none() {
+                sleep(RETRY_DELAY * (self.failures - 1).min(3)).await;
+            }
+            let problem = match Box::pin(self.read_message()).await {
+                Ok(Some(item)) => return Ok(item),
+                Ok(None) => continue,
+                Err(problem) => problem,
+            };
+            self.failures = self.failures.saturating_add(1);
+            match problem.kind {
+                ProblemKind::Refused | ProblemKind::NotFound if !self.resume.is_empty() => self.resume.clear(),
+                // The dealer ends each stream after a few minutes, so report a failure only if the retry fails too.
+                ProblemKind::Failed if self.failures == 1 => {}
+                _ => return Err(problem),
+            }
+        }
+    }
+
+    /// Reads one message from the dealer. If that yields no update, drops the stream so that the next call reconnects.
+    async fn read_message(&mut self) -> PageResult<Option<LiveUpdate>> {
+        let is_resumed = self.stream.is_none() && !self.resume.is_empty();
+        let mut stream = match self.stream.take() {
+            Some(stream) => stream,
+            None => open_watch_stream(&self.visit, &self.table, &self.resume).await?,
+        };
+        let until_level = self.next_level.map(|time| self.visit.millis_until(time));
+        let item = match timeout(if is_resumed { RETRY_DELAY } else { read_timeout(until_level) }, stream.try_next())
+            .await
+        {
+            Ok(message) => {
+                let message = message?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
+                self.failures = 0;
+                self.handle_message(message).await
+            }
+            // The resumed stream is silent while a spectator's next change is delayed, so send an empty update.
+            Err(_) if is_resumed => Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)) }),
+            // Reconnect. A level change sends no event, but the first message of a new stream has the new level.
+            Err(_) => None,
+        };
+        self.stream = item.is_some().then_some(stream);
+        Ok(item)
+    }
+
+    async fn handle_message(&mut self, mut message: pb::WatchTableResponse) -> Option<LiveUpdate> {
+        let table = message.table.clone().unwrap_or_default();
+        let seat = Some(alerts::seat_state(&self.visit, &table));
+        if !self.has_page {
+            return Some(LiveUpdate::Table { seat, update: None });
+        }
+        let is_first = self.resume.is_empty();
+        if is_first && message.events.is_empty() {
+            match backfill::fetch_events(&self.visit, &table).await {
+                None if self.history_retries > 0 => {
+                    self.history_retries -= 1;
+                    return None;
+                }
+                events => message.events = events.unwrap_or_default(),
+            }
+        }
+        // `rewind` is the resume token from which a reloaded page receives this hand's events again.
+        let starts_hand = message.events.iter().any(|event| event.r#type() == Type::HandStarted);
+        let rewind =
+            if starts_hand { Some(self.resume.clone()) } else { is_first.then(|| message.resume_token.clone()) };
+        self.resume.clone_from(&message.resume_token);
+        self.next_level = table.level.as_ref().and_then(|level| level.next_level_time);
+        let mut update = build_update(&self.visit, message, &mut self.sent).await;
+        update["isFirst"] = is_first.into();
+        update["rewind"] = rewind.into();
+        if let Some(hand) = table.hand.as_ref().filter(|hand| !hand.deck_root.is_empty()) {
+            let root = html! { "Deck root of hand " (hand.hand_number) ": " code { (hex::encode(&hand.deck_root)) } };
+            update["regions"]["deck-root"] = root.0.into();
+        }
+        Some(LiveUpdate::Table { seat, update: Some(update) })
+    }
+}
+
+/// Returns how long to wait for a message, which is less if a level is about to start. Allows for the dealer's clock
+/// being a few seconds behind the console's.
+fn read_timeout(until_level_ms: Option<i64>) -> Duration {
+    match until_level_ms {
+        Some(millis @ 1..) => IDLE_TIMEOUT.min(Duration::from_millis(millis.unsigned_abs() + 50)),
+        Some(-5_000..=0) => RETRY_DELAY,
+        _ => IDLE_TIMEOUT,
+    }
+}
+
+/// Renders the notice that replaces a table when the visitor loses access to it.
+fn render_access_lost(problem: &Problem) -> String {
+    let page = html! {
+        section.panel.narrow role="alert" {
+            h1 { "You can no longer see this table" }
+            @if problem.kind == ProblemKind::NotFound {
+                p { "It was not found. If it is private, ask its host to add you as a guest." }
+            } @else { p { (format::text(&errors::explain(problem))) } }
+            p { a href="/" { "Back to the room" } }
+        }
+    };
+    page.0
+}

@@ -1,0 +1,80 @@
+//! Recognises a retry of a request that was already executed. Each record contains the ID and hash of its request, so
+//! no other state is needed.
+
+use super::context::RequestContext;
+use crate::dealer::error::DealerError;
+use crate::dealer::state::{BorrowedHand, State};
+use crate::engine::{PlayerId, TableEvent};
+use crate::ledger::{Seq, TableId};
+use crate::record::{HandRecord, RequestHash, TableRecord, WalletRecord};
+use crate::store::{Epoch, StoreError};
+
+/// The set of records within which a request ID is unique.
+#[derive(Clone, Copy)]
+pub(super) enum RequestIdScope<'a> {
+    Hand(BorrowedHand<'a>),
+    Table(TableId),
+    /// The first record of a table, which creates it.
+    NewTable(TableId),
+    Wallet(&'a PlayerId),
+}
+
+/// A request that was already executed.
+#[must_use = "confirm that the original record is durable before responding"]
+pub(super) struct OriginalRequest {
+    event: Option<TableEvent>,
+}
+
+impl OriginalRequest {
+    /// Checks that the original record is durable, and returns its event if it is a table record.
+    pub async fn confirm_durable(self, state: &State, epoch: Epoch) -> Result<Option<TableEvent>, DealerError> {
+        confirm_durable(state, epoch).await.map(|()| self.event)
+    }
+}
+
+/// Returns the sequence number of the hand's record with this request ID, without reading from the store.
+pub(super) fn original_seq(hand: BorrowedHand<'_>, context: &RequestContext) -> Option<Seq> {
+    hand.log.requests.find(&context.actor, context.request_id.as_str())
+}
+
+/// Looks for an earlier record with this request ID.
+///
+/// # Errors
+/// [`DealerError::RequestIdReused`] if such a record exists but belongs to a different request.
+pub(super) async fn find_original(
+    state: &State,
+    scope: RequestIdScope<'_>,
+    context: &RequestContext,
+    hash: RequestHash,
+) -> Result<Option<OriginalRequest>, DealerError> {
+    let (origin, event) = match scope {
+        RequestIdScope::Hand(hand) => {
+            let Some(seq) = original_seq(hand, context) else { return Ok(None) };
+            let records = state.store.hand(hand.log.id).await?.records;
+            // The record existed a moment ago, so only a failover can have removed it. A retry detects that.
+            let record = records.into_iter().find(|record| record.seq == seq).ok_or(DealerError::Busy)?;
+            (HandRecord::decode(&record.bytes)?.origin, None)
+        }
+        RequestIdScope::Table(table) | RequestIdScope::NewTable(table) => {
+            let record = state.store.table_request(table, &context.key()).await?;
+            let record = record.filter(|record| matches!(scope, RequestIdScope::Table(_)) || record.seq == Seq(1));
+            let Some(record) = record else { return Ok(None) };
+            let TableRecord { origin, event, .. } = TableRecord::decode(&record.bytes)?;
+            (origin, Some(event))
+        }
+        RequestIdScope::Wallet(player) => {
+            let Some(record) = state.store.wallet_request(player, &context.key()).await? else { return Ok(None) };
+            (WalletRecord::decode(&record.bytes)?.origin, None)
+        }
+    };
+    if origin.request_hash == hash { Ok(Some(OriginalRequest { event })) } else { Err(DealerError::RequestIdReused) }
+}
+
+/// Checks that the database has not failed over since `epoch`, and that the data read from it is durable. Call this
+/// before acknowledging a command that committed nothing itself.
+pub(super) async fn confirm_durable(state: &State, epoch: Epoch) -> Result<(), DealerError> {
+    match state.store.confirm(epoch).await {
+        Err(StoreError::Conflict) => Err(DealerError::Busy),
+        confirmed => Ok(confirmed?),
+    }
+}

@@ -1,0 +1,111 @@
+//! Ensures that a player who acts in time is not timed out because the dealer is slow to accept the action (R40).
+
+use std::time::Duration;
+
+use tokio::sync::MutexGuard;
+use tokio::time::timeout;
+
+use super::decide::Effect;
+use super::request::TableRequest;
+use crate::dealer::error::DealerError;
+use crate::dealer::limits::lock_with_timeout;
+use crate::dealer::state::{CachedTable, MAX_STALL, Slot, State};
+use crate::engine::Event;
+use crate::ledger::TableId;
+use crate::record::Micros;
+
+/// A commit that waits for a locked row fails within this time.
+const ROW_LOCK_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The time that an action reserves for its commit before the deadline.
+const COMMIT_MARGIN: Duration = Duration::from_millis(300);
+
+/// The minimum time that an action waits for the previous command. Most commands finish sooner.
+const MIN_LOCK_WAIT: Duration = Duration::from_millis(50);
+
+/// How long the commit that starts a turn may take before the turn counts as delayed, in microseconds.
+const MAX_TURN_START_DELAY: i64 = 500_000;
+
+/// Returns the current time if `request` is an action and the table may have a clock.
+pub(super) fn arrival_time(state: &State, slot: &Slot, request: &TableRequest) -> Option<Micros> {
+    let is_action = matches!(request, TableRequest::Act { .. });
+    (is_action && slot.latest().is_none_or(|table| table.has_clock())).then(|| state.now())
+}
+
+/// Acquires the table's lock. An action that is about to miss its deadline continues without the lock.
+///
+/// The previous command may be waiting for a locked row, and the timer may be on another dealer that cannot see this
+/// queue. The lock only avoids conflicts: the database arbitrates between two commands, as it does between two dealers.
+pub(super) async fn lock_table<'a>(
+    state: &State,
+    slot: &'a Slot,
+    arrived: Option<Micros>,
+) -> Result<Option<MutexGuard<'a, ()>>, DealerError> {
+    if arrived.is_none() || !state.store.is_shared() {
+        return lock_with_timeout(&slot.writer).await.map(Some);
+    }
+    if let Ok(guard) = slot.writer.try_lock() {
+        return Ok(Some(guard));
+    }
+    // No snapshot means that a command has just failed. The deadline is then unknown, so assume that no time is left.
+    let left = slot.latest().map_or(Some(Duration::ZERO), |table| state.turn_clock(&table).map(|clock| clock.left));
+    let max_wait = left.map_or(Duration::MAX, |left| left.saturating_sub(COMMIT_MARGIN).max(MIN_LOCK_WAIT));
+    timeout(max_wait, lock_with_timeout(&slot.writer)).await.ok().transpose()
+}
+
+/// Records a delay if the commit that started a turn was slow. The turn begins at its record's timestamp, but the
+/// player cannot see it until the commit completes.
+pub(super) fn record_slow_turn_start(state: &State, before: &CachedTable, after: &CachedTable) {
+    let Some(hand) = after.latest().filter(|_| after.has_clock()) else { return };
+    let is_new = before.latest().is_none_or(|before| before.log.tip != hand.log.tip);
+    if let Some(player) = hand.waits_for().filter(|_| is_new).and_then(|seat| hand.player_id(seat))
+        && state.now().0.saturating_sub(hand.moved_at.0) > MAX_TURN_START_DELAY
+    {
+        state.outages.record_delay(after.id, player, hand.moved_at);
+    }
+}
+
+/// Records a delay for an action that was rejected because of overload, or abandoned in its table's queue.
+pub(super) fn record_unadmitted_action(
+    state: &State,
+    table: TableId,
+    request: &TableRequest,
+    arrived: Option<Micros>,
+    error: &DealerError,
+) {
+    let (TableRequest::Act { player, .. }, Some(arrived)) = (request, arrived) else { return };
+    // Ignore a caller who cancels immediately, because the dealer did not delay them.
+    if error.is_transient() || state.now().0.saturating_sub(arrived.0) > MAX_STALL {
+        state.outages.record_delay(table, player, arrived);
+    }
+}
+
+/// Removes the settlement from an action that cannot afford to wait. Returns `true` if a timed action on a shared
+/// database still includes a settlement.
+///
+/// An action only inserts a row, but a settlement needs the table's row, which another session can lock. While the
+/// action waits for that row, any dealer could time the player out. The hand is settled in a separate commit instead.
+pub(super) fn defer_settlement(
+    state: &State,
+    table: &CachedTable,
+    request: &TableRequest,
+    effect: &mut Effect,
+    was_locked: bool,
+) -> bool {
+    let (TableRequest::Act { .. }, Effect::Hand(events)) = (request, effect) else { return false };
+    if !matches!(events.last(), Some(Event::HandSettled { .. })) || !state.store.is_shared() {
+        return false;
+    }
+    let Some(clock) = state.turn_clock(table) else { return false };
+    let defers = was_locked || clock.left < ROW_LOCK_TIMEOUT;
+    if defers {
+        events.pop();
+    }
+    !defers
+}
+
+/// Returns the number of the latest hand, if its settlement was deferred and is still outstanding.
+pub(super) fn deferred_settlement(table: &CachedTable) -> Option<u64> {
+    let hand = table.latest()?;
+    (hand.is_open() && hand.is_played_out() && hand.opening().settings.settle_after_ms == 0).then(|| hand.number())
+}

@@ -1,0 +1,101 @@
+//! Rebuilds a table as it was after one of its earlier records.
+
+use super::State;
+use super::table::{CachedTable, LoadedHand};
+use crate::dealer::error::DealerError;
+use crate::engine::{Chips, Hand, Outcome, PerSeat, Seat, Table, TableChips, TableEvent, TableState};
+use crate::ledger::{Seq, TableId};
+use crate::record::{TableRecord, Tip};
+use crate::replay::PlayedHand;
+
+/// The number of table records to read per page.
+const PAGE_SIZE: u32 = 50;
+
+/// Accumulates each seat's stack, going back in time to the seat's last hand or its buy-in.
+struct Stacks {
+    chips: PerSeat<Chips>,
+    incomplete: Vec<Seat>,
+}
+
+impl Stacks {
+    fn add(&mut self, seat: Seat, chips: Chips) {
+        if self.incomplete.contains(&seat) {
+            self.chips[seat] += chips;
+        }
+    }
+
+    fn complete(&mut self, seat: Seat, chips: Chips) {
+        self.add(seat, chips);
+        self.incomplete.retain(|other| *other != seat);
+    }
+
+    fn add_hand(&mut self, hand: &Hand) {
+        let brought = hand.players().map(|(seat, player)| (seat, player.brought));
+        for (seat, chips) in if hand.outcome() == Some(&Outcome::Settled) { hand.stacks() } else { brought.collect() } {
+            self.complete(seat, chips);
+        }
+    }
+}
+
+impl State {
+    /// Rebuilds the table as of `record`, with its latest hand at that time. The result is only suitable for views,
+    /// because it has no rake and no position in the store.
+    pub async fn rebuild_past_table(
+        &self,
+        current: &CachedTable,
+        (tip, record): (Tip, TableRecord),
+        hands: u64,
+        latest: Option<LoadedHand>,
+    ) -> Result<CachedTable, DealerError> {
+        let (hand, latest) = latest.map(|loaded| (loaded.hand, loaded.cached)).unzip();
+        let hand = hand.unwrap_or_default();
+        let seats = self.compute_past_stacks(current.id, tip.seq, &record.state, hands, &hand).await?;
+        let table = Table::restore(record.state, TableChips { seats, rake: Chips::ZERO }, hands, hand);
+        let (changed_at, epoch) = (record.origin.at, current.epoch);
+        Ok(CachedTable { tip, public_tip: tip, changed_at, epoch, latest, ..CachedTable::new(current.id, table) })
+    }
+
+    /// Computes the stacks as of record `last`. Table records contain no stacks, so this reads backwards until it has
+    /// found each player in a hand or a buy-in.
+    async fn compute_past_stacks(
+        &self,
+        table: TableId,
+        mut last: Seq,
+        state: &TableState,
+        hands: u64,
+        latest: &Hand,
+    ) -> Result<PerSeat<Chips>, DealerError> {
+        let incomplete = Seat::all().filter(|seat| state.seats[*seat].is_some()).collect();
+        let mut stacks = Stacks { chips: PerSeat::default(), incomplete };
+        for number in (0..=hands).rev() {
+            if stacks.incomplete.is_empty() {
+                break;
+            }
+            let _permit = self.permits.acquire_read().await?;
+            let played = if number == 0 { None } else { Some(self.replay_hand_by_number(table, number).await?) };
+            let dealt_after = played.as_ref().map_or(Seq(0), |played| played.start.table_tip.seq);
+            while last > dealt_after {
+                let after = dealt_after.max(Seq(last.0.saturating_sub(PAGE_SIZE.into())));
+                let page = self.store.table_records(table, after, PAGE_SIZE).await?;
+                for stored in page.iter().rev().filter(|stored| stored.record.seq <= last) {
+                    match TableRecord::decode(&stored.record.bytes)?.event {
+                        TableEvent::ChipsAdded { seat, chips, .. } => stacks.add(seat, chips),
+                        TableEvent::SeatTaken { seat, chips, .. } => stacks.complete(seat, chips),
+                        _ => {}
+                    }
+                }
+                last = after;
+            }
+            if let Some(played) = &played {
+                stacks.add_hand(if number == latest.number() { latest } else { &played.hand });
+            }
+        }
+        Ok(stacks.chips)
+    }
+
+    async fn replay_hand_by_number(&self, table: TableId, number: u64) -> Result<PlayedHand, DealerError> {
+        let id = self.store.hand_id(table, number).await?.ok_or(DealerError::HandArchived { table, hand: number })?;
+        PlayedHand::replay(id, &self.read_hand_records(id).await?.records)
+            .map_err(|why| DealerError::from_hand_error(id, &why))
+    }
+}

@@ -1,0 +1,153 @@
+//! Derives a table's scheduled tasks, such as time-outs and automatic deals, from its state.
+
+use std::time::Duration;
+
+use super::State;
+use super::table::CachedTable;
+use super::turn_fairness::MAX_LAG;
+use crate::dealer::turn::TurnClock;
+use crate::engine::{AutoCommand, Event, TurnTime};
+use crate::record::Micros;
+
+/// A task that the dealer must perform at a given time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct ScheduledTask {
+    /// When the task is due.
+    pub at: Micros,
+    pub task: Task,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Task {
+    /// Run an automatic command on the table, such as freeing a seat.
+    AutoCommand(AutoCommand),
+    /// Act for an absent player.
+    ActForAbsent,
+    /// Time out the player to act.
+    TimeOut,
+    /// End the wait for cuts, and deal from those received.
+    EndCut,
+    /// Settle the hand with this number.
+    Settle(u64),
+    /// Deal the next hand.
+    Deal,
+}
+
+/// A due time earlier than any real time, for tasks that must run immediately.
+const IMMEDIATELY: Micros = Micros(0);
+
+impl CachedTable {
+    /// Returns the table's earliest scheduled task.
+    pub fn next_task(&self) -> Option<ScheduledTask> {
+        self.unsorted_tasks().min_by_key(|scheduled| scheduled.at)
+    }
+
+    /// Returns all of the table's scheduled tasks, earliest first, so that one failing task need not block the others.
+    pub fn scheduled_tasks(&self) -> Vec<ScheduledTask> {
+        let mut tasks: Vec<ScheduledTask> = self.unsorted_tasks().collect();
+        tasks.sort_by_key(|scheduled| scheduled.at);
+        tasks
+    }
+
+    /// Returns the earliest task that another dealer with a stale copy of the table might perform too late. An ordinary
+    /// time-out is left to that dealer, because it announced the deadline and knows best whether the player could act
+    /// (R40).
+    pub fn next_follower_task(&self) -> Option<ScheduledTask> {
+        self.unsorted_tasks().filter(|scheduled| scheduled.task != Task::TimeOut).min_by_key(|scheduled| scheduled.at)
+    }
+
+    /// Returns the scheduled tasks in no order of time. Automatic commands are listed first so that they win ties,
+    /// because they determine who plays the next hand.
+    fn unsorted_tasks(&self) -> impl Iterator<Item = ScheduledTask> + '_ {
+        let auto_commands = self
+            .table
+            .auto_commands()
+            .map(|(at, command)| ScheduledTask { at: at.unwrap_or(IMMEDIATELY), task: Task::AutoCommand(command) });
+        auto_commands.chain(self.hand_task())
+    }
+
+    /// Returns the time until which a task must wait, or `None` if it is due.
+    pub fn waits_until(&self, scheduled: ScheduledTask, now: Micros) -> Option<Micros> {
+        match scheduled.task {
+            // Compare the times directly, so that no player loses a seat early because the clock was set back.
+            Task::AutoCommand(_) => (scheduled.at > now).then_some(scheduled.at),
+            _ if !self.is_due(scheduled.at, now) => Some(scheduled.at),
+            // A break may have begun since the deal was due (R43).
+            Task::Deal => Some(self.table.next_play(now)).filter(|at| *at > now),
+            _ => None,
+        }
+    }
+
+    /// Returns the scheduled task for the open hand or, if there is none, for the next deal.
+    pub fn hand_task(&self) -> Option<ScheduledTask> {
+        let table = &self.table;
+        let Some(latest) = self.latest().filter(|latest| latest.is_open()) else { return self.next_deal_task() };
+        if let Some(at) = latest.cut_deadline() {
+            return Some(ScheduledTask { at, task: Task::EndCut });
+        }
+        match latest.waits_for() {
+            None => Some(ScheduledTask { at: latest.settles_at()?, task: Task::Settle(latest.number()) }),
+            Some(seat) if table.is_absent(seat) => Some(ScheduledTask { at: IMMEDIATELY, task: Task::ActForAbsent }),
+            Some(_) => {
+                let (began, time) = self.turn_time()?;
+                Some(ScheduledTask { at: Micros(began.0.saturating_add(time.free + time.bank)), task: Task::TimeOut })
+            }
+        }
+    }
+
+    /// Whether a task scheduled for `at` is due. If the clock was set back since the latest hand's last record, all
+    /// tasks are due, so that play does not wait for the clock to catch up.
+    pub fn is_due(&self, at: Micros, now: Micros) -> bool {
+        at <= now || self.latest.as_ref().is_some_and(|latest| latest.moved_at.0 > now.0.saturating_add(MAX_LAG))
+    }
+
+    /// Returns the task for the next automatic deal. The wait counts from the end of the latest hand, and does not
+    /// restart if the table only later has enough players.
+    fn next_deal_task(&self) -> Option<ScheduledTask> {
+        let pause = i64::from(self.table.auto_deal_delay_ms()?) * 1000;
+        self.table.ready_to_deal(self.table.next_number()).ok()?;
+        let at = self.latest.as_ref().map_or(IMMEDIATELY, |latest| Micros(latest.moved_at.0.saturating_add(pause)));
+        Some(ScheduledTask { at: self.table.next_play(at), task: Task::Deal })
+    }
+
+    /// Whether the latest hand has a time limit for actions.
+    pub fn has_clock(&self) -> bool {
+        self.table.hand().opening().settings.clock.is_on()
+    }
+
+    /// Whether a player must act, and their clock is running.
+    pub fn is_clock_running(&self) -> bool {
+        self.turn_time().is_some()
+    }
+
+    /// Returns when the current turn began, and how much time the player has. Returns `None` if there is no clock.
+    fn turn_time(&self) -> Option<(Micros, TurnTime)> {
+        let began = self.latest.as_ref()?.moved_at;
+        Some((began, self.table.turn_time(began)?))
+    }
+
+    /// Returns the clock of the player to act, as of `now`.
+    pub(super) fn turn_clock(&self, now: Micros) -> Option<TurnClock> {
+        let (began, time) = self.turn_time()?;
+        let deadline = began.0.saturating_add(time.free + time.bank);
+        let left = deadline.saturating_sub(now.0).clamp(0, time.free + time.bank);
+        let duration = |micros: i64| Duration::from_micros(micros.unsigned_abs());
+        Some(TurnClock { deadline: Micros(deadline), left: duration(left), bank: duration(left.min(time.bank)) })
+    }
+
+    /// Returns the time bank charge for the player to act if they act at `now`, or `None` if there is no charge.
+    pub fn time_bank_used(&self, now: Micros) -> Option<Event> {
+        let (seat, (began, time)) = (self.table.hand().waits_for()?, self.turn_time()?);
+        // Do not charge an absent player for the time that the dealer takes to act for them.
+        let until = if self.table.is_absent(seat) { now.min(self.changed_at) } else { now };
+        let millis = time.bank_used_ms(until.0.saturating_sub(began.0));
+        (millis > 0).then_some(Event::TimeBankUsed { seat, millis })
+    }
+}
+
+impl State {
+    /// Returns the current clock of the player to act, if the table has a clock.
+    pub fn turn_clock(&self, table: &CachedTable) -> Option<TurnClock> {
+        table.has_clock().then(|| table.turn_clock(self.now())).flatten()
+    }
+}

@@ -1,0 +1,100 @@
+//! Extracts the claims in a hand's evidence that other files could contradict.
+
+use std::fmt;
+
+use crate::engine::{CardKey, Chips, Currency, Hand, PlayerId, PlayerName, Seat, Settings, Stakes};
+use crate::evidence::check::CheckedHand;
+use crate::evidence::tree::TreeHash;
+use crate::ledger::{HandId, TableId};
+use crate::record::Hash;
+
+/// A short ID for the origin of a log.
+pub(super) type LogId = usize;
+
+/// A table, and the sequence number of one of its records.
+type TableRecordId = (TableId, u64);
+
+/// The subject of a claim. In an honest history, each topic has exactly one value.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Topic {
+    Hand(HandId),
+    /// The hand with this number at this table.
+    HandNumber(TableId, u64),
+    Currency(TableId),
+    TableRecord(TableRecordId),
+    Stakes(TableRecordId, Option<u32>),
+    Player(TableRecordId, Seat),
+    /// A seat's stack after the hand with this number. Between two hands, only a table record can change it.
+    Stack(TableRecordId, Seat, u64),
+    Leaf(LogId, HandId),
+    /// The root of the log at this size.
+    Root(LogId, u64),
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum FactValue {
+    LastRecord(Hash),
+    Currency(Currency),
+    /// The record's hash, the table's settings without the stakes, and whether the table is part of a tournament.
+    TableRecord(Box<(Hash, Settings, bool)>),
+    Stakes(Stakes),
+    Player(Box<(PlayerId, Option<CardKey>, Option<PlayerName>)>),
+    /// The stack, and the milliseconds used from the time bank.
+    Stack(Chips, u32),
+    Index(u64),
+    Root(TreeHash),
+}
+
+/// Returns all facts about a hand. The most informative come first, because only the first contradiction is reported.
+pub(super) fn extract(checked: &CheckedHand, log: LogId) -> Vec<(Topic, FactValue)> {
+    let CheckedHand { id, logged, start, hand, .. } = checked;
+    let (table, opening, number) = (start.table, hand.opening(), hand.number());
+    let at = (table, start.table_tip.seq.0);
+    let mut facts = vec![
+        (Topic::Hand(*id), FactValue::LastRecord(logged.last_hash)),
+        (Topic::HandNumber(table, number), FactValue::LastRecord(logged.last_hash)),
+    ];
+    facts.extend(
+        (number > 1).then(|| (Topic::HandNumber(table, number - 1), FactValue::LastRecord(start.previous_hand))),
+    );
+    // Compare the stakes separately, because in a tournament they change without a table record.
+    let settings = Settings { stakes: *Hand::default().stakes(), ..opening.settings };
+    facts.extend([
+        (Topic::Currency(table), FactValue::Currency(opening.currency.clone())),
+        (
+            Topic::TableRecord(at),
+            FactValue::TableRecord(Box::new((start.table_tip.hash, settings, opening.level.is_some()))),
+        ),
+        (Topic::Stakes(at, opening.level), FactValue::Stakes(opening.settings.stakes)),
+    ]);
+    for (dealt, (seat, stack)) in opening.dealt_in.iter().zip(hand.stacks()) {
+        let player = Box::new((dealt.player.clone(), dealt.card_key.clone(), dealt.name.clone()));
+        let bank_ms = opening.time_used.iter().find(|(of, _)| *of == seat).map_or(0, |(_, used)| used.bank_ms);
+        facts.extend([
+            (Topic::Player(at, seat), FactValue::Player(player)),
+            (Topic::Stack(at, seat, number - 1), FactValue::Stack(dealt.stack, bank_ms)),
+            (Topic::Stack(at, seat, number), FactValue::Stack(stack, hand.time_used(seat).bank_ms)),
+        ]);
+    }
+    facts.extend(logged.heads.iter().rev().map(|head| (Topic::Root(log, head.size), FactValue::Root(head.root))));
+    facts.push((Topic::Leaf(log, *id), FactValue::Index(logged.index)));
+    facts
+}
+
+impl fmt::Display for Topic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Topic::Hand(hand) => write!(f, "hand {hand}"),
+            Topic::HandNumber(table, number) => write!(f, "hand {number} of table {table}"),
+            Topic::Currency(table) => write!(f, "the currency of table {table}"),
+            Topic::TableRecord((table, seq)) => write!(f, "record {seq} of table {table}, or of its settings"),
+            Topic::Stakes((table, _), _) => write!(f, "the stakes of table {table}"),
+            Topic::Player((table, _), seat) => write!(f, "the player in seat {seat} of table {table}"),
+            Topic::Stack((table, _), seat, number) => {
+                write!(f, "the stack or the time bank of seat {seat} after hand {number} of table {table}")
+            }
+            Topic::Leaf(_, hand) => write!(f, "the place of hand {hand} in its log"),
+            Topic::Root(_, size) => write!(f, "the first {size} entries of its log"),
+        }
+    }
+}

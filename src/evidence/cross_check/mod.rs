@@ -1,0 +1,111 @@
+//! Checks several files against each other. Files can each be valid and still contradict one another.
+
+mod facts;
+
+use std::collections::BTreeMap;
+
+use self::facts::{FactValue, LogId, Topic};
+use super::check::{CheckedHand, Failure};
+use super::proof_file::ProofFile;
+use crate::engine::{Card, Event};
+use crate::fairness::Root;
+use crate::ledger::{HandId, TableId};
+use crate::record::HandRecord;
+use crate::replay::{KnownDeck, check_play};
+
+/// The combined claims of all files accepted so far. `F` identifies a file.
+pub(crate) struct CrossCheck<F> {
+    logs: BTreeMap<String, LogId>,
+    facts: BTreeMap<Topic, (FactValue, F)>,
+    /// Two values that must not decrease as hand numbers rise: the hand's index in each log, and (under the log `None`)
+    /// its `table_seq`.
+    order: BTreeMap<(TableId, Option<LogId>, u64), (u64, F)>,
+    decks: BTreeMap<(HandId, [u8; 32]), DeckClaims<F>>,
+}
+
+/// The known cards of one deck.
+struct DeckClaims<F> {
+    known: KnownDeck,
+    /// The files that contributed cards.
+    files: Vec<F>,
+    /// The hand's records, stored only if a seat was allowed to muck. Cards from a later file may prove that the seat
+    /// had to show.
+    records: Vec<HandRecord>,
+}
+
+/// A contradiction between a file and earlier files.
+pub(crate) struct Contradiction<F> {
+    pub(crate) others: Vec<F>,
+    pub(crate) failure: Failure,
+}
+
+impl<F> Default for CrossCheck<F> {
+    fn default() -> CrossCheck<F> {
+        CrossCheck { logs: BTreeMap::new(), facts: BTreeMap::new(), order: BTreeMap::new(), decks: BTreeMap::new() }
+    }
+}
+
+impl<F: Copy> CrossCheck<F> {
+    /// Adds the evidence of a hand, unless it contradicts an earlier file.
+    pub(crate) fn add_hand(&mut self, file: F, checked: &CheckedHand) -> Result<(), Contradiction<F>> {
+        let two_versions =
+            |other: F, of: String| Contradiction { others: vec![other], failure: Failure::TwoVersions(of) };
+        let next_log = self.logs.len();
+        let log = *self.logs.entry(checked.logged.origin.clone()).or_insert(next_log);
+        let mut new_facts = Vec::new();
+        for (topic, value) in facts::extract(checked, log) {
+            match self.facts.get(&topic) {
+                Some((known, other)) if *known != value => return Err(two_versions(*other, topic.to_string())),
+                Some(_) => {}
+                None => new_facts.push((topic, (value, file))),
+            }
+        }
+        let (table, number) = (checked.start.table, checked.hand.number());
+        let places = [(None, checked.start.table_tip.seq.0), (Some(log), checked.logged.index)];
+        for (log, place) in places {
+            let hands = |from, to| self.order.range((table, log, from)..=(table, log, to)).map(|(_, hand)| hand);
+            let earlier = hands(0, number).next_back().filter(|(earlier, _)| *earlier > place);
+            let later = hands(number, u64::MAX).next().filter(|(later, _)| *later < place);
+            if let Some((_, other)) = earlier.or(later) {
+                return Err(two_versions(*other, format!("the order of the hands of table {table}")));
+            }
+        }
+        self.add_cards(file, checked.id, checked.deal.root, checked.known.cards(), &checked.records)?;
+        self.facts.extend(new_facts);
+        self.order.extend(places.map(|(log, place)| ((table, log, number), (place, file))));
+        Ok(())
+    }
+
+    /// Adds a valid proof file, unless it contradicts an earlier file. The caller must add the hand's evidence first.
+    pub(crate) fn add_proof(&mut self, file: F, proof: &ProofFile) -> Result<(), Contradiction<F>> {
+        self.add_cards(file, HandId(proof.hand.0), proof.root, proof.cards().into_iter(), &[])
+    }
+
+    fn add_cards(
+        &mut self,
+        file: F,
+        hand: HandId,
+        root: Root,
+        cards: impl Iterator<Item = (u8, Card)>,
+        records: &[HandRecord],
+    ) -> Result<(), Contradiction<F>> {
+        let deck = self.decks.entry((hand, root.0)).or_insert_with(|| DeckClaims {
+            known: KnownDeck::UNKNOWN,
+            files: Vec::new(),
+            records: Vec::new(),
+        });
+        let contradiction = |failure: Failure| Contradiction { others: deck.files.clone(), failure };
+        let known = KnownDeck::from_cards(deck.known.cards().chain(cards)).map_err(|why| contradiction(why.into()))?;
+        if known == deck.known {
+            return Ok(());
+        }
+        if !deck.records.is_empty() {
+            check_play(&deck.records, &known).map_err(|why| contradiction(why.into()))?;
+        } else if records.iter().any(|record| matches!(record.events.last(), Some(Event::ShowOffered { .. }))) {
+            deck.records = records.to_vec();
+        }
+        deck.known = known;
+        deck.files.push(file);
+        Ok(())
+    }
+}

@@ -1,0 +1,131 @@
+//! Describes what an audit did and did not check. The command line, the API and the console share this wording.
+
+use crate::pb;
+
+/// Stored data that no audit verifies. The limits in `docs/audit/check-the-records.md` list the columns.
+const NEVER_CHECKED: [&str; 2] = [
+    "the order of different tables in exports and in the queue of the log, and differences in time of up to 5 s",
+    "the positions of webhooks, the lists of old keys and of migrations, and the signature of the stored checkpoint",
+];
+
+const REPORTS: &str = "the reports of rake, results, sessions, pairs and losses";
+
+const NOT_CHECKED_BY_OLD_SERVICE: &str =
+    "actors, time-outs, scripted decks, and the columns of lists, exports and timers: the service is too old for that";
+
+/// Lists what the audit checked in addition to the records.
+pub fn describe_checked(coverage: &pb::ReconcileCoverage) -> Vec<String> {
+    let (leaves, covered) = (pluralise(coverage.leaf_count, "leaf"), coverage.covered_leaf_count);
+    let checkpoints = pluralise(coverage.checkpoint_count, "checkpoint");
+    let in_reports = coverage.report_leaf_count.unwrap_or(0);
+    applicable_lines([
+        (coverage.log_hashed, format!("the log, which has {leaves}")),
+        (coverage.checkpoint_count > 0, format!("{checkpoints} from outside, confirming {covered} of {leaves}")),
+        (coverage.opened_deck_count > 0, pluralise(coverage.opened_deck_count, "deck")),
+        (in_reports > 0, format!("{REPORTS}, which count {}", pluralise(in_reports, "leaf"))),
+    ])
+}
+
+/// The inputs and options that an audit ran with.
+#[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent options")]
+pub struct AuditInputs {
+    pub is_one_table: bool,
+    pub checkpoints: usize,
+    pub has_keys: bool,
+    /// Whether the audit compares the staff records with a state file.
+    pub has_state: bool,
+    /// Whether the audit runs from the command line, so that its text may mention the options of `reconcile`.
+    pub is_command: bool,
+}
+
+impl AuditInputs {
+    /// Lists what an audit with these inputs did not check.
+    pub fn not_checked(self, summary: &pb::ReconcileSummary) -> Vec<String> {
+        let is_old = summary.coverage.is_none_or(|coverage| coverage.scripted_hand_count.is_none());
+        let always = is_old.then_some(NOT_CHECKED_BY_OLD_SERVICE).into_iter().chain(NEVER_CHECKED).map(str::to_owned);
+        let others = self.skipped_extra_checks(summary.coverage.unwrap_or_default());
+        self.skipped_main_checks(summary).into_iter().chain(others).chain(always).collect()
+    }
+
+    /// Lists the checks of seeds, reports and staff records that the audit skipped.
+    fn skipped_extra_checks(self, coverage: pb::ReconcileCoverage) -> Vec<String> {
+        let seeds = match coverage.seed_window {
+            0 if self.has_keys => "repeated seeds: the service is too old for that".to_owned(),
+            0 => "repeated seeds: that needs the keys of the decks".to_owned(),
+            window => format!("repeated seeds in open hands, or more than {window} hands apart"),
+        };
+        let uncounted = coverage.report_leaf_count.map_or(0, |counted| coverage.leaf_count - counted);
+        let advice = "before you pay by them, run a full check of all tables, or `razz-dealer report rebuild`";
+        let staff = "changes to the staff records of suspensions, revocations and pauses: that needs a state file";
+        applicable_lines([
+            (true, seeds),
+            (coverage.report_leaf_count.is_none(), format!("{REPORTS}: {advice}")),
+            (
+                uncounted > 0,
+                format!(
+                    "the reports for the last {}, which no dealer had counted when the check began",
+                    pluralise(uncounted, "leaf")
+                ),
+            ),
+            (!self.has_state, staff.to_owned()),
+        ])
+    }
+
+    fn skipped_main_checks(self, summary: &pb::ReconcileSummary) -> Vec<String> {
+        let AuditInputs { is_one_table, checkpoints, has_keys, is_command, .. } = self;
+        let others = (is_one_table, "other tables, the wallets, and the sum of all chips".to_owned());
+        let Some(coverage) = summary.coverage else {
+            return applicable_lines([
+                others,
+                (true, "the log, checkpoints and decks: the service is too old for that".to_owned()),
+            ]);
+        };
+        let uncovered = coverage.leaf_count - coverage.covered_leaf_count;
+        let left_out = i64::try_from(checkpoints).unwrap_or(i64::MAX) - coverage.checkpoint_count;
+        let unopened = summary.hand_count - coverage.opened_deck_count;
+        let (no_keys, checkpoint) = if is_command {
+            ("no --key-file was given", "--checkpoint")
+        } else {
+            ("that check was not asked for", "checkpoint")
+        };
+        let why_unopened = if has_keys { "sealed with a key that was not given" } else { no_keys };
+        let rewrite = "a rewrite of the records together with the log";
+        applicable_lines([
+            others,
+            (!coverage.log_hashed, "the hashes of the log".to_owned()),
+            (checkpoints == 0, format!("{rewrite}: no {checkpoint} from outside was given")),
+            (checkpoints > 0 && uncovered > 0, format!("{} that no checkpoint confirms", pluralise(uncovered, "leaf"))),
+            (left_out > 0, format!("{left_out} of {}", pluralise(left_out + coverage.checkpoint_count, "checkpoint"))),
+            (
+                coverage.queued_leaf_count > 0,
+                format!(
+                    "{} against a checkpoint: still in the queue of the log",
+                    pluralise(coverage.queued_leaf_count, "leaf")
+                ),
+            ),
+            (
+                coverage.open_hand_count > 0,
+                format!(
+                    "{} against the log: only ended hands are in it",
+                    pluralise(coverage.open_hand_count, "open hand")
+                ),
+            ),
+            (unopened > 0, format!("{}: {why_unopened}", pluralise(unopened, "deck"))),
+        ])
+    }
+}
+
+/// Returns the lines whose condition is true.
+pub fn applicable_lines<const N: usize>(lines: [(bool, String); N]) -> Vec<String> {
+    lines.into_iter().filter_map(|(applies, line)| applies.then_some(line)).collect()
+}
+
+/// Formats a number followed by a singular or plural noun, such as "1 leaf" or "2 leaves".
+pub fn pluralise(number: i64, name: &str) -> String {
+    match (number, name) {
+        (1, _) => format!("1 {name}"),
+        (_, "leaf") => format!("{number} leaves"),
+        _ => format!("{number} {name}s"),
+    }
+}

@@ -1,0 +1,142 @@
+//! Converts tables, wallets and transfers into API messages.
+
+use super::hand::hand;
+use crate::dealer::{DealerError, TableAnswer, WalletAnswer};
+use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, Occupant, PlayerName, Seat, TableState, Tournament};
+use crate::ledger::{Seq, TableId, TransferKind};
+use crate::pb;
+pub(super) use crate::pb::timestamp;
+use crate::record::WalletRecord;
+use crate::store::StoredTransfer;
+
+pub(super) const fn chips(chips: Chips) -> i64 {
+    chips.units()
+}
+
+pub(super) fn seat_number(seat: Seat) -> i32 {
+    i32::from(seat.number())
+}
+
+/// Converts a count or sequence number to the API's `i32`, saturating. No stream ever has two billion records.
+pub(super) fn saturating_i32(number: u64) -> i32 {
+    i32::try_from(number).unwrap_or(i32::MAX)
+}
+
+pub(super) const fn leave_reason(cause: LeaveCause) -> pb::LeaveReason {
+    match cause {
+        LeaveCause::Asked => pb::LeaveReason::Requested,
+        LeaveCause::Idle => pb::LeaveReason::SitOutLimit,
+        LeaveCause::Closed => pb::LeaveReason::TableClosed,
+        LeaveCause::Eliminated { .. } => pb::LeaveReason::Eliminated,
+    }
+}
+
+/// Returns the display name, or an empty string if the player has none.
+pub(super) fn display_name(name: Option<&PlayerName>) -> String {
+    name.map(|name| name.as_str().to_owned()).unwrap_or_default()
+}
+
+pub fn table(answer: &TableAnswer) -> pb::Table {
+    let state = &answer.state;
+    let player = |seat: Seat, occupant: &Occupant| pb::TablePlayer {
+        seat: seat_number(seat),
+        player_id: occupant.player.to_string(),
+        chips: chips(answer.chips[seat]),
+        sitting_out: occupant.sitting_out,
+        leaving: occupant.leaving,
+        disconnected: occupant.disconnected,
+        card_key: occupant.card_key.as_ref().map(|key| key.bytes().to_vec()).unwrap_or_default(),
+        display_name: display_name(occupant.name.as_ref()),
+        plays_on: occupant.plays_on,
+        cut_pledge: answer.pledges[seat].as_ref().map(|pledge| pledge.bytes().to_vec()).unwrap_or_default(),
+    };
+    let players = state.seats.iter().filter_map(|(seat, occupant)| Some(player(seat, occupant.as_ref()?)));
+    pb::Table {
+        table_id: answer.id.to_string(),
+        status: table_status(state).into(),
+        settings: Some(pb::table_settings(&state.settings)),
+        players: players.collect(),
+        hand: answer.hand.as_ref().map(hand),
+        next_hand_number: saturating_i32(answer.next_hand),
+        seq: saturating_i32(answer.tip.seq.0),
+        record_hash: answer.tip.hash.0.to_vec(),
+        create_time: Some(timestamp(state.created_at)),
+        level: state
+            .settings
+            .tournament
+            .as_ref()
+            .zip(answer.level)
+            .map(|(tournament, now)| current_level(tournament, now)),
+        closing: state.closing,
+    }
+}
+
+fn current_level(tournament: &Tournament, level: CurrentLevel) -> pb::CurrentLevel {
+    pb::CurrentLevel {
+        number: saturating_i32(level.number.into()),
+        stakes: level.stakes.as_ref().map(pb::stakes),
+        is_break: level.number > 0 && level.stakes.is_none(),
+        next_level_time: level.ends_at.map(timestamp),
+        paused: tournament.stops().pause_time.is_some(),
+        time_left: tournament.time_left().map(pb::duration_from_micros),
+    }
+}
+
+const fn table_status(state: &TableState) -> pb::TableStatus {
+    if state.closed { pb::TableStatus::Closed } else { pb::TableStatus::Open }
+}
+
+pub fn table_summary((table, state): &(TableId, TableState), now: Micros) -> pb::TableSummary {
+    let players = state.seats.iter().filter_map(|(_, occupant)| Some(occupant.as_ref()?.player.to_string()));
+    pb::TableSummary {
+        table_id: table.to_string(),
+        status: table_status(state).into(),
+        settings: Some(pb::table_settings(&state.settings)),
+        player_ids: players.collect(),
+        level: state.settings.tournament.as_ref().map(|tournament| current_level(tournament, tournament.level_at(now))),
+        closing: state.closing,
+    }
+}
+
+pub fn wallet(wallet: &WalletAnswer) -> pb::Wallet {
+    pb::Wallet {
+        player_id: wallet.player.owner().to_string(),
+        currency: wallet.player.currency().to_string(),
+        balance: wallet.balance,
+        seq: saturating_i32(wallet.tip.seq.0),
+        record_hash: wallet.tip.hash.0.to_vec(),
+    }
+}
+
+pub fn transfer(stored: &StoredTransfer) -> Result<pb::Transfer, DealerError> {
+    let record = WalletRecord::decode(&stored.stored.record.bytes)?;
+    Ok(transfer_from_record(record, stored.stored.record.seq, stored.stored.stored_at))
+}
+
+pub(super) fn transfer_from_record(record: WalletRecord, seq: Seq, stored_at: Micros) -> pb::Transfer {
+    let kind = record.transfer.kind;
+    pb::Transfer {
+        player_id: record.transfer.player.to_string(),
+        seq: saturating_i32(seq.0),
+        r#type: transfer_type(&kind).into(),
+        amount: record.transfer.gain(),
+        balance: record.balance.units(),
+        time: stored_at.is_in_range().then(|| timestamp(stored_at)),
+        table_id: kind.table().map(|(table, _)| table.to_string()).unwrap_or_default(),
+        seat: kind.seat().map_or(0, seat_number),
+        request_id: record.origin.request_id,
+        currency: record.transfer.currency.to_string(),
+        reference: record.transfer.reference.as_deref().unwrap_or_default().to_owned(),
+        actor: None,
+    }
+}
+
+const fn transfer_type(kind: &TransferKind) -> pb::TransferType {
+    match kind {
+        TransferKind::Deposit => pb::TransferType::Deposit,
+        TransferKind::Withdrawal => pb::TransferType::Withdrawal,
+        TransferKind::BuyIn { .. } => pb::TransferType::BuyIn,
+        TransferKind::CashOut { .. } => pb::TransferType::CashOut,
+        TransferKind::Rake { .. } => pb::TransferType::Rake,
+    }
+}

@@ -1,0 +1,142 @@
+//! Describes game events in the language used at a poker table.
+
+use super::known::KnownCards;
+use super::story::{CardDealt, GameEvent, Missing, PotPart, What};
+use crate::engine::{Action, Card, Chips, LeaveCause, SeatSet, low_in_words};
+
+impl GameEvent {
+    /// Returns the cards that were dealt or shown, with `None` for each card that the viewer may not see.
+    pub fn cards(&self, known: &KnownCards) -> Vec<Option<Card>> {
+        let (What::CardsDealt(cards) | What::HandShown(cards, _)) = &self.what else { return Vec::new() };
+        cards.iter().map(|dealt| dealt.card.or_else(|| known.card(dealt.position))).collect()
+    }
+
+    /// Describes the event, for example "Seat 3 raises to 40".
+    pub fn text(&self, known: &KnownCards) -> String {
+        match &self.about {
+            Some((seat, _)) => format!("Seat {seat} {}", self.deed(known)),
+            None => self.deed(known),
+        }
+    }
+
+    /// Describes the event without mentioning the player, for example "raises to 40".
+    pub fn deed(&self, known: &KnownCards) -> String {
+        match &self.what {
+            What::HandStarted(number, stakes) => {
+                let (small, big) = (stakes.small_bet(), stakes.big_bet());
+                let (ante, bring_in) = (stakes.ante(), stakes.bring_in());
+                format!("Hand {number} begins: Razz {small}/{big}, ante {ante}, bring-in {bring_in}")
+            }
+            What::AntePaid { chips, all_in } => format!("posts the ante of {chips}{}", all_in_suffix(*all_in)),
+            What::DeckCut { made, missing } => describe_deck_cut(*made, *missing),
+            What::StreetDealt(street) => {
+                let words = street.words();
+                format!("{}{}", words[..1].to_uppercase(), &words[1..])
+            }
+            What::CardsDealt(cards) => describe_dealt_cards(cards, known, self.about.is_some()),
+            What::Acted { action, chips, total_bet, all_in, missing } => {
+                let why = match missing {
+                    None => "",
+                    Some(Missing::TimedOut) => "runs out of time and ",
+                    Some(Missing::Away) => "is away and ",
+                };
+                format!("{why}{}{}", describe_action(*action, *chips, *total_bet), all_in_suffix(*all_in))
+            }
+            What::TimeBankUsed(millis) => {
+                format!("uses {}.{} seconds of their time bank", millis / 1000, millis % 1000 / 100)
+            }
+            What::ClockRestarted => "gets the full time to act again".to_owned(),
+            What::BetReturned(chips) => format!("gets back the uncalled {chips}"),
+            What::HandShown(_, low) => {
+                let value = low.map(|low| format!(": {}", low_in_words(low))).unwrap_or_default();
+                format!("shows {}{value}", format_cards(self.cards(known).into_iter().flatten()))
+            }
+            What::PotWon { chips, pot, low } => {
+                let from = match pot {
+                    PotPart::Only => String::new(),
+                    PotPart::Main => " from the main pot".to_owned(),
+                    PotPart::Side(number) => format!(" from side pot {number}"),
+                };
+                let with = low.map(|low| format!(" with {}", low_in_words(low))).unwrap_or_default();
+                format!("wins {chips}{from}{with}")
+            }
+            What::HandSettled(rake) if rake.is_zero() => "The hand is settled".to_owned(),
+            What::HandSettled(rake) => format!("The hand is settled, with a rake of {rake}"),
+            What::HandVoided(reason) => format!("The hand is voided and all chips are returned: {reason}"),
+            What::DeckOpened(hand) => format!("The deck of hand {hand} was opened for an audit"),
+            What::SeatTaken(chips) => format!("sits down with {chips}"),
+            What::ChipsAdded(chips) => format!("adds {chips}"),
+            What::SeatLeft(chips) => describe_departure(*chips, LeaveCause::Asked),
+            What::SeatLost(chips, cause) => describe_departure(*chips, *cause),
+            What::LeavesAfterPlay => "will play this hand to its end, and then leave".to_owned(),
+            What::RanOutOfChips => "has no chips left".to_owned(),
+            What::ClosesAfterHand => "The table is closing: no new hand begins".to_owned(),
+            What::SatOut => "sits out".to_owned(),
+            What::SatIn => "is back".to_owned(),
+            What::LeavesAfterHand => "will leave after this hand".to_owned(),
+            What::ConnectionChanged { connected: true } => "has reconnected".to_owned(),
+            What::ConnectionChanged { connected: false } => "has disconnected".to_owned(),
+            What::SettingsChanged => "The settings of the table have changed".to_owned(),
+            What::TableClosed => "The table is closed".to_owned(),
+        }
+    }
+}
+
+fn describe_deck_cut(made: SeatSet, missing: SeatSet) -> String {
+    let by = made
+        .describe()
+        .map_or_else(|| "Nobody cuts the deck".to_owned(), |seats| format!("The deck is cut by {seats}"));
+    by + &missing.describe().map(|seats| format!("; no cut came from {seats}")).unwrap_or_default()
+}
+
+fn describe_departure(chips: Chips, cause: LeaveCause) -> String {
+    match cause {
+        LeaveCause::Asked => format!("leaves with {chips}"),
+        LeaveCause::Idle if chips.is_zero() => "has had no chips for too long, and loses the seat".to_owned(),
+        LeaveCause::Idle => format!("has sat out for too long, and leaves with {chips}"),
+        LeaveCause::Closed => format!("leaves with {chips}, because the table closes"),
+        LeaveCause::Eliminated { hand, stack } => {
+            format!("is eliminated in hand {hand}, with a starting stack of {stack}")
+        }
+    }
+}
+
+const fn all_in_suffix(all_in: bool) -> &'static str {
+    if all_in { " and is all-in" } else { "" }
+}
+
+fn describe_action(action: Action, chips: Chips, total_bet: Chips) -> String {
+    match action {
+        Action::Fold => "folds".to_owned(),
+        Action::Check => "checks".to_owned(),
+        Action::Call => format!("calls {chips}"),
+        Action::BringIn => format!("brings it in for {total_bet}"),
+        Action::Complete => format!("completes to {total_bet}"),
+        Action::Bet => format!("bets {chips}"),
+        Action::Raise => format!("raises to {total_bet}"),
+        Action::Show => "chooses to show".to_owned(),
+        Action::Muck => "mucks".to_owned(),
+    }
+}
+
+fn format_cards(cards: impl Iterator<Item = Card>) -> String {
+    cards.map(|card| card.to_string()).collect::<Vec<_>>().join(" ")
+}
+
+/// Describes dealt cards, for example `gets 8d up and two cards down`, or `gets 8d up and As 4c down` if the viewer may
+/// see them.
+fn describe_dealt_cards(cards: &[CardDealt], known: &KnownCards, to_player: bool) -> String {
+    let up = format_cards(cards.iter().filter_map(|dealt| dealt.card));
+    if !to_player {
+        return format!("The common card is {up}");
+    }
+    let is_down = |dealt: &&CardDealt| dealt.card.is_none();
+    let seen = format_cards(cards.iter().filter(is_down).filter_map(|dealt| known.card(dealt.position)));
+    let down = match (cards.iter().filter(is_down).count(), seen.is_empty()) {
+        (0, _) => return format!("gets {up}"),
+        (_, false) => format!("{seen} down"),
+        (1, true) => "one card down".to_owned(),
+        (_, true) => "two cards down".to_owned(),
+    };
+    if up.is_empty() { format!("gets {down}") } else { format!("gets {up} up and {down}") }
+}

@@ -1,0 +1,175 @@
+//! Checks that the independent Python verifier and `razz-dealer verify` give the same verdicts, error names and exit
+//! codes.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use chacha20::ChaCha20Rng;
+use chacha20::rand_core::{Rng, SeedableRng};
+use razz_dealer::fairness::{HandRef, SaltsKey, Seed, order};
+use razz_dealer::world::World;
+use serde_json::json;
+use support::command::OutputWithTimeout;
+
+use super::proof_file::{CommittedDeck, hex};
+use super::tamper::{random_below, tamper};
+use super::{HAND_REF, clients_dir, proof_verdict, str_field, vectors};
+use crate::run_cli;
+
+/// Runs the Python verifier, and returns its exit code and its combined output.
+fn run_python_verifier(args: &[&str]) -> (Option<i32>, String) {
+    let mut command = Command::new("python3");
+    command.arg("-BS").arg(support::root().join("docs/examples/verify_proof.py")).args(args);
+    let ended = command.output_with_timeout().expect("python3 is needed for this test");
+    let printed = [ended.stdout, ended.stderr].concat();
+    (ended.status.code(), String::from_utf8(printed).expect("text"))
+}
+
+fn assert_python_agrees(vectors: &Path) {
+    let (code, printed) = run_python_verifier(&["--vectors", &vectors.display().to_string()]);
+    assert_eq!(code, Some(0), "{printed}");
+    assert!(printed.ends_with(" 0 wrong\n"), "{printed}");
+}
+
+#[test]
+#[ignore = "needs Python: tests/run"]
+fn python_verifier_agrees_on_test_vectors() {
+    assert_python_agrees(&clients_dir().join("vectors.json"));
+    // Corrupt one leaf and one verdict, to check that the verifier would report a disagreement.
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("wrong.json");
+    let mut wrong = vectors();
+    wrong["hands"][0]["leaves"][9] = json!("00".repeat(32));
+    wrong["proofs"][0]["expect"] = json!("ROOT_MISMATCH");
+    fs::write(&path, wrong.to_string()).expect("written");
+    let (code, printed) = run_python_verifier(&["--vectors", &path.display().to_string()]);
+    assert_eq!(code, Some(1), "{printed}");
+    assert!(printed.contains("another value of leaves") && printed.ends_with(" 2 wrong\n"), "{printed}");
+}
+
+fn random_hand(rng: &mut ChaCha20Rng, scripted: bool) -> CommittedDeck {
+    let mut of = HandRef([0; 16]);
+    rng.fill_bytes(&mut of.0);
+    let mut seed = [0; 32];
+    rng.fill_bytes(&mut seed);
+    if scripted {
+        return CommittedDeck::scripted(of, order(&Seed::new(seed)), SaltsKey::new([seed[0]; 32]));
+    }
+    CommittedDeck::from_seed(of, Seed::new(seed))
+}
+
+/// Uses new random decks on every run. Both verifiers must agree on the genuine proofs and on the tampered ones.
+#[test]
+#[ignore = "needs Python: tests/run"]
+fn python_verifier_agrees_on_random_decks() {
+    let seed = World::system().random::<32>().expect("entropy");
+    let mut rng = ChaCha20Rng::from_seed(seed);
+    let (mut tried, mut reasons) = (Vec::new(), BTreeSet::new());
+    for number in 0..30 {
+        let hand = random_hand(&mut rng, number % 5 == 0);
+        let position = u8::try_from(random_below(&mut rng, 52)).expect("small");
+        let share = 1 + random_below(&mut rng, 6);
+        let mut positions: Vec<u8> = (0..52).filter(|_| random_below(&mut rng, share) == 0).collect();
+        if positions.is_empty() {
+            positions.push(position);
+        }
+        for proof in [hand.card_proof(position), hand.hand_proof(&positions), hand.deck_proof()] {
+            assert_eq!(proof_verdict(&proof), "PROVED", "{} of {}", proof["kind"], hex(&seed));
+            for _ in 0..6 {
+                let mut changed = proof.clone();
+                let place = tamper(&mut rng, &mut changed);
+                let expect = proof_verdict(&changed);
+                assert_ne!(expect, "PROVED", "{place} of {changed}");
+                reasons.insert(expect);
+                tried.push(json!({ "name": format!("{number}{place}"), "expect": expect, "proof": changed }));
+            }
+            tried.push(json!({ "name": format!("{number}"), "expect": "PROVED", "proof": proof }));
+        }
+    }
+    assert!(reasons.contains("ROOT_MISMATCH") && reasons.len() >= 5, "it tampers in many ways: {reasons:?}");
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("fresh.json");
+    let fresh = json!({ "format": "razz.proof-vectors.v1", "hands": [], "proofs": tried });
+    fs::write(&path, fresh.to_string()).expect("written");
+    assert_python_agrees(&path);
+}
+
+/// Runs both verifiers, and checks that the exit code and the first word of the output match. Returns the exit code and
+/// the output of `razz-dealer verify`.
+fn run_both_verifiers(args: &[&str]) -> (Option<i32>, String) {
+    let ours = run_cli(&[&["verify"], args].concat());
+    let (code, printed) = run_python_verifier(args);
+    assert_eq!(ours.code, code, "{args:?}: {}{} and {printed}", ours.out, ours.err);
+    let first = |text: &str| text.split([':', '\n']).next().expect("a word").to_owned();
+    if ours.code != Some(2) {
+        assert_eq!(first(&ours.out), first(&printed), "{args:?}");
+    }
+    (code, ours.out + &ours.err)
+}
+
+/// Anyone can write a file whose proof matches the root in that same file.
+#[test]
+#[ignore = "needs Python: tests/run"]
+fn verifiers_warn_when_no_root_is_given() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("proof.json").display().to_string();
+    let hand = CommittedDeck::from_seed(HAND_REF, Seed::new([5; 32]));
+    fs::write(&path, hand.card_proof(4).to_string()).expect("written");
+    let alone = run_cli(&["verify", "--proof", &path]).out;
+    assert!(alone.contains("only checked against itself") && alone.contains("add --root"), "{alone}");
+    let root = hand.commitment.root().to_string();
+    let compared = run_cli(&["verify", "--proof", &path, "--root", &root]).out;
+    assert!(compared.starts_with("PROVED\n") && !compared.contains("itself"), "{compared}");
+    for (files, warns) in [(&["--proof", &path][..], true), (&[&path], true), (&[&path, "--root", &root], false)] {
+        assert_eq!(run_python_verifier(files).1.contains("only checked against itself"), warns, "{files:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python: tests/run"]
+fn both_verifiers_give_same_exit_code_and_verdict() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("proof.json").display().to_string();
+    let hand = CommittedDeck::from_seed(HAND_REF, Seed::new([5; 32]));
+    let assert_result = |proof: &str, more: &[&str], code: i32, expected: &str| {
+        fs::write(&path, proof).expect("written");
+        let (exit_code, output) = run_both_verifiers(&[&["--proof", &path], more].concat());
+        assert_eq!(exit_code, Some(code), "{output}");
+        assert!(output.contains(expected), "{expected:?} is not in: {output}");
+    };
+    let (card, root) = (hand.card_proof(4), hand.commitment.root().to_string());
+    assert_result(&card.to_string(), &[], 0, &format!("position 4: {}", str_field(&card, "card")));
+    assert_result(
+        &hand.hand_proof(&[1, 4, 51]).to_string(),
+        &[],
+        0,
+        &format!("position 4: {}", str_field(&card, "card")),
+    );
+    assert_result(&hand.deck_proof().to_string(), &[], 0, "which the house chose");
+    assert_result(&card.to_string(), &["--root", &root], 0, &root);
+    // Accept the root in base64 as JSON clients show it, with or without padding, and in other forms that people may
+    // paste.
+    let base64 = STANDARD.encode(hand.commitment.root().0);
+    for spelled in
+        [&base64, base64.trim_end_matches('='), &base64.replace('+', "-").replace('/', "_"), &root.to_uppercase()]
+    {
+        assert_result(&card.to_string(), &["--root", spelled], 0, &root);
+        assert_result(&card.to_string(), &["--root", &spelled[1..]], 2, "");
+    }
+    // A root given on the command line overrides the root in the file.
+    let mut foreign = card.clone();
+    foreign["root"] = json!("00".repeat(32));
+    assert_result(&foreign.to_string(), &[], 1, "ROOT_MISMATCH");
+    assert_result(&foreign.to_string(), &["--root", &root], 0, "PROVED");
+    assert_result(&card.to_string(), &["--root", &"00".repeat(32)], 1, &root);
+    assert_result("{}", &[], 2, "");
+    assert_result("", &[], 2, "");
+    assert_result(&card.to_string(), &["--root", "00"], 2, "64");
+    fs::write(&path, [0xff, 0xfe]).expect("written");
+    assert_eq!(run_both_verifiers(&["--proof", &path]).0, Some(2));
+    assert_eq!(run_both_verifiers(&["--proof", &folder.path().join("none").display().to_string()]).0, Some(2));
+}

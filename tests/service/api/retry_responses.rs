@@ -1,0 +1,144 @@
+//! Tests that a retried request is executed once, and that its response shows the current state.
+
+use razz_dealer::client::reason;
+use razz_dealer::pb;
+use support::requests::{ONE_HOUR, TABLE, add_chips, deal, deposit, player, sit_in, sit_out, take_seat, update, void};
+use support::test_server::TestServer;
+
+#[tokio::test]
+async fn retry_changes_nothing_and_returns_current_state() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let (mut dealer, mut tables, mut wallets) =
+        (s.client.dealer.clone(), s.client.tables.clone(), s.client.wallets.clone());
+    let (add, deposit, deal) = (add_chips(1, 7), deposit(1, 9), deal(1));
+    tables.add_chips(add.clone()).await.expect("added");
+    wallets.deposit(deposit.clone()).await.expect("deposited");
+    let dealt = dealer.deal(deal.clone()).await.expect("dealt").into_inner();
+    let act = s.choose_action(dealt.hand.as_ref().expect("a hand")).expect("an act");
+    let acted = dealer.act(act.clone()).await.expect("acted").into_inner();
+    let finished = s.play_out(acted.hand.expect("a hand")).await;
+    let settled = s.settle(&finished.hand_id).await;
+    s.deposit(1, 100).await;
+    s.deal().await;
+    let before = s.snapshot().await;
+    assert_eq!(tables.add_chips(add).await.expect("again").into_inner().table, before.table);
+    let again = wallets.deposit(deposit).await.expect("again").into_inner().wallet.expect("a wallet");
+    // The wallet has five records: two deposits, the buy-in, the added chips and the later deposit.
+    assert_eq!((again.balance, again.seq), (500 - 200 - 7 + 9 + 100, 5));
+    // The responses show the hand that each request specified, although the next hand has begun.
+    assert_eq!(dealer.deal(deal).await.expect("again").into_inner().hand.as_ref(), Some(&settled));
+    assert_eq!(dealer.act(act).await.expect("again").into_inner().hand.as_ref(), Some(&settled));
+    // Settling a hand again is not an error, even with a new request ID.
+    assert_eq!(s.settle(&finished.hand_id).await, settled);
+    assert_eq!(s.snapshot().await, before);
+    s.stop().await;
+}
+
+#[tokio::test]
+async fn concurrent_copies_of_action_apply_once_with_equal_responses() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let dealt = s.deal().await;
+    let act = s.choose_action(&dealt).expect("an act");
+    let copies = (0..50).map(|_| {
+        let (mut dealer, act) = (s.client.dealer.clone(), act.clone());
+        tokio::spawn(async move { dealer.act(act).await.expect("done once").into_inner() })
+    });
+    let copies: Vec<_> = copies.collect();
+    let mut responses = Vec::new();
+    for copy in copies {
+        responses.push(copy.await.expect("an answer"));
+    }
+    assert!(responses.iter().all(|response| *response == responses[0]));
+    assert_eq!(responses[0].hand.as_ref().expect("a hand").seq, dealt.seq + 1);
+    s.stop().await;
+}
+
+#[tokio::test]
+async fn concurrent_deals_open_only_one_hand() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let (mut one, mut other) = (s.client.dealer.clone(), s.client.dealer.clone());
+    let responses = tokio::join!(one.deal(deal(1)), other.deal(deal(1)));
+    let refused = [responses.0.err(), responses.1.err()].into_iter().flatten().collect::<Vec<_>>();
+    assert_eq!(refused.len(), 1);
+    assert_eq!(reason(&refused[0]), "HAND_ALREADY_DEALT");
+    assert_eq!(s.latest_hand().await.hand_number, 1);
+    s.stop().await;
+}
+
+/// A request ID is scoped to the hand that the call specifies. Without a hand it is scoped to the table, and without a
+/// table to the wallet.
+#[tokio::test]
+async fn request_id_is_scoped_to_wallet_table_or_hand() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let id = || "one".to_owned();
+    for number in 1..=2 {
+        let deposit = pb::DepositRequest { request_id: id(), ..deposit(number, 5) };
+        s.client.wallets.deposit(deposit).await.expect("deposited");
+        assert_eq!(s.balance(&player(number)).await, 305);
+    }
+    s.client.tables.add_chips(pb::AddChipsRequest { request_id: id(), ..add_chips(1, 5) }).await.expect("added");
+    assert_eq!(s.table().await.players[0].chips, 205);
+    for hand_number in 1..=2 {
+        let deal = pb::DealRequest { request_id: id(), ..deal(hand_number) };
+        let hand = s.client.dealer.deal(deal).await.expect("dealt").into_inner().hand.expect("a hand");
+        assert_eq!(hand.hand_number, hand_number);
+        let void = void(&hand.hand_id, "x");
+        let same = pb::VoidHandRequest { request_id: id(), ..void.clone() };
+        let status = s.client.dealer.void_hand(same).await.expect_err("the deal has this id");
+        assert_eq!(reason(&status), "REQUEST_ID_REUSED");
+        s.client.dealer.void_hand(void).await.expect("voided");
+    }
+    s.stop().await;
+}
+
+#[tokio::test]
+async fn list_transfers_is_identical_for_any_page_size() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    for number in 4..=8 {
+        s.deposit(number, 500).await;
+        s.client.tables.take_seat(take_seat(number, 50)).await.expect("a seat");
+    }
+    let hand = s.deal().await;
+    s.play_out(hand).await;
+    let mut listings = Vec::new();
+    for page_size in [1, 3, 1000] {
+        let (mut page_token, mut seen) = (String::new(), Vec::new());
+        loop {
+            let list =
+                pb::ListTransfersRequest { table_id: TABLE.to_owned(), page_size, page_token, ..Default::default() };
+            let page = s.client.wallets.list_transfers(list).await.expect("a page").into_inner();
+            assert!(page.transfers.len() <= usize::try_from(page_size).expect("small"));
+            seen.extend(page.transfers);
+            page_token = page.next_page_token;
+            if page_token.is_empty() {
+                break;
+            }
+        }
+        listings.push(seen);
+    }
+    assert_eq!(listings[0].len(), 8, "one buy-in a player");
+    assert!(listings.iter().all(|seen| *seen == listings[0]));
+    let tables = s.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
+    assert_eq!(tables.tables.len(), 1);
+    s.stop().await;
+}
+
+/// A request is recorded even if it changes nothing, so that a late retry cannot undo later changes.
+#[tokio::test]
+async fn late_retry_of_no_op_does_not_undo_later_changes() {
+    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let (out, again, back) = (sit_out(1), sit_out(1), sit_in(1));
+    let mut tables = s.client.tables.clone();
+    tables.sit_out(out).await.expect("out");
+    tables.sit_out(again.clone()).await.expect("out already");
+    tables.sit_in(back).await.expect("back");
+    let bare = pb::TableSettings::default;
+    let change = update(pb::TableSettings { settle_after: ONE_HOUR, ..bare() }, &["settle_after"]);
+    tables.update_table(change.clone()).await.expect("as it is");
+    tables.update_table(update(bare(), &["settle_after"])).await.expect("changed");
+    let before = s.snapshot().await;
+    assert_eq!(tables.sit_out(again).await.expect("again").into_inner().table, before.table);
+    assert_eq!(tables.update_table(change).await.expect("again").into_inner().table, before.table);
+    assert_eq!(s.snapshot().await, before);
+    s.stop().await;
+}

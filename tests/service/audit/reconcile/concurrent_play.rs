@@ -1,0 +1,70 @@
+//! Tests that an audit does not mistake concurrent play for damage.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use razz_dealer::audit::{Extent, Marks, reconcile};
+use razz_dealer::engine::TableCommand;
+use razz_dealer::store::Store;
+use razz_dealer::tlog::Log;
+use support::model::{Model, chips};
+use support::on_both_stores;
+use support::test_dealer::TestDb;
+use tokio::task::JoinHandle;
+
+use super::incremental::assert_clean_audit;
+use super::owner::signer;
+
+on_both_stores!(audit_during_play_has_no_findings: slow);
+
+const HANDS: u64 = 50;
+
+/// Plays `HANDS` hands at a new table. During each hand, a player deposits chips and adds them to their stack.
+async fn play_hands(store: Arc<dyn Store>, number: u16) {
+    let store = &*store;
+    let mut model = Model::with_players(store, number, &[10_000, 10_000, 10_000]).await;
+    for hand in 1..=HANDS {
+        model.commit(store, model.deal("deal")).await.expect("dealt");
+        model.commit(store, model.deposit(1, &format!("deposit {hand}"), 10)).await.expect("deposited");
+        let add = TableCommand::AddChips { player: model.player(1), chips: chips(10) };
+        model.commit(store, model.change(&format!("add {hand}"), &add)).await.expect("added");
+        model.play_out(store).await;
+        let end = if hand % 5 == 0 { model.void("void") } else { model.settle("settle") };
+        model.commit(store, end).await.expect("ended");
+    }
+}
+
+async fn audit_during_play_has_no_findings(db: &TestDb) {
+    let store = db.store().await;
+    let tables: Vec<_> = (1..=3).map(|number| tokio::spawn(play_hands(Arc::clone(&store), number))).collect();
+    // Keep moving leaves from the queue to the log, and advancing the head, while the audits run.
+    let (log, audited) = (Log::new(Arc::clone(&store), vec![signer(1)]), Arc::new(AtomicBool::new(false)));
+    log.start().await.expect("started");
+    let should_stop = Arc::clone(&audited);
+    let turns = tokio::spawn(async move {
+        while !should_stop.load(Ordering::Relaxed) {
+            log.turn().await.expect("a turn");
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    });
+    let (mut hands, mut moved, mut marks) = (0, 0, Marks::default());
+    while !tables.iter().all(JoinHandle::is_finished) {
+        let reconciled = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
+        assert_eq!(reconciled.findings, [], "after {hands} hands");
+        moved += u32::from(reconciled.progress.hands > hands);
+        hands = reconciled.progress.hands;
+        marks = assert_clean_audit(&*store, &marks, Extent::New).await;
+    }
+    audited.store(true, Ordering::Relaxed);
+    turns.await.expect("turns");
+    for table in tables {
+        table.await.expect("played");
+    }
+    assert!(moved > 5, "only {moved} audits saw something new");
+    assert_eq!(
+        assert_clean_audit(&*store, &marks, Extent::New).await,
+        assert_clean_audit(&*store, &marks, Extent::Full).await
+    );
+    store.close().await;
+}

@@ -1,0 +1,176 @@
+//! Tests incremental audits, which resume from the marks of an earlier audit.
+
+use std::sync::Arc;
+
+use razz_dealer::audit::{Extent, Marks, Reconciled, Report, Scope, check_since};
+use razz_dealer::ledger::{Seq, Transfer, TransferKind};
+use razz_dealer::store::Store;
+use razz_dealer::tlog::Log;
+use support::database::{Cluster, run};
+use support::fleet::Fleet;
+use support::forged_db::{Operation, Step, table_id};
+use support::model::{BuildCommit, Model, chips, player, seat};
+use support::on_both_stores;
+use support::test_dealer::TestDb;
+
+use super::owner::{DbOwner, history, signer};
+
+on_both_stores!(incremental_audit_can_resume_after_any_commit: slow, incremental_audit_detects_erased_mid_hand_record);
+
+pub async fn audit_from_marks(store: &dyn Store, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
+    let (report, marks) = check_since(store, &Scope::default(), earlier, extent, &mut |_| {}).await;
+    (report, marks.expect("a whole audit"))
+}
+
+/// Runs an audit, checks that it has no findings, and returns its marks.
+pub async fn assert_clean_audit(store: &dyn Store, earlier: &Marks, extent: Extent) -> Marks {
+    let (report, marks) = audit_from_marks(store, earlier, extent).await;
+    assert_eq!(Reconciled::from(report).findings, []);
+    marks.expect("marks")
+}
+
+/// Hashes all pending leaves, so that the head of the log covers the last record.
+pub async fn hash_log(store: &Arc<dyn Store>) {
+    let log = Log::new(Arc::clone(store), vec![signer(1)]);
+    log.start().await.expect("started");
+    log.turn().await.expect("a turn");
+    let state = store.log().expect("a log").state().await.expect("its state");
+    assert_eq!((state.head.size, state.has_queued), (state.leaves, false));
+}
+
+fn findings_text(report: Report) -> String {
+    Reconciled::from(report).findings.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+}
+
+async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
+    let shared = db.store().await;
+    let store = &*shared;
+    let (mut model, mut splits) = (Model::new(store, 1).await, vec![Marks::default()]);
+    let until_played_out: BuildCommit = Model::act;
+    let script: [Option<BuildCommit>; 17] = [
+        Some(|it, id| it.deposit(1, id, 900)),
+        Some(Model::create),
+        Some(|it, id| it.deposit(2, id, 900)),
+        Some(|it, id| it.take_seat(1, id, 500)),
+        Some(|it, id| it.take_seat(2, id, 500)),
+        Some(Model::deal),
+        Some(|it, id| it.add_chips(1, id, 10)),
+        None,
+        Some(|it, id| it.add_chips(2, id, 10)),
+        Some(Model::settle),
+        Some(Model::deal),
+        Some(Model::void),
+        Some(Model::deal),
+        Some(|it, id| it.sit_out(1, id)),
+        Some(Model::void),
+        Some(|it, id| it.leave(1, id)),
+        Some(|it, id| it.withdraw(1, id, 5)),
+    ];
+    for step in script {
+        loop {
+            let commit = step.unwrap_or(until_played_out)(&model, &splits.len().to_string());
+            model.commit(store, commit).await.expect("committed");
+            // The marks do not advance past records that the log has not hashed yet.
+            let last = splits.last().expect("marks");
+            assert_eq!(assert_clean_audit(store, last, Extent::New).await, *last);
+            hash_log(&shared).await;
+            let next = assert_clean_audit(store, last, Extent::New).await;
+            assert_eq!(next, assert_clean_audit(store, &Marks::default(), Extent::Full).await);
+            splits.push(next);
+            if step.is_some() || model.table.hand().is_played_out() {
+                break;
+            }
+        }
+    }
+    splits.dedup();
+    assert_eq!(splits.last().map(Marks::hands), Some(3));
+    for split in &splits {
+        assert_eq!(Some(&assert_clean_audit(store, split, Extent::New).await), splits.last());
+    }
+    store.close().await;
+}
+
+/// An incremental audit does not read the record's leaf again. It must still detect the deletion, because the table's
+/// mark precedes the open hand, and therefore the record.
+async fn incremental_audit_detects_erased_mid_hand_record(db: &TestDb) {
+    let store = db.store().await;
+    let mut model = Model::with_open_hand(&*store, 1).await;
+    model.commit(&*store, model.sit_out(1, "out")).await.expect("committed");
+    hash_log(&store).await;
+    let marks = assert_clean_audit(&*store, &Marks::default(), Extent::Full).await;
+    store.close().await;
+    let erase = "DELETE FROM table_records WHERE request_id = 'out'; \
+                 UPDATE tables SET (seq, hash) = (SELECT seq, hash FROM table_records ORDER BY seq DESC LIMIT 1)";
+    db.tamper(erase).await;
+    let store = db.store().await;
+    let found = findings_text(audit_from_marks(&*store, &marks, Extent::New).await.0);
+    assert!(found.ends_with("is missing, or has changed since an earlier check") && !found.contains('\n'), "{found}");
+    store.close().await;
+}
+
+/// Ann buys in and a thief cashes out, but no table has a record of either transfer. All totals are correct, and the
+/// log contains both transfers.
+#[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
+async fn transfers_without_matching_table_record_are_detected() {
+    for mut owner in [DbOwner::sqlite().await, DbOwner::postgres().await] {
+        let honest = owner.books(&history());
+        owner.write(&honest, &honest, &honest).await;
+        let marks = owner.audit_since(&Marks::default(), Extent::Full).await.1.expect("marks");
+        // The transfers refer to records that move no chips, to records before the first or after the last, or to a
+        // table that does not exist.
+        for places in [[(1, 1), (2, 1)], [(1, 0), (2, 0)], [(1, 90), (1, 91)], [(9, 1), (9, 2)]] {
+            let [from, to] = places.map(|(table, seq)| (table_id(table), Seq(seq)));
+            let mut steps = history();
+            for (id, name, kind) in [
+                (100, "ann", TransferKind::BuyIn { table: from.0, seq: from.1, seat: seat(1) }),
+                (101, "thief", TransferKind::CashOut { table: to.0, seq: to.1, seat: seat(1) }),
+            ] {
+                steps.push(Step {
+                    id,
+                    operation: Operation::Transfer(Transfer::of_wallet(&player(name), chips(50), kind)),
+                });
+            }
+            let forged = owner.books(&steps);
+            owner.write(&forged, &forged, &forged).await;
+            for extent in [Extent::New, Extent::Full] {
+                let found = findings_text(owner.audit_since(&marks, extent).await.0);
+                assert!(found.contains("transfer"), "{:?}, {extent:?}, {places:?}: {found}", owner.dialect());
+            }
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn incremental_audit_reads_do_not_grow_with_old_hands() {
+    async fn play(store: &Arc<dyn Store>, model: &mut Model, hands: u32) {
+        for _ in 0..hands {
+            model.commit(&**store, model.deal("deal")).await.expect("dealt");
+            model.commit(&**store, model.void("void")).await.expect("voided");
+        }
+        hash_log(store).await;
+    }
+    // Use a private server, because dead rows count as reads and `VACUUM` keeps them while an older transaction is open
+    // in any database. Disable autovacuum, because new statistics could change a query plan.
+    let cluster = Cluster::start();
+    run(cluster.url(), "ALTER SYSTEM SET autovacuum = off").await;
+    run(cluster.url(), "SELECT pg_reload_conf()").await;
+    let cost = async |old: u32| {
+        let db = TestDb::Postgres(Fleet::with_database(cluster.create_database().await));
+        let store = db.store().await;
+        let mut model = Model::with_players(&*store, 1, &[500, 500]).await;
+        play(&store, &mut model, old).await;
+        let marks = assert_clean_audit(&*store, &Marks::default(), Extent::Full).await;
+        play(&store, &mut model, 5).await;
+        store.close().await;
+        run(&db.url(), "VACUUM FULL tables, tlog_queue, tlog_head, wallets").await;
+        let (before, store) = (db.read_count().await, db.store().await);
+        assert_eq!(assert_clean_audit(&*store, &marks, Extent::New).await.hands(), u64::from(old) + 5);
+        store.close().await;
+        db.read_count().await - before
+    };
+    let (few, many) = (cost(24).await, cost(240).await);
+    println!("{few} and {many} rows");
+    assert!((1..=few).contains(&many), "{few} and {many} rows");
+}

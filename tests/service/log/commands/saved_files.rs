@@ -1,0 +1,290 @@
+//! Tests reading saved keys and checkpoints that editors or email have reformatted, or that have arbitrary file names.
+
+use std::fs;
+
+use razz_dealer::evidence::{Checkpoint, Head, Signer, TreeHash};
+use support::command::{Process, RunOutput, ServeProcess, command};
+use support::wait::{TIMEOUT, eventually};
+
+use super::{TestDir, add_leaves, assert_contains, latest_checkpoint, run_expecting, wait_until_signed};
+
+/// A log name with non-ASCII letters from both the Latin-1 range and the 0x80-0x9F range of Windows-1252.
+const LOG_NAME: &str = "café.example/œil/1";
+
+type Reformatting = (&'static str, fn(&str) -> Vec<u8>);
+
+const EDITOR_FORMATS: [Reformatting; 11] = [
+    ("BOM and CRLF", |text| format!("\u{feff}{}", text.replace('\n', "\r\n")).into()),
+    ("CR", |text| text.replace('\n', "\r").into()),
+    ("UTF-16 LE", |text| encode_utf16(&format!("\u{feff}{}", text.replace('\n', "\r\n")), u16::to_le_bytes)),
+    ("UTF-16 BE", |text| encode_utf16(&format!("\u{feff}{text}"), u16::to_be_bytes)),
+    ("UTF-16 LE without BOM", |text| encode_utf16(text, u16::to_le_bytes)),
+    ("UTF-16 BE without BOM", |text| encode_utf16(text, u16::to_be_bytes)),
+    ("Windows-1252", |text| {
+        let latin = text.replace('—', "\u{97}").replace('œ', "\u{9c}");
+        latin.chars().map(|letter| u8::try_from(letter).expect("one byte")).collect()
+    }),
+    ("indented", |text| wrap_lines(text, " \t", " \n")),
+    ("no-break spaces", |text| wrap_lines(&text.replace(' ', "\u{a0}"), "\u{a0}", "\u{a0}\n")),
+    ("more blank lines", |text| wrap_lines(text, "\n", "\n")),
+    ("no blank line", |text| text.trim().replace("\n\n", "\n").into()),
+];
+
+const MAIL_FORMATS: [Reformatting; 11] = [
+    ("quoted", |text| wrap_lines(text, "> >", "\n")),
+    ("in a letter", |text| format!("Dear Ann,\n```\n{text}```\n-- \nBob\n").into()),
+    ("wrapped", |text| text.replace("/1 ", "/1\n").into()),
+    ("on one line", |text| text.replace('\n', " ").into()),
+    ("hyphen", |text| text.replace('—', "-").into()),
+    ("en dash", |text| text.replace('—', "–").into()),
+    ("two hyphens", |text| text.replace("— ", "--").into()),
+    ("question mark", |text| text.replace('—', "?").into()),
+    ("misread as Windows-1252", |text| format!("ï»¿{}", text.replace('—', "â€”")).into()),
+    ("misread as code page 437", |text| text.replace('—', "ΓÇö").into()),
+    ("twice", |text| text.repeat(2).into()),
+];
+
+fn encode_utf16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
+    text.encode_utf16().flat_map(bytes).collect()
+}
+
+fn wrap_lines(text: &str, before: &str, after: &str) -> Vec<u8> {
+    text.lines().flat_map(|line| [before, line, after]).collect::<String>().into()
+}
+
+/// A running dealer and the checkpoints of its log, indexed by size. The auditor uses the file `key` and the folder
+/// `out`.
+struct AuditedDealer {
+    serve: ServeProcess,
+    files: TestDir,
+    notes: Vec<String>,
+}
+
+impl AuditedDealer {
+    async fn with_leaves(count: u64) -> AuditedDealer {
+        let files = TestDir::new();
+        fs::write(files.path("key"), files.new_key("x.db.tlog-key", LOG_NAME) + "\n").expect("written");
+        run_expecting(&["tlog", "start", "--database", &files.path_arg("x.db")], 0);
+        let mut dealer = AuditedDealer { serve: files.serve(), files, notes: Vec::new() };
+        for size in 0..=count {
+            add_leaves(&dealer.serve, (size > 0).into()).await;
+            wait_until_signed(&dealer.serve, size).await;
+            dealer.notes.push(dealer.sign(latest_checkpoint(&dealer.serve).await.expect("a checkpoint").head()));
+        }
+        dealer
+    }
+
+    fn sign(&self, head: Head) -> String {
+        Checkpoint::sign(head, &[self.files.read("x.db.tlog-key").trim().parse().expect("a key")]).expect("a note")
+    }
+
+    fn forked_checkpoint(&self, size: u64) -> String {
+        self.sign(Head { size, root: TreeHash([7; 32]) })
+    }
+
+    fn save_file(&self, name: &str, content: impl AsRef<[u8]>) {
+        let path = self.files.path("out").join(name);
+        fs::create_dir_all(path.parent().expect("a folder")).and_then(|()| fs::write(path, content)).expect("written");
+    }
+
+    fn remove_saved_files(&self) {
+        fs::remove_dir_all(self.files.path("out")).expect("removed");
+    }
+
+    fn run_check(&self, args: &[&str], code: i32) -> RunOutput {
+        let (out, key, address) =
+            (self.files.path_arg("out"), self.files.path_arg("key"), self.serve.addr().to_string());
+        run_expecting(&[args, &[&out, "--verifier-key", &key, "--connect", &address]].concat(), code)
+    }
+
+    fn watch_once(&self, code: i32) -> RunOutput {
+        self.run_check(&["tlog", "watch", "--once", "--grace", "0", "--out"], code)
+    }
+
+    fn reconcile_and_watch(&self, code: i32) -> [RunOutput; 2] {
+        [self.run_check(&["reconcile", "--json", "--checkpoint"], code), self.watch_once(code)]
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
+async fn reformatted_checkpoints_are_judged_by_their_signature() {
+    let dealer = AuditedDealer::with_leaves(2).await;
+    let key = dealer.files.read("key");
+    let changed = |from, to| (dealer.notes[1].replacen(from, to, 1), 2);
+    let notes = [
+        (dealer.notes[1].clone(), 0),
+        (dealer.forked_checkpoint(1), 1),
+        changed("\n1\n", "\n2\n"),
+        changed("café", "other.café"),
+    ];
+    for (name, reformat) in EDITOR_FORMATS.iter().chain(&MAIL_FORMATS) {
+        println!("{name}");
+        fs::write(dealer.files.path("key"), reformat(&key)).expect("written");
+        for (note, code) in &notes {
+            dealer.save_file("1.checkpoint", reformat(note));
+            dealer.save_file("verifier-key", reformat(&key));
+            dealer.reconcile_and_watch(*code);
+            dealer.remove_saved_files();
+        }
+    }
+    dealer.save_file("1.checkpoint", dealer.notes[1].replace("\n\n—", "\nan unsigned line\n\n-"));
+    dealer.reconcile_and_watch(2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
+async fn forked_checkpoint_is_detected_under_any_file_name() {
+    let dealer = AuditedDealer::with_leaves(3).await;
+    let names = [
+        "2.checkpoint.txt",
+        "2 (1).CHECKPOINT",
+        "theirs",
+        "theirs.checkpoint",
+        ".hidden",
+        "from/bob/2.checkpoint",
+        "00000000000000000001.checkpoint",
+        "00000000000000000003.checkpoint",
+        "99.checkpoint",
+    ];
+    let mixed = [&dealer.notes[1][..], &dealer.forked_checkpoint(2), &dealer.notes[3]].concat();
+    let contents = [
+        (dealer.notes[1].clone(), 0),
+        (dealer.forked_checkpoint(1), 1),
+        (dealer.forked_checkpoint(3), 1),
+        (dealer.forked_checkpoint(4), 1),
+        (mixed, 1),
+    ];
+    for name in names {
+        for (content, code) in &contents {
+            println!("{name}: {content}");
+            dealer.save_file("00000000000000000002.checkpoint", &dealer.notes[2]);
+            dealer.save_file(name, content);
+            let [_, watched] = dealer.reconcile_and_watch(*code);
+            assert_eq!((watched.err.contains(name), watched.out.is_empty()), (*code == 1, *code == 1));
+            assert_eq!(&dealer.files.read(&format!("out/{name}")), content);
+            dealer.remove_saved_files();
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_skipped_checkpoint_file_is_reported() {
+    let dealer = AuditedDealer::with_leaves(1).await;
+    dealer.watch_once(0);
+    assert!(dealer.reconcile_and_watch(0).iter().all(|ended| !ended.err.contains("skipped")));
+    let checkpoint_of =
+        |name| Checkpoint::sign(Head::default(), &[Signer::new(name, &[1; 32]).expect("a key")]).expect("a note");
+    let table = [
+        ("notes\u{1b}.txt", "Call Bob.".to_owned(), ".txt is skipped: expected a checkpoint"),
+        ("._1.checkpoint", "\0\u{5}".to_owned(), "._1.checkpoint is skipped: expected a checkpoint"),
+        ("cut", dealer.notes[1][..120].to_owned(), "cut is skipped: expected a line with a name and a whole signature"),
+        ("false", dealer.notes[1].replace("\n1\n", "\n2\n"), "false is skipped: its signature is false"),
+        ("unknown", checkpoint_of(LOG_NAME), "unknown is skipped: it is not signed with this key"),
+        ("old/0.checkpoint", checkpoint_of("old"), "old/0.checkpoint is skipped: it is "),
+        ("both", checkpoint_of(LOG_NAME) + &dealer.notes[1], "a part of file "),
+        ("large", "a".repeat(5 << 20), "large is skipped: the file is too large"),
+    ];
+    for (name, content, _) in &table {
+        dealer.save_file(name, content);
+    }
+    std::os::unix::fs::symlink(".", dealer.files.path("out/circle")).expect("a link");
+    let both = dealer.reconcile_and_watch(0);
+    let summary: serde_json::Value = both[0].out.parse().expect("one object");
+    assert_contains(&summary["not_checked"].to_string(), &table.each_ref().map(|row| row.2));
+    for ended in both {
+        assert_contains(&ended.err, &table.each_ref().map(|row| row.2));
+        assert_contains(&ended.err, &["circle is skipped: it is a link to a folder"]);
+        assert!(!ended.err.contains('\u{1b}'));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn running_log_watcher_reads_each_new_file_once() {
+    let dealer = AuditedDealer::with_leaves(1).await;
+    dealer.save_file("notes.txt", "Call Bob.");
+    let (out, address) = (dealer.files.path_arg("out"), dealer.serve.addr().to_string());
+    let watcher = Process::spawn(command(&["tlog", "watch", "--out", &out, "--connect", &address, "--interval", "1"]));
+    for size in 1..=2 {
+        eventually("a poll", async || dealer.files.path(&format!("out/{size:020}.checkpoint")).exists()).await;
+        add_leaves(&dealer.serve, 1).await;
+    }
+    fs::write(dealer.files.path("mail"), dealer.forked_checkpoint(1)).expect("written");
+    fs::rename(dealer.files.path("mail"), dealer.files.path("out/mail")).expect("moved");
+    let ended = watcher.finish(TIMEOUT);
+    assert_eq!((ended.code, ended.err.matches("is skipped").count()), (Some(1), 1), "{}", ended.err);
+    assert_eq!(dealer.files.read(&format!("out/alarms/{:020}-fork/kept.note", 1)), dealer.forked_checkpoint(1));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
+async fn list_of_compared_checkpoints_cannot_hide_fork() {
+    let dealer = AuditedDealer::with_leaves(10).await;
+    dealer.save_file("all", dealer.notes.concat());
+    dealer.watch_once(0);
+    assert_eq!(dealer.files.read("out/.compared").lines().count(), 11);
+    assert_eq!(dealer.watch_once(0).err, "");
+    dealer.save_file("theirs", dealer.forked_checkpoint(5));
+    dealer.watch_once(1);
+    // The fork must also be found if the other watcher's `.compared` list was copied with its checkpoint.
+    dealer.save_file(".compared", format!("5:{}\n", TreeHash([7; 32])));
+    dealer.watch_once(1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
+async fn reconcile_sends_added_checkpoint_when_not_all_fit() {
+    let dealer = AuditedDealer::with_leaves(8).await;
+    for (size, note) in dealer.notes.iter().enumerate() {
+        let signature = note.split_once("\n\n").expect("a note").1;
+        dealer.save_file(&format!("{size:020}.checkpoint"), note.clone() + &signature.repeat(99));
+    }
+    for size in 1..=8 {
+        dealer.save_file("theirs", dealer.forked_checkpoint(size));
+        dealer.run_check(&["reconcile", "--checkpoint"], 1);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
+async fn commented_out_or_ambiguous_verifier_keys_are_not_trusted() {
+    let dealer = AuditedDealer::with_leaves(0).await;
+    let (key, other) = (dealer.files.read("key").trim().to_owned(), dealer.files.new_key("other", LOG_NAME));
+    let table = [
+        (format!("{other} {key}"), 0),
+        (format!("\"{other}\",\"{key}\""), 0),
+        (format!("# Our keys\n{other} # new\n{key}"), 0),
+        (format!("Verifier key: {key}."), 0),
+        (format!("{other}\n# {key}"), 1),
+        (format!("{other}\n#{key}"), 1),
+        (format!("Use {other}\nStolen:\n{key}"), 2),
+        (format!("{key}\n{}", &other[..50]), 2),
+    ];
+    let address = dealer.serve.addr().to_string();
+    for (text, code) in table {
+        fs::write(dealer.files.path("key"), &text).expect("written");
+        for value in [text, dealer.files.path_arg("key")] {
+            run_expecting(&["tlog", "checkpoint", "--connect", &address, "--verifier-key", &value], code);
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs an optimised build: tests/run"]
+fn secret_keys_load_after_editor_reformats_them() {
+    let files = TestDir::new();
+    let [log, deck] = ["log", "deck"].map(|name| files.path_arg(name));
+    files.new_key("log", LOG_NAME);
+    run_expecting(&["keys", "new", &deck], 0);
+    let table: [(&str, &[&str]); 2] = [
+        ("log", &["tlog", "verifier-key", &log]),
+        ("deck", &["config", "print", "--strict", "--database", &files.path_arg("x.db"), "--key-file", &deck]),
+    ];
+    for (file, args) in table {
+        let (text, expected) = (files.read(file), run_expecting(args, 0).out);
+        for (name, reformat) in EDITOR_FORMATS {
+            fs::write(files.path(file), reformat(&text)).expect("written");
+            assert_eq!(run_expecting(args, 0).out, expected, "{name}");
+        }
+    }
+}

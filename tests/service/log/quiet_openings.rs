@@ -1,0 +1,178 @@
+//! Tests that a quiet deck opening is recorded, but is never revealed to the table's watchers.
+
+use prost::Message;
+use razz_dealer::dealer::{DealerError, TablePlace, TableRequest, TableWatch};
+use razz_dealer::engine::{Settings, TableCommand, TableEvent, Viewer};
+use razz_dealer::history::What;
+use razz_dealer::pb::record as pb;
+use razz_dealer::record::{Seq, TableRecord, Tip};
+use support::command;
+use support::database::run;
+use support::test_dealer::{TABLE, TestDb, TestDealer, context_with_id, player, sealing_key, settings};
+use support::wait::WithTimeout;
+
+support::on_both_stores! {
+    quiet_opening_is_hidden_from_watchers,
+}
+
+fn quiet_opening() -> TableCommand {
+    TableCommand::OpenDeckQuietly { hand: 1, auditor: "board".into(), reason: "collusion".into() }
+}
+
+async fn open_quietly(dealer: &TestDealer) {
+    dealer.change(quiet_opening()).await.expect("opened");
+}
+
+/// Returns the events and the table tip of the next update. Asserts that the update's resume position has the same tip.
+async fn next_update(watch: &mut TableWatch) -> (Vec<What>, Tip) {
+    let update = watch.next().with_timeout("an update").await.expect("an update");
+    assert_eq!(update.table.tip, update.place.table);
+    (update.events.iter().map(|event| event.what.clone()).collect(), update.place.table)
+}
+
+/// Starts watching the table, and returns the stream with the resume position from its first update.
+async fn start_watching(dealer: &TestDealer) -> (TableWatch, TablePlace) {
+    let mut watch = dealer.watch(&Viewer::Public, None).await;
+    let cursor = watch.next().with_timeout("an update").await.expect("the table").place;
+    (watch, cursor)
+}
+
+/// The test does not need to sleep, because an unwanted empty update would arrive before the expected update.
+async fn quiet_opening_is_hidden_from_watchers(db: &TestDb) {
+    let mut test_dealer = TestDealer::with_table(db, settings(), 3).await.with_live_updates();
+    test_dealer.play_hand().await;
+    let other = if test_dealer.store.is_shared() {
+        Some(TestDealer::open(db, sealing_key(1)).await.with_live_updates())
+    } else {
+        None
+    };
+    let dealers: Vec<&TestDealer> = std::iter::once(&test_dealer).chain(&other).collect();
+    let (_, before) = start_watching(&test_dealer).await;
+    let mut watches = Vec::new();
+    for dealer in &dealers {
+        watches.push(start_watching(dealer).await.0);
+    }
+
+    open_quietly(&test_dealer).await;
+    open_quietly(&test_dealer).await;
+    let records = test_dealer.table_records().await;
+    assert!(matches!(records.last().expect("a record").event, TableEvent::DeckOpened { quiet: true, .. }));
+    for dealer in &dealers {
+        assert_eq!(dealer.table().await.tip, before.table);
+        assert_eq!(start_watching(dealer).await.1, before);
+        let mut resumed = dealer.watch(&Viewer::Public, Some(before)).await;
+        assert_eq!(next_update(&mut resumed).await, (Vec::new(), before.table));
+        watches.push(resumed);
+    }
+
+    // The first record of this hand refers to the table record of a quiet opening.
+    test_dealer.deal().await;
+    open_quietly(&test_dealer).await;
+    for dealer in &dealers {
+        watches.push(dealer.watch(&Viewer::Public, Some(before)).await);
+    }
+    for watch in &mut watches {
+        let (events, tip) = next_update(watch).await;
+        assert!(matches!(events[0], What::HandStarted(2, _)) && tip == before.table, "{events:?}");
+        assert!(events.iter().all(What::is_in_hand), "{events:?}");
+    }
+
+    test_dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
+    let now = test_dealer.table().await.tip;
+    for watch in &mut watches {
+        assert_eq!(next_update(watch).await, (vec![What::SatOut], now));
+    }
+    drop(watches);
+    if let Some(other) = other {
+        other.close().await;
+    }
+    test_dealer.close().await;
+    db.reconcile().await;
+}
+
+/// The test makes more quiet openings than a single read of the store returns.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
+async fn resumed_watch_skips_many_quiet_openings_after_restart() {
+    let db = TestDb::sqlite();
+    let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
+    dealer.play_hand().await;
+    let (_, before) = start_watching(&dealer).await;
+    for _ in 0..510 {
+        open_quietly(&dealer).await;
+    }
+    dealer.close().await;
+    let dealer = TestDealer::open(&db, sealing_key(1)).await.with_live_updates();
+    assert_eq!(dealer.table().await.tip, before.table);
+    dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
+    let (events, tip) = next_update(&mut dealer.watch(&Viewer::Public, Some(before)).await).await;
+    assert_eq!((events, tip.seq), (vec![What::SatOut], Seq(before.table.seq.0 + 511)));
+    dealer.close().await;
+}
+
+/// A delayed stream starts at the table record that the still hidden hand refers to.
+#[tokio::test(flavor = "multi_thread")]
+async fn delayed_spectator_stream_starts_before_quiet_opening() {
+    let db = TestDb::sqlite();
+    let mut dealer = TestDealer::with_table(&db, settings(), 2).await.with_live_updates();
+    dealer.play_hand().await;
+    let delayed = Settings { spectator_delay_ms: 60_000, ..settings() };
+    let before = dealer.change(TableCommand::ChangeSettings(delayed.into())).await.expect("changed").table.tip;
+    open_quietly(&dealer).await;
+    dealer.deal().await;
+    assert_eq!(start_watching(&dealer).await.1.table, before);
+    dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
+    assert_eq!(start_watching(&dealer).await.1.table, before);
+    dealer.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn quiet_and_public_openings_are_distinct_requests() {
+    let db = TestDb::sqlite();
+    let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
+    dealer.play_hand().await;
+    let (before, context) = (dealer.table_records().await.len(), context_with_id("once"));
+    for _ in 0..2 {
+        dealer.dealer.change_table(TABLE, quiet_opening(), &context).await.expect("opened, or a repeat");
+    }
+    let public = dealer.dealer.open_deck(TABLE, 1, "board".into(), "collusion".into(), &context).await;
+    assert!(matches!(public, Err(DealerError::RequestIdReused)));
+    assert_eq!(dealer.table_records().await.len(), before + 1);
+
+    // Older dealers can read the record of a public opening, but must reject the record of a quiet opening.
+    dealer
+        .dealer
+        .open_deck(TABLE, 1, "board".into(), "collusion".into(), &context_with_id("new"))
+        .await
+        .expect("opened");
+    let format = |record: &TableRecord| pb::TableRecord::decode(&record.encode()[..]).expect("a record").format;
+    assert_eq!(dealer.table_records().await[before..].iter().map(format).collect::<Vec<_>>(), [3, 1]);
+    dealer.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn quiet_opening_is_rejected_until_upgrade_is_finished() {
+    let db = TestDb::postgres().await;
+    let as_after_an_upgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2";
+    run(&db.url(), as_after_an_upgrade).await;
+    let dealer = TestDealer::with_table(&db, settings(), 2).await;
+    let hand = dealer.deal().await.id.to_string();
+    dealer.play(TableRequest::Void { hand: 1, reason: "over".into() }).await.expect("voided");
+    let before = dealer.table_records().await;
+    let refused = tonic::Status::from(dealer.change(quiet_opening()).await.expect_err("older dealers may still serve"));
+    assert_eq!(razz_dealer::client::reason(&refused), "UPGRADE_NOT_FINISHED");
+    assert!(refused.message().contains("migrate --finish"), "{refused}");
+
+    // The command must not even send the request, because its next call could reach an older dealer.
+    let serve = db.serve();
+    let show = ["show", &hand, "--connect", &serve.addr().to_string(), "--open", "--reason", "collusion", "--quiet"];
+    let shown = command::run(&show);
+    assert!(shown.code == Some(2) && shown.err.contains("migrate --finish"), "{}", shown.err);
+    assert_eq!(dealer.table_records().await, before);
+
+    assert_eq!(command::run(&["migrate", "--database", &db.url(), "--finish"]).code, Some(0));
+    open_quietly(&dealer).await;
+    assert_eq!(dealer.table_records().await.len(), before.len() + 1);
+    dealer.close().await;
+}

@@ -1,0 +1,71 @@
+//! Audits each forgery both in full and incrementally, from the marks just before the forged record. The tests
+//! therefore fail if the marks lack state that a check needs.
+
+use razz_dealer::audit::{Extent, Marks, Report, Scope, Witness, check_since};
+use razz_dealer::evidence::{Leaf, Subject};
+
+use super::Forgery;
+use crate::memory::AuditedLog;
+
+impl Forgery {
+    /// Returns the leaves of the current, possibly forged records, in the order of the original history.
+    fn leaves(&self) -> Vec<Vec<u8>> {
+        let data = self.store.data();
+        let forged = |bytes: &Vec<u8>| {
+            let subject = Leaf::decode(bytes).expect("a leaf").subject;
+            let index = |seq: u64| usize::try_from(seq - 1).expect("an index");
+            let stored = match &subject {
+                Subject::Hand { hand, .. } => data.hands[hand].records.last().expect("a record"),
+                Subject::Table { table, seq } => &data.tables[table].records[index(seq.0)],
+                Subject::Wallet { player, seq } => &data.wallets[player].records[index(seq.0)].stored,
+            };
+            Leaf { subject, hash: stored.record.hash }.encode()
+        };
+        data.log.queue.iter().map(forged).collect()
+    }
+
+    /// Runs an audit against a log whose head covers the first `hashed` leaves.
+    async fn audit(&self, hashed: usize, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
+        let log = AuditedLog::new(self.leaves(), hashed);
+        self.store.data().audited_log = log;
+        let (report, marks) = check_since(&*self.store, &Scope::default(), earlier, extent, &mut |_| {}).await;
+        (report, marks.expect("a whole audit"))
+    }
+
+    /// Audits the original history at each size of the log, and saves the resulting marks.
+    pub(super) async fn collect_marks(&mut self) {
+        for hashed in 0..=self.leaves().len() {
+            let (report, marks) = self.audit(hashed, self.marks.last().unwrap_or(&Marks::default()), Extent::New).await;
+            assert_eq!((report.records.findings, report.log, report.warnings), (vec![], vec![], vec![]));
+            self.marks.push(marks.expect("marks"));
+        }
+    }
+
+    /// Returns the report of a full audit, which must detect the rewritten log if its marks cover the forged record.
+    /// Also checks that an incremental audit from just before the forged record reaches the same verdict.
+    pub(super) async fn reconcile(&self) -> Report {
+        let (leaves, honest) = (self.leaves(), self.store.data().log.queue.clone());
+        let (all, same) = (leaves.len(), leaves.iter().zip(&honest).take_while(|(one, other)| one == other).count());
+        let (full, marks) = self.audit(all, &self.marks[all], Extent::Full).await;
+        let is_rewritten = full.log.iter().any(|found| found.witness == Witness::Checkpoint);
+        assert_eq!([is_rewritten, marks.is_none()], [same < all; 2], "{:#?}", full.log);
+        let (incremental, _) = self.audit(all, &self.marks[same], Extent::New).await;
+        let verdict = |report: &Report| report.records.findings.is_empty().then(|| report.warnings.clone());
+        assert_eq!(verdict(&incremental), verdict(&full), "after leaf {same}: {incremental:#?}\n{full:#?}");
+        full
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
+async fn incremental_audit_from_any_leaf_matches_full_audit_marks() {
+    let forgery = Forgery::new().await;
+    let all = forgery.marks.len() - 1;
+    assert_eq!(forgery.marks[all].hands(), forgery.store.data().hands.len() as u64);
+    for (hashed, marks) in forgery.marks.iter().enumerate() {
+        assert_eq!(forgery.audit(hashed, &Marks::default(), Extent::Full).await.1.as_ref(), Some(marks));
+        let (report, next) = forgery.audit(all, marks, Extent::New).await;
+        assert_eq!(next.as_ref(), forgery.marks.last(), "after leaf {hashed}");
+        assert_eq!(marks.hands() + report.records.progress.hands, forgery.marks[all].hands());
+    }
+}

@@ -1,0 +1,70 @@
+//! Compares the log output of two runs that performed the same operations.
+
+use std::collections::BTreeMap;
+use std::io::{BufRead, BufReader};
+use std::path::Path;
+
+/// The crates whose log lines must match in both runs: the dealer and the database driver. The transport crates log
+/// frames, whose order and number vary, so their lines are only searched for secrets.
+const COMPARED_CRATES: [&str; 2] = [" razz_dealer", " sqlx"];
+
+/// Substrings of the SQL statements whose frequency depends on timing. Both runs must log the same such statements, but
+/// their number and row counts may differ. Timing determines how often the signed log advances and by how many leaves,
+/// and each of its statements mentions a `tlog_` table. Timing also determines how many sessions the pool opens, and
+/// each session sets the check interval once.
+const TIMING_DEPENDENT_SQL: [&str; 2] = [" FROM tlog_", "set_config('client_connection_check_interval'"];
+
+/// Returns up to five lines that occur more often in one log than in the other.
+pub fn differences(one: &Path, other: &Path) -> Vec<String> {
+    let (mut one, other) = (count_lines(one), count_lines(other));
+    for (line, count) in other {
+        let left = one.entry(line.clone()).or_default();
+        *left -= count;
+        if *left == 0 {
+            one.remove(&line);
+        }
+    }
+    let differing = one.into_iter().filter(|(_, count)| *count != 0);
+    differing.map(|(line, count)| format!("log, {count} times more: {line}")).take(5).collect()
+}
+
+fn count_lines(log: &Path) -> BTreeMap<String, i64> {
+    let mut counts = BTreeMap::new();
+    for line in BufReader::new(std::fs::File::open(log).expect("a log")).lines() {
+        let line = line.expect("a line");
+        if !COMPARED_CRATES.iter().any(|name| line.contains(name)) || is_health_check(&line) {
+            continue;
+        }
+        if TIMING_DEPENDENT_SQL.iter().any(|words| line.contains(words)) {
+            let text = normalise_line(&line);
+            counts.insert(text.split(' ').filter(|word| !word.starts_with("rows_")).collect::<Vec<_>>().join(" "), 1);
+        } else {
+            *counts.entry(normalise_line(&line)).or_default() += 1;
+        }
+    }
+    counts
+}
+
+/// Whether `line` comes from a health check, whose frequency depends on timing. The dealer queries a nonexistent table
+/// every second, and checks its idle listener with a bare `LISTEN`.
+fn is_health_check(line: &str) -> bool {
+    let is_listen = line.contains(r#"summary="LISTEN razz_dealer" db.statement="" "#)
+        || line.ends_with("summary=LISTEN razz_dealer");
+    (is_listen || line.contains("-- Returns the position of a table")) && line.contains("rows_returned=0")
+}
+
+/// Slow-statement warnings, each paired with the normal text that replaces it, because any statement can be slow on a
+/// busy machine. The first pair is for the log file, and the second for the collector.
+const SLOW_WARNINGS: [(&str, &str); 2] = [
+    (" WARN sqlx::query: slow statement: execution time exceeded alert threshold", "DEBUG sqlx::query:"),
+    ("WARN razz_dealer slow statement: execution time exceeded alert threshold", "DEBUG razz_dealer None"),
+];
+
+/// Removes the timestamp, durations and local addresses from a log line.
+fn normalise_line(line: &str) -> String {
+    let line = SLOW_WARNINGS.iter().fold(line.to_owned(), |line, (slow, usual)| line.replace(slow, usual));
+    let words = line.split(' ').skip(1);
+    let is_time = |word: &str| ["elapsed", "micros", "slow_threshold"].iter().any(|name| word.starts_with(name));
+    let kept = words.filter(|word| !is_time(word) && !word.contains("127.0.0.1:"));
+    kept.collect::<Vec<_>>().join(" ")
+}
