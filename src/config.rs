@@ -5,7 +5,6 @@ mod file;
 mod identity;
 mod limits;
 mod proxy;
-mod tls;
 mod webhooks;
 
 use std::net::SocketAddr;
@@ -17,11 +16,10 @@ use url::Url;
 pub use database_url::{DatabaseUrl, NoDatabase, PostgresUrl, without_password};
 pub(crate) use file::load_file;
 pub use file::{FileMistake, FileOption, read_file};
-pub use identity::{IdentityConfig, TokenConfig};
+pub use identity::{IdentityConfig, TlsConfig, TokenConfig};
 pub use limits::LimitsConfig;
 #[doc(hidden)]
 pub use proxy::ProxyConfig;
-pub use tls::TlsConfig;
 #[doc(hidden)]
 pub use webhooks::WebhooksConfig;
 

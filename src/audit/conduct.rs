@@ -6,9 +6,8 @@
 
 use super::context::Audit;
 use super::marks::ConductMark;
-use super::order::Timelines;
 use super::rows::{PAGE, Rows};
-use super::times::CLOCK_GAP;
+use super::times::{CLOCK_GAP, Timelines};
 use super::{Finding, Place};
 use crate::engine::{Event, Hand, Micros, Seat, SeatSet, Table, TableEvent, TableState};
 use crate::ledger::TableId;

@@ -15,7 +15,6 @@ mod incremental;
 mod jobs;
 mod log;
 mod marks;
-mod order;
 mod report;
 mod reports;
 mod resume;

@@ -113,7 +113,7 @@ enum Command {
     #[command(flatten)]
     Staff(Box<office::staff::StaffCommand>),
     /// List suspensions, revocations and pauses, newest first, with who requested each, when and why.
-    StaffRecords(Box<office::staff_records::StaffRecordsArgs>),
+    StaffRecords(Box<office::lists::StaffRecordsArgs>),
 
     /// Show a table of a running service, live.
     #[command(after_help = "Press Ctrl-C to stop. If the output is not a terminal, each event is printed as a line. \
@@ -240,7 +240,7 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Tokens(TokenCommand::Invite(args)) => admin::invite::run(&args)?,
         Command::Tokens(TokenCommand::AtService(change)) => Box::pin(office::staff::run_revocation(*change)).await?,
         Command::Staff(change) => Box::pin(office::staff::run(*change)).await?,
-        Command::StaffRecords(args) => Box::pin(office::staff_records::list_staff_records(&args)).await?,
+        Command::StaffRecords(args) => Box::pin(office::lists::list_staff_records(&args)).await?,
         Command::Load(args) => signals::run_until_signal(Box::pin(load::run(args))).await?,
         Command::Export(args) => signals::run_until_signal(Box::pin(export::run(args.resolve()?))).await?,
         Command::Reconcile(args) => reconcile::run_with(*args).await?,

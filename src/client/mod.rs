@@ -3,7 +3,6 @@
 mod address;
 mod bearer;
 mod diagnosis;
-mod error;
 mod follow;
 mod health;
 mod older_dealers;
@@ -15,22 +14,11 @@ mod view;
 use std::error::Error;
 use std::time::Duration;
 
-use tonic::Status;
 use tonic::client::Grpc;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
+use tonic::{Code, Status};
 use tonic_types::StatusExt;
-
-pub use address::{Address, Tls};
-pub use bearer::Bearer;
-pub(crate) use diagnosis::{Diagnosis, call_failure, diagnose};
-pub use error::CallError;
-pub use follow::{EventTimes, follow, follow_times};
-pub use health::{Health, check_health};
-pub(crate) use pool::{Lease, Pool};
-pub(crate) use problem::{InvalidField, Problem, ProblemKind};
-pub use request::{Done, Failed, Request};
-pub use view::view_of;
 
 use crate::pb::audit_service_client::AuditServiceClient;
 use crate::pb::dealer_service_client::DealerServiceClient;
@@ -43,6 +31,16 @@ use crate::pb::staff_service_client::StaffServiceClient;
 use crate::pb::table_service_client::TableServiceClient;
 use crate::pb::wallet_service_client::WalletServiceClient;
 use crate::pb::watch_service_client::WatchServiceClient;
+
+pub use address::{Address, Tls};
+pub use bearer::Bearer;
+pub(crate) use diagnosis::{Diagnosis, call_failure, diagnose};
+pub use follow::{EventTimes, follow, follow_times};
+pub use health::{Health, check_health};
+pub(crate) use pool::{Lease, Pool};
+pub(crate) use problem::{InvalidField, Problem, ProblemKind};
+pub use request::{Done, Failed, Request};
+pub use view::view_of;
 
 /// The connect timeout of lazily connected clients.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -150,4 +148,24 @@ pub(crate) fn explain_connection_loss(status: Status, address: &Address) -> Stat
         return status;
     }
     Status::unavailable(format!("the connection to the service at {address} was lost"))
+}
+
+/// The error of a failed call.
+#[derive(Debug)]
+pub enum CallError {
+    /// The dealer rejected the request, with this message.
+    Refused(String),
+    /// The call failed for a reason other than an invalid request.
+    Failed(anyhow::Error),
+}
+
+impl From<Status> for CallError {
+    fn from(status: Status) -> CallError {
+        match status.code() {
+            Code::InvalidArgument | Code::NotFound | Code::AlreadyExists | Code::FailedPrecondition | Code::Aborted => {
+                CallError::Refused(status.message().to_owned())
+            }
+            _ => CallError::Failed(status.into()),
+        }
+    }
 }

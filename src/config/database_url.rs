@@ -1,8 +1,6 @@
 //! Parses database URLs. Error messages never show any part of a password.
 
-mod sqlite;
-
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use url::Url;
 
@@ -58,14 +56,14 @@ impl DatabaseUrl {
         if path.is_empty() || looks_like_server_address(path) {
             return Err(NoDatabase::Kind(redacted_url(text).map_or_else(String::new, |url| format!(" {url:?}"))));
         }
-        Ok(DatabaseUrl::Sqlite(PathBuf::from(in_url.map_or(Ok(path), sqlite::parse_sqlite_path)?)))
+        Ok(DatabaseUrl::Sqlite(PathBuf::from(in_url.map_or(Ok(path), parse_sqlite_path)?)))
     }
 
     /// Returns a warning if this is an existing SQLite file whose name includes a URL query.
     pub(crate) fn name_warning(&self) -> Option<String> {
         let DatabaseUrl::Sqlite(path) = self else { return None };
         let name = path.to_str().filter(|_| path.exists())?;
-        let (plain, _) = sqlite::split_query(name)?;
+        let (plain, _) = split_query(name)?;
         Some(format!(
             "the database file is literally named {name:?}. While no dealer is running, rename it to {plain:?}, and \
              rename its .key and -wal files to match"
@@ -154,4 +152,30 @@ fn redacted_url(text: &str) -> Option<String> {
     let parts = [role, path, &host.replace("%2F", "/").replace(['[', ']', ':'], "")];
     let is_plain = |text: &&str| text.chars().all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c));
     parts.iter().all(is_plain).then(|| format!("{}://{role}{at}{host}{port}{path}", url.scheme()))
+}
+
+/// Parameters that are accepted because they do not change the dealer's behaviour.
+const NO_OP_PARAMETERS: [&str; 5] = ["mode=rwc", "cache=private", "cache=shared", "immutable=false", "immutable=0"];
+
+/// Returns the file path from the text after `sqlite:`, and rejects unsupported query parameters.
+fn parse_sqlite_path(text: &str) -> Result<&str, NoDatabase> {
+    // The first release treated the query as part of the file name. If such a file exists, use it: it holds real chips.
+    let Some((path, query)) = split_query(text).filter(|_| !Path::new(text).exists()) else { return Ok(text) };
+    for parameter in query.split('&').filter(|parameter| !parameter.is_empty() && !NO_OP_PARAMETERS.contains(parameter))
+    {
+        let why = match parameter.split_once('=').unwrap_or((parameter, "")) {
+            ("mode", "rw") if Path::new(path).exists() => continue,
+            ("mode", "rw") => "mode=rw needs a file that exists".to_owned(),
+            ("mode", _) => "the parameter mode must be rwc or rw".to_owned(),
+            (name, _) => format!("the parameter {} cannot be honoured", name.escape_debug()),
+        };
+        return Err(NoDatabase::Kind(format!(" ({why})")));
+    }
+    if path.is_empty() { Err(NoDatabase::Kind(String::new())) } else { Ok(path) }
+}
+
+/// Splits `text` into its path and query. Returns `None` if there is no `?`, or if the text after it is not a query.
+fn split_query(text: &str) -> Option<(&str, &str)> {
+    let is_parameter = |query: &str| query.split_once('=').is_some_and(|(name, _)| !name.contains('/'));
+    text.split_once('?').filter(|(_, query)| query.is_empty() || is_parameter(query))
 }

@@ -47,13 +47,12 @@ pub use values::chips::Chips;
 pub use values::currency::{Currencies, Currency};
 #[doc(hidden)]
 pub use values::cut::{Cut, Pledge, Positions};
-pub use values::low::{Low, LowClass};
+pub use values::low::{Low, LowClass, low_in_words};
 pub use values::player_id::PlayerId;
 #[doc(hidden)]
 pub use values::player_name::PlayerName;
 pub use values::seat::{PerSeat, Seat, SeatSet};
 pub(crate) use values::time::Now;
 pub use values::time::{Clock, Micros, TimeUsed};
-pub use values::words::low_in_words;
 pub use view::viewer::{Sight, Viewer};
 pub use view::{SeatView, Standing, Status, View};

@@ -4,11 +4,12 @@
 //!
 //! Only this module converts between events and stored bytes.
 
-mod actor;
 mod decode;
 mod encode;
 mod enums;
 mod format;
+
+use std::fmt;
 
 use crate::engine::{Card, Chips, Event, PlayerId, TableEvent, TableState};
 use crate::ledger::{HandId, TableId, Transfer};
@@ -17,7 +18,6 @@ use crate::sha256::sha256;
 pub use crate::engine::Micros;
 pub use crate::ledger::Seq;
 
-pub(crate) use actor::{Actor, DEALER, PLAYER};
 pub use decode::{Fault, RecordError};
 pub(crate) use format::Record;
 
@@ -206,4 +206,36 @@ pub fn chain(previous: Hash, stream: &Stream, seq: Seq, bytes: &[u8]) -> Hash {
     // The length fits in a `u8`, because no ID is longer than 105 bytes.
     let length = u8::try_from(id.len()).unwrap_or(u8::MAX);
     Hash(sha256(&[b"razz.record.v1", &previous.0, &[letter, length], id, &seq.0.to_be_bytes(), bytes]))
+}
+
+/// The actor name for commands that the dealer issues automatically.
+pub(crate) const DEALER: &str = "dealer";
+
+/// The prefix of the actor name for a player's own requests. The player's ID follows it.
+pub(crate) const PLAYER: &str = "player:";
+
+/// The parsed form of [`Origin::actor`](super::Origin::actor).
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Actor<'a> {
+    Dealer,
+    /// A player, with the unvalidated ID from the record.
+    Player(&'a str),
+    /// Any other actor name, because a program that embeds the dealer can choose its own.
+    Platform,
+}
+
+impl Actor<'_> {
+    pub(crate) fn parse(actor: &str) -> Actor<'_> {
+        if actor == DEALER { Actor::Dealer } else { actor.strip_prefix(PLAYER).map_or(Actor::Platform, Actor::Player) }
+    }
+}
+
+impl fmt::Display for Actor<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Actor::Dealer => f.write_str("the dealer"),
+            Actor::Player(id) => write!(f, "the player {id:.64}"),
+            Actor::Platform => f.write_str("a platform"),
+        }
+    }
 }

@@ -9,7 +9,6 @@ mod outbox;
 mod receiver;
 mod secrets;
 mod sender;
-mod size;
 mod status;
 
 use std::sync::Arc;

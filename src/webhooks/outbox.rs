@@ -3,12 +3,14 @@
 use std::sync::{Arc, LazyLock};
 
 use anyhow::Context;
+use hyper::StatusCode;
 use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor};
 use sha2::{Digest, Sha256};
 
 use super::Render;
 use crate::evidence::Head;
+use crate::https::HttpsError;
 use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
 use crate::{pb, text};
@@ -128,6 +130,51 @@ fn entry_to_json(entry: &pb::LogEntry) -> Option<String> {
     // entry.
     let json = if entry.index == 0 { json.replacen('{', r#"{"index":"0","#, 1) } else { json };
     Some(text::for_json(&json).to_string())
+}
+
+/// The maximum total size of the entries in a post. Some web frameworks reject bodies larger than 100 kB.
+const MAX_BYTES: usize = 99_000;
+/// The size limit doubles after this many full posts, in case the receiver has been fixed.
+const POSTS_TO_GROW: u32 = 100;
+
+/// The size limit of posts, which adapts to the receiver's earlier responses.
+///
+/// The parts of a split post get new IDs, which is harmless after a 413 response. A post that got no response may have
+/// been processed, however, so it is always retried unchanged: a receiver may detect duplicates by ID alone.
+pub(super) struct SizeLimit {
+    bytes: usize,
+    full_posts: u32,
+}
+
+impl SizeLimit {
+    pub fn new() -> SizeLimit {
+        SizeLimit { bytes: MAX_BYTES, full_posts: 0 }
+    }
+
+    pub const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    pub fn record_accepted(&mut self, post: &Post) {
+        self.full_posts += u32::from(!post.is_last);
+        if self.full_posts == POSTS_TO_GROW {
+            (self.bytes, self.full_posts) = (MAX_BYTES.min(self.bytes * 2), 0);
+        }
+    }
+
+    /// Lowers the limit to half the post's size if the post was rejected as too large and can be split. Returns whether
+    /// it did.
+    pub fn shrink(&mut self, post: &Post, error: &HttpsError) -> bool {
+        if post.to.size - post.from.size == 1 || !is_too_large(error) {
+            return false;
+        }
+        (self.bytes, self.full_posts) = (post.body.len() / 2, 0);
+        true
+    }
+}
+
+pub(super) fn is_too_large(error: &HttpsError) -> bool {
+    matches!(error, HttpsError::Status(status) if *status == StatusCode::PAYLOAD_TOO_LARGE)
 }
 
 #[cfg(test)]

@@ -9,9 +9,8 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::clock::{PreviousRead, compute_correction};
-use super::outbox::{MAX_ENTRIES, Outbox, Post};
+use super::outbox::{MAX_ENTRIES, Outbox, Post, SizeLimit, is_too_large};
 use super::receiver::{PostFailure, Receiver};
-use super::size::{SizeLimit, is_too_large};
 use super::status::Status;
 use super::{Render, backoff};
 use crate::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};

@@ -3,7 +3,6 @@
 //! Each list is defined by a request and a set of columns. `service` fetches the pages, and `printer` writes them as
 //! text, CSV or JSON.
 
-mod columns;
 pub(super) mod lists;
 mod names;
 mod options;
@@ -11,4 +10,3 @@ mod printer;
 pub(super) mod report;
 mod service;
 pub(super) mod staff;
-pub(super) mod staff_records;

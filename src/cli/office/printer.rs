@@ -3,16 +3,15 @@
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
-use super::columns::align_rows;
 use super::names::TableNames;
 use super::options::Format;
 use super::service::{ListCall, Pages};
-use crate::cli::args::times::Period;
+use crate::cli::args::times::{Period, format_local_time};
 use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{warn, write};
 use crate::lists::{Cell, Column, csv_line};
-use crate::text::{for_json, for_message};
+use crate::text::{self, for_json, for_message, for_terminal, isolate_rtl};
 
 /// Everything that is printed around the rows of a list, such as its title and totals.
 pub(super) struct Frame {
@@ -203,4 +202,43 @@ impl<'a, R> Printer<'a, R> {
             warn(&format!("if you expected rows, check {}", self.frame.hints.join(" and ")));
         }
     }
+}
+
+/// Formats a cell as human-readable text. The caller must escape the result.
+fn format_cell(cell: &Cell, zone: &TimeZone, names: &TableNames) -> String {
+    let text = match cell {
+        Cell::Absent => String::new(),
+        Cell::Currency(name) if name.is_empty() => "(default)".to_owned(),
+        Cell::Text(text) | Cell::Currency(text) => text.clone(),
+        Cell::Integer(number) => format_thousands(*number),
+        Cell::Real(number) => number.to_string(),
+        Cell::Time(time) => format_local_time(*time, zone),
+        Cell::Ids(ids) => ids.join(" "),
+        Cell::TableName(id) => names.label(id),
+    };
+    if text.is_empty() { "-".to_owned() } else { isolate_rtl(&text).into_owned() }
+}
+
+/// Formats a number with thousands separators, as in `-1,234,567`.
+pub(super) fn format_thousands(number: i64) -> String {
+    let mut digits = number.unsigned_abs().to_string();
+    for at in (1..digits.len().saturating_sub(2)).rev().step_by(3) {
+        digits.insert(at, ',');
+    }
+    if number < 0 { format!("-{digits}") } else { digits }
+}
+
+/// Formats `rows` as aligned lines for a terminal. Columns with numbers are right-aligned, and no cell is truncated.
+pub(super) fn align_rows(rows: &[Vec<Cell>], zone: &TimeZone, names: &TableNames) -> Vec<String> {
+    let mut lines = vec![String::new(); rows.len()];
+    for column in 0..rows.first().map_or(0, Vec::len) {
+        let has_numbers = rows.iter().any(|row| matches!(row[column], Cell::Integer(_) | Cell::Real(_)));
+        let cells: Vec<String> = rows.iter().map(|row| format_cell(&row[column], zone, names)).collect();
+        let width = cells.iter().map(|cell| text::display_width(cell)).max().unwrap_or_default();
+        for (line, cell) in lines.iter_mut().zip(&cells) {
+            let (padding, cell) = (" ".repeat(width - text::display_width(cell)), for_terminal(cell));
+            line.extend(if has_numbers { [&*padding, &*cell, "  "] } else { [&*cell, &*padding, "  "] });
+        }
+    }
+    lines.iter().map(|line| line.trim_end().to_owned()).collect()
 }

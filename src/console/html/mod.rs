@@ -8,7 +8,6 @@ pub(super) mod errors;
 pub(super) mod felt;
 pub(super) mod format;
 pub(super) mod last_actions;
-pub(super) mod level;
 pub(super) mod links;
 pub(super) mod outcome;
 pub(super) mod rules;

@@ -9,7 +9,7 @@ use crate::console::context::{PageContext, with_timeout};
 use crate::console::html::format::{self, number};
 use crate::console::html::last_actions::LastActions;
 use crate::console::html::widgets;
-use crate::console::html::{felt, level, links, outcome, rules};
+use crate::console::html::{felt, links, outcome, rules};
 use crate::console::http::{PageResult, url};
 use crate::console::layout;
 use crate::identity::Role;
@@ -100,7 +100,7 @@ pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions,
     // The level clock changes with every update. If it were in the title region, the buttons there would be redrawn
     // while the visitor taps them.
     html! {
-        @if is_open(table) { (level::render(table, page.console.world.now())) }
+        @if is_open(table) { (felt::render_level(table, page.console.world.now())) }
         (felt::render_table(table, actions, page.player(), &free_seat))
     }
 }

@@ -11,7 +11,6 @@ mod cut;
 mod decide;
 mod decks;
 mod execute;
-mod hand_telemetry;
 mod hands;
 mod prepare;
 mod proof;
@@ -24,7 +23,6 @@ mod suspension;
 mod tables;
 mod timely_actions;
 mod tournament;
-mod wallet_locks;
 mod wallets;
 
 pub(super) use auto_commands::auto_command_request;
@@ -35,7 +33,7 @@ pub(crate) use decks::DeckRequest;
 pub(super) use execute::execute;
 pub use request::{SettingsUpdate, TableRequest};
 pub(crate) use rights::Rights;
-pub(super) use wallet_locks::WalletLocks;
+pub(super) use wallets::WalletLocks;
 
 /// The maximum number of attempts for a command that conflicts with other dealers. After that, the caller must retry.
 const MAX_ATTEMPTS: u32 = 16;

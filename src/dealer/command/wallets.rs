@@ -1,11 +1,15 @@
 //! Deposits and withdrawals. The database computes every balance, and rejects overdrafts.
 
+use tokio::sync::{Mutex, MutexGuard, SemaphorePermit};
+
 use super::MAX_ATTEMPTS;
 use super::context::{RequestContext, request_hash};
 use super::prepare::prepare_transfer;
 use super::retry::{self, RequestIdScope};
 use crate::dealer::Dealer;
-use crate::dealer::error::DealerError;
+use crate::dealer::cancel::check_cancelled;
+use crate::dealer::error::{Crowd, DealerError};
+use crate::dealer::limits::{Quota, lock_with_timeout};
 use crate::dealer::view::WalletAnswer;
 use crate::engine::{Chips, PlayerId};
 use crate::ledger::{Transfer, TransferKind};
@@ -89,4 +93,29 @@ fn payment_hash(transfer: &Transfer) -> RequestHash {
     let mut fields = vec![wallet.as_str().as_bytes(), &chips];
     fields.extend(transfer.reference.as_deref().map(str::as_bytes));
     request_hash(if transfer.kind.is_gain() { "Deposit" } else { "Withdraw" }, &fields)
+}
+
+/// The maximum number of commands that hold or wait for one lock. Several wallets share a lock.
+const MAX_COMMANDS_PER_LOCK: u32 = 512;
+
+/// Serialises the commands to a wallet within one process, so that they do not conflict in the database. A command
+/// always acquires its table's lock before a wallet's lock.
+pub(crate) struct WalletLocks([(Quota, Mutex<()>); 64]);
+
+/// Holds a wallet's lock until it is dropped.
+pub(super) type WalletGuard<'a> = (MutexGuard<'a, ()>, SemaphorePermit<'a>);
+
+impl WalletLocks {
+    pub fn new() -> WalletLocks {
+        WalletLocks(std::array::from_fn(|_| (Quota::new(Crowd::Wallet, MAX_COMMANDS_PER_LOCK), Mutex::new(()))))
+    }
+
+    pub(super) async fn lock(&self, player: &PlayerId) -> Result<WalletGuard<'_>, DealerError> {
+        let sum = player.as_str().bytes().fold(0_usize, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte.into()));
+        let (quota, mutex) = &self.0[sum % self.0.len()];
+        let permit = quota.try_acquire()?;
+        let guard = lock_with_timeout(mutex).await?;
+        check_cancelled()?;
+        Ok((guard, permit))
+    }
 }

@@ -4,7 +4,6 @@
 mod clock;
 mod follow;
 mod keys;
-mod maintenance;
 mod presence;
 mod takeover;
 mod tasks;
@@ -12,14 +11,18 @@ mod tournaments;
 
 use std::pin::Pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use tokio::task::JoinSet;
+use tokio::time::sleep;
+
+use super::Dealer;
+use crate::telemetry::{Gauges, LogGauges, has_metrics, set_gauges, set_log_source};
+use crate::tlog::Status;
 
 pub(super) use presence::PlayerStreams;
 pub use presence::Presence;
 pub use takeover::{IdleHands, Round};
-
-use super::Dealer;
 
 impl Dealer {
     /// Runs all background jobs until this future is dropped. The clock job stops as soon as `closing` completes,
@@ -41,10 +44,10 @@ impl Dealer {
             }),
             Box::pin(panic_on_exit("watchers", Arc::clone(&self).feed_watchers())),
             Box::pin(panic_on_exit("takeover", takeover::run(Arc::clone(&self)))),
-            Box::pin(panic_on_exit("maintenance", maintenance::maintain_store(Arc::clone(&self)))),
+            Box::pin(panic_on_exit("maintenance", maintain_store(Arc::clone(&self)))),
             Box::pin(panic_on_exit("log", async move { log.run().await })),
             Box::pin(panic_on_exit("reports", self.reports.clone().run())),
-            Box::pin(maintenance::update_gauges(Arc::clone(&self))),
+            Box::pin(update_gauges(Arc::clone(&self))),
             Box::pin(keys::log_missing_keys(self)),
         ];
         JoinSet::from_iter(jobs).join_all().await;
@@ -60,4 +63,39 @@ impl Dealer {
 async fn panic_on_exit(name: &str, job: impl Future<Output = ()>) {
     job.await;
     panic!("background job `{name}` exited unexpectedly");
+}
+
+const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(30);
+const GAUGE_INTERVAL: Duration = Duration::from_secs(15);
+
+/// Runs store maintenance periodically. The first run is immediate, because after a long shutdown the current month has
+/// no partition.
+async fn maintain_store(dealer: Arc<Dealer>) {
+    loop {
+        if let Err(error) = dealer.store().maintain().await {
+            tracing::warn!(%error, "database maintenance failed");
+        }
+        sleep(MAINTENANCE_INTERVAL).await;
+    }
+}
+
+/// Updates the gauges for the database, the cache and the log. Returns immediately if metrics are disabled.
+async fn update_gauges(dealer: Arc<Dealer>) {
+    let weak = Arc::downgrade(&dealer);
+    set_log_source(move || {
+        let dealer = weak.upgrade()?;
+        let Status { size, signed_size, lag, is_forked, keys } = dealer.log().status();
+        Some(LogGauges { size, signed_size, lag, is_forked, keys: keys as u64, report_lag: dealer.reports.lag() })
+    });
+    while has_metrics() {
+        // Database errors are ignored here, because they are logged elsewhere.
+        let in_play = dealer.store().in_play().await.ok();
+        let cache = dealer.cache_size();
+        set_gauges(Gauges {
+            in_play: in_play.map(|in_play| (in_play.hands, in_play.chips)),
+            cache_bytes: cache.bytes as u64,
+            cache_tables: cache.tables as u64,
+        });
+        sleep(GAUGE_INTERVAL).await;
+    }
 }

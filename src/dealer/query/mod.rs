@@ -2,7 +2,6 @@
 
 mod attribution;
 mod deck_keys;
-mod evidence;
 mod export;
 mod feed;
 mod hands;
@@ -19,13 +18,13 @@ mod wallets;
 
 pub(crate) use attribution::{Attribution, HandActors};
 pub use deck_keys::DeckKey;
-pub(crate) use evidence::RecordPage;
 pub use export::Export;
 pub(crate) use export::ExportedHand;
 pub use hands::{OpenHand, Waits};
 pub use histories::{HandHistory, HandPage, ListedHand};
 pub(crate) use openings::{DeckOpening, OpeningFilter, OpeningPage};
 pub use proofs::CardProofs;
+pub(crate) use proofs::RecordPage;
 pub(crate) use reports::{ReportPage, ReportQuery};
 pub(crate) use results::NamedResults;
 pub(crate) use table_changes::{ChangePage, ListedChange};

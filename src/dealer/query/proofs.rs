@@ -1,14 +1,15 @@
-//! Proofs of the cards that a viewer may see.
+//! Queries for verifying a hand: the proofs of the cards that a viewer may see, its evidence and its stored records.
 
 use std::time::Duration;
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, LoadedHand};
-use crate::dealer::view::{delay, show};
+use crate::dealer::view::{HandEvidence, delay, show};
 use crate::engine::{DeckBond, Seat, Viewer};
 use crate::fairness::{CardProof, HandRef};
 use crate::ledger::HandId;
+use crate::record::Sealed;
 use crate::replay::HandCards;
 
 /// The proofs of the cards that a viewer may see.
@@ -52,5 +53,45 @@ impl Dealer {
         let commitment = deck.commit(HandRef(id.0));
         let proofs = hand.visible(viewer).into_iter().filter_map(|position| commitment.card_proof(position).ok());
         Ok(CardProofs { hand: id, bond: hand.opening().bond, cards: proofs.collect(), sealed, public })
+    }
+}
+
+/// The size limit of a page, in bytes. It keeps a page within one message, whatever the database owner has stored.
+const PAGE_BYTES: usize = 1 << 20;
+
+/// A page of the records of a hand.
+pub(crate) struct RecordPage {
+    /// The records, in sequence order.
+    pub records: Vec<Sealed>,
+    /// The number of records that precede the next page, or `None` on the last page.
+    pub next: Option<u64>,
+}
+
+impl Dealer {
+    /// Returns the evidence of a finished hand, either for the public or for one of its players.
+    ///
+    /// # Errors
+    /// If the hand is unknown or open, no checkpoint covers it, or its records differ from those that were logged.
+    pub(crate) async fn evidence(&self, hand: HandId, viewer: &Viewer) -> Result<HandEvidence, DealerError> {
+        HandEvidence::collect(&self.state, self.log(), hand, viewer).await
+    }
+
+    /// Returns a page of a hand's raw records, skipping the first `skip`. The records are neither decoded nor checked.
+    /// Pagination uses a record count, because a damaged hand can have arbitrary sequence numbers.
+    ///
+    /// # Errors
+    /// [`DealerError::HandUnknown`] if the hand has no records.
+    pub(crate) async fn hand_records(&self, hand: HandId, skip: u64, limit: u32) -> Result<RecordPage, DealerError> {
+        let _permit = self.state.permits.acquire_list().await?;
+        let stored = self.state.read_hand_records(hand).await?.records;
+        let (mut records, mut bytes) = (Vec::new(), 0);
+        for (index, record) in (0..).zip(stored).skip_while(|(index, _)| *index < skip) {
+            bytes += record.bytes.len();
+            if !records.is_empty() && (records.len() >= limit as usize || bytes > PAGE_BYTES) {
+                return Ok(RecordPage { records, next: Some(index) });
+            }
+            records.push(record);
+        }
+        Ok(RecordPage { records, next: None })
     }
 }

@@ -1,9 +1,9 @@
 //! Determines the next step of a hand. The order of antes, cards, betting, showdown and awards follows from the hand's
 //! state alone. Play and replay share this code, so replay rejects any sequence that could not have been played.
 
+use super::betting::Round;
 use super::event::Street;
 use super::player::Player;
-use super::round::Round;
 use super::{Due, Hand, Stage};
 use crate::engine::pots;
 use crate::engine::values::card::Card;

@@ -11,7 +11,6 @@ mod flow;
 pub(super) mod opening;
 pub(super) mod player;
 pub(super) mod rejection;
-mod round;
 mod showdown;
 
 use std::sync::Arc;
@@ -24,10 +23,10 @@ use super::values::chips::Chips;
 use super::values::inline_list::InlineList;
 use super::values::player_id::PlayerId;
 use super::values::seat::{PerSeat, Seat, SeatSet};
+use betting::Round;
 use event::{Award, Street};
 use opening::Opening;
 use player::Player;
-use round::Round;
 
 /// One hand of Razz. [`Hand::default`] is a hand that has not been opened.
 ///

@@ -10,4 +10,3 @@ pub(super) mod player_id;
 pub(super) mod player_name;
 pub(super) mod seat;
 pub(super) mod time;
-pub(super) mod words;

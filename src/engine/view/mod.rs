@@ -13,11 +13,10 @@ use super::rules::stakes::Stakes;
 use super::values::card::{Card, CardSet, Deck};
 use super::values::chips::Chips;
 use super::values::currency::Currency;
-use super::values::low::Low;
+use super::values::low::{Low, low_in_words};
 use super::values::player_id::PlayerId;
 use super::values::player_name::PlayerName;
 use super::values::seat::Seat;
-use super::values::words::low_in_words;
 use viewer::{Sight, Viewer};
 
 /// The stage of a hand's life cycle.

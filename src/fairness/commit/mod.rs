@@ -6,7 +6,6 @@
 mod error;
 mod multiproof;
 mod opened;
-mod proof;
 mod salts;
 mod tree;
 
@@ -15,12 +14,12 @@ use std::fmt;
 use zeroize::Zeroizing;
 
 use crate::engine::{Card, Deck};
+use tree::{Tree, inner_hash, leaf_hash, proof_nodes};
+
 pub use error::ProofError;
 pub use multiproof::Multiproof;
 pub use opened::{OpenedDeck, OpenedFrom};
-pub use proof::CardProof;
 pub use salts::{SALT_BYTES, Salt, SaltsKey};
-use tree::{Tree, proof_nodes};
 
 /// The number of nodes in the proof of one card.
 pub const PATH_NODES: usize = 6;
@@ -128,5 +127,39 @@ impl Commitment {
 impl fmt::Debug for Commitment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Commitment(root {}, hidden)", self.root())
+    }
+}
+
+/// A proof of the card at one position of a committed deck.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct CardProof {
+    /// The position, the card and its salt.
+    pub revealed: Revealed,
+    /// The siblings of the nodes on the path from the card's leaf to the root, from the bottom up.
+    pub path: [Node; PATH_NODES],
+}
+
+impl CardProof {
+    /// Verifies the proof against a hand's ID and deck root.
+    ///
+    /// # Errors
+    /// Returns [`ProofError::PositionBeyond`] or [`ProofError::RootMismatch`] if the proof is invalid.
+    pub fn verify(&self, of: HandRef, root: Root) -> Result<(), ProofError> {
+        let Revealed { position, card, salt } = self.revealed;
+        if usize::from(position) >= Card::COUNT {
+            return Err(ProofError::PositionBeyond { position });
+        }
+        let mut node = leaf_hash(of, position, &salt, card);
+        for (level, sibling) in self.path.iter().enumerate() {
+            let is_right = position >> level & 1 == 1;
+            node = if is_right { inner_hash(sibling, &node) } else { inner_hash(&node, sibling) };
+        }
+        root.check_matches(node)
+    }
+}
+
+impl fmt::Debug for CardProof {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "CardProof(position {}, hidden)", self.revealed.position)
     }
 }

@@ -1,10 +1,12 @@
-//! Converts game events into API messages, hiding the cards that the viewer may not see.
+//! Converts game events and their actors into API messages, hiding the cards that the viewer may not see.
 
 use super::hand::HIDDEN_CARD;
 use super::tables::{chips, display_name, leave_reason, saturating_i32, seat_number, timestamp};
+use crate::dealer::Attribution;
 use crate::engine::{Card, LeaveCause};
 use crate::history::{GameEvent, KnownCards, Missing, What};
-use crate::pb::{self, Coded, GameEventType as Type};
+use crate::pb::{self, ActorType, Coded, GameEventType as Type};
+use crate::record::Actor;
 
 pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
     let about = event.about.as_ref();
@@ -76,4 +78,17 @@ const fn event_type(what: &What) -> Type {
         What::ClosesAfterHand => Type::ClosesAfterHand,
         What::TableClosed => Type::TableClosed,
     }
+}
+
+pub fn actor(attribution: &Attribution) -> pb::Actor {
+    let (kind, name) = match attribution {
+        Attribution::Direct(origin) | Attribution::Indirect(origin) => match Actor::parse(&origin.actor) {
+            Actor::Player(id) => (ActorType::Player, id),
+            Actor::Platform => (ActorType::Caller, origin.caller.as_str()),
+            Actor::Dealer => (ActorType::Dealer, ""),
+        },
+        Attribution::Dealer | Attribution::CauseUnknown => (ActorType::Dealer, ""),
+    };
+    let indirect = matches!(attribution, Attribution::Indirect(_) | Attribution::CauseUnknown);
+    pb::Actor { r#type: kind.into(), name: name.to_owned(), indirect }
 }

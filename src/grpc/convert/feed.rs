@@ -1,17 +1,19 @@
-//! Converts entries of the signed log into API messages.
+//! Converts the entries and checkpoints of the signed log into API messages.
 
-use super::actor::actor;
+use super::event::actor;
+use super::fields::{BadRequest, invalid_field};
 use super::history::hand_summary;
 use super::resume::{decode_log_cursor, resume_log_token};
 use super::tables::{chips, display_name, leave_reason, saturating_i32, seat_number, timestamp, transfer_from_record};
 use crate::dealer::{Attribution, ListedHand};
 use crate::engine::{Chips, LeaveCause, Seat, TableEvent};
-use crate::evidence::{Head, Subject};
+use crate::evidence::{Head, Subject, Verifier};
 use crate::ledger::{Seq, TableId};
 use crate::pb::log_entry::Kind;
 use crate::pb::{self, TableChangeType as Type};
 use crate::record::TableRecord;
 use crate::replay::PlayedHand;
+use crate::tlog::LatestCheckpoint;
 use crate::tlog::feed::{Content, Entry, Fault, Start};
 
 /// Returns the position at which a `WatchLog` stream starts, or `None` if the resume token is not a feed token.
@@ -173,5 +175,21 @@ fn unreadable_entry(subject: Option<Subject>, fault: Fault) -> pb::UnreadableEnt
             pb::UnreadableEntry { player_id, currency, number: saturating_i32(seq.0), ..entry }
         }
         None => entry,
+    }
+}
+
+pub fn parse_old_size(size: i64) -> Result<u64, BadRequest> {
+    u64::try_from(size).map_err(|_| invalid_field("old_size", "the size of a checkpoint: 0 or more"))
+}
+
+pub fn checkpoint_response<'a>(
+    latest: LatestCheckpoint,
+    keys: impl Iterator<Item = &'a Verifier>,
+) -> pb::GetCheckpointResponse {
+    pb::GetCheckpointResponse {
+        size: i64::try_from(latest.checkpoint.head().size).unwrap_or(i64::MAX),
+        checkpoint: latest.note,
+        consistency_proof: latest.consistency.iter().map(|hash| hash.0.to_vec()).collect(),
+        verifier_keys: keys.map(ToString::to_string).collect(),
     }
 }

@@ -1,7 +1,6 @@
 //! Converts past hands into API messages, and parses the filters and page tokens of hand lists.
 
-use super::actor::actor;
-use super::event::event;
+use super::event::{actor, event};
 use super::fields::{BadRequest, ValidateAll};
 use super::hand::hand;
 use super::ids::{parse_uuid, player_id};

@@ -1,10 +1,8 @@
 //! Converts requests into commands, and results into API messages. All input is validated here. An error lists every
 //! invalid field together with the expected value.
 
-mod actor;
 mod audit;
 pub(crate) mod audit_coverage;
-mod checkpoint;
 mod clock;
 mod event;
 pub(super) mod expected;
@@ -29,17 +27,15 @@ mod tournament;
 mod update;
 mod wallets;
 
-pub(super) use actor::actor;
 pub(crate) use audit::{audit_findings, audit_summary};
 pub(super) use audit::{currency_totals, parse_audit_request, progress_response};
-pub(super) use checkpoint::{checkpoint_response, parse_old_size};
-pub(super) use event::event;
+pub(super) use event::{actor, event};
 pub(super) use export::{
     ExportCursor, PartialHand, SkippedHands, decode_export_token, encode_export_token, parse_export_format,
 };
 pub use export::{ended_hand, hands_in_format, head_of_format};
 pub(crate) use feed::feed_page;
-pub(super) use feed::feed_start;
+pub(super) use feed::{checkpoint_response, feed_start, parse_old_size};
 pub use fields::BadRequest;
 pub(super) use fields::ValidateAll;
 pub(super) use hand::{hand, turn};

@@ -7,7 +7,7 @@ use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
 use serde_json::Value;
 
-use super::actor::actor;
+use super::event::actor;
 use super::feed::table_change;
 use super::fields::BadRequest;
 use super::pages::{decode_token, encode_token, parse_optional};

@@ -55,7 +55,8 @@ impl StatusParts {
         self
     }
 
-    /// Adds a `cause` to the metadata, to distinguish errors that share a reason. `error_reason.proto` lists the causes.
+    /// Adds a `cause` to the metadata, to distinguish errors that share a reason. `error_reason.proto` lists the
+    /// causes.
     fn with_cause(self, cause: &'static str) -> StatusParts {
         self.with_metadata("cause", &cause)
     }

@@ -3,7 +3,7 @@
 use toml_edit::{Item, Table, Value};
 
 use super::amounts::{Decimal, EXPECTED_AMOUNT, EXPECTED_PRECISION, Unit};
-use super::lines::LineIndex;
+use super::error::LineIndex;
 use super::{Expected, LineResult, Player, Problem, actions};
 use crate::engine::{Seat, SeatSet};
 

@@ -1,14 +1,14 @@
 //! Reads the hands of a file in sequence. The file's content determines whether it holds one hand or several.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
+use std::hash::{DefaultHasher, Hasher};
 use std::io::Read;
 use std::path::Path;
 
 use toml_edit::{Document, Key, Table};
 
+use super::error::LineIndex;
 use super::fields::Fields;
-use super::lines::LineIndex;
-use super::names::RecentNames;
 use super::parts::{Part, Parts};
 use super::{LineResult, ParsedHand, PhhError, Problem, RecordedHand, nested, play, read_hand};
 
@@ -225,4 +225,28 @@ fn name_in_header(text: &str) -> Option<String> {
     let header = Document::parse(text.lines().next()?).ok()?;
     let (name, item) = header.as_table().iter().next()?;
     item.is_table().then(|| name.to_owned())
+}
+
+/// The minimum number of recent names that are remembered. A hand that duplicates an older name is played like any
+/// other.
+const MIN_REMEMBERED_NAMES: usize = 50_000;
+
+/// Finds hands with the same name in constant memory. It holds the hashes of recent names, each with its line number.
+#[derive(Default)]
+pub struct RecentNames {
+    newer: BTreeMap<u64, usize>,
+    older: BTreeMap<u64, usize>,
+}
+
+impl RecentNames {
+    /// Remembers a name, and returns the line on which it was last seen.
+    pub fn insert(&mut self, name: &str, line: usize) -> Option<usize> {
+        if self.newer.len() == MIN_REMEMBERED_NAMES {
+            self.older = std::mem::take(&mut self.newer);
+        }
+        let mut hasher = DefaultHasher::new();
+        hasher.write(name.as_bytes());
+        let hash = hasher.finish();
+        self.newer.insert(hash, line).or_else(|| self.older.get(&hash).copied())
+    }
 }

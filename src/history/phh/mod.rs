@@ -13,8 +13,6 @@ mod error;
 mod fields;
 mod file;
 mod headers;
-mod lines;
-mod names;
 mod nested;
 mod parts;
 pub(crate) mod play;

@@ -4,7 +4,7 @@
 use toml_edit::{Item, TableLike, Value};
 
 use super::Problem;
-use super::lines::LineIndex;
+use super::error::LineIndex;
 
 /// Returns the error for the first hand nested in `table`, at any depth. `path` holds the keys that lead to `table`.
 pub fn find_in_table(lines: &LineIndex<'_>, path: &[&str], table: &dyn TableLike) -> Option<(usize, Problem)> {

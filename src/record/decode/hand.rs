@@ -1,4 +1,4 @@
-//! Decodes the events of a hand.
+//! Decodes the events of a hand, and the proof of its cards.
 
 use std::sync::Arc;
 
@@ -11,7 +11,9 @@ use crate::engine::{
     Award, Card, Chips, Cut, DealtIn, DeckBond, Event, Opening, Positions, RULES_REVISION, Seat, TimeUsed,
 };
 use crate::pb::record as pb;
+use crate::pb::record::deck_secret::From;
 use crate::pb::record::hand_event::Kind;
+use crate::record::{OpenDeck, Proof};
 
 pub(super) fn decode_event(kind: &Kind) -> Decoded<Event> {
     Ok(match kind {
@@ -164,4 +166,39 @@ fn decode_card(field: &'static str, index: Option<u32>) -> Decoded<Card> {
 fn decode_position(field: &'static str, position: u32) -> Decoded<u8> {
     let position = u8::try_from(position).ok().filter(|&position| usize::from(position) < Card::COUNT);
     position.ok_or_else(|| fault(field, "from 0 to 51"))
+}
+
+/// Decodes a record's card proof. `revealed` is the number of cards that its events reveal.
+pub(super) fn decode_proof(message: &pb::HandRecord, revealed: usize) -> Decoded<Proof> {
+    let salts = split_into_chunks("salts", &message.salts)?;
+    if salts.len() != revealed {
+        return Err(fault("salts", "16 bytes for each card that the events reveal"));
+    }
+    let nodes = split_into_chunks("proof_nodes", &message.proof_nodes)?;
+    Ok(Proof { salts, nodes, deck: message.deck.as_ref().map(decode_open_deck).transpose()? })
+}
+
+fn split_into_chunks<const N: usize>(field: &'static str, bytes: &[u8]) -> Decoded<Vec<[u8; N]>> {
+    let (chunks, rest) = bytes.as_chunks();
+    if rest.is_empty() {
+        Ok(chunks.to_vec())
+    } else {
+        Err(fault(field, "complete: 16 bytes for each salt, 32 for each node"))
+    }
+}
+
+fn decode_open_deck(deck: &pb::DeckSecret) -> Decoded<OpenDeck> {
+    Ok(match required("deck.from", deck.from.as_ref())? {
+        From::Seed(seed) => OpenDeck::Seed(decode_32_bytes("deck.seed", seed)?),
+        From::Script(script) => OpenDeck::Script {
+            order: decode_card_order(&script.order)?,
+            salts_key: decode_32_bytes("deck.script.salts_key", &script.salts_key)?,
+        },
+    })
+}
+
+fn decode_card_order(bytes: &[u8]) -> Decoded<Vec<Card>> {
+    let cards: Option<Vec<Card>> = bytes.iter().map(|&index| Card::from_index(index)).collect();
+    let whole = cards.filter(|cards| cards.len() == Card::COUNT);
+    whole.ok_or_else(|| fault("deck.script.order", "52 cards, each from 0 to 51"))
 }

@@ -1,7 +1,6 @@
 //! Decodes records from bytes. Decoding is strict, and never panics.
 
 mod hand;
-mod proof;
 mod settings;
 mod table;
 mod wallet;
@@ -70,7 +69,7 @@ impl HandRecord {
                 if message.start.is_some() != opens {
                     return Err(fault("start", "set if the record opens a hand, and only then"));
                 }
-                let proof = proof::decode_proof(&message, events.iter().map(|event| event.revealed().len()).sum())?;
+                let proof = hand::decode_proof(&message, events.iter().map(|event| event.revealed().len()).sum())?;
                 let start = message.start.as_ref().map(decode_start).transpose()?;
                 Ok(HandRecord { origin: decode_origin(message.origin)?, start, events, proof })
             },

@@ -1,12 +1,12 @@
-//! Verifies several files, and prints a verdict for each and a summary.
+//! Verifies several files, prints a verdict for each and a summary, and derives the exit code from the verdicts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
-use super::counts::Counts;
 use super::folders::InputFiles;
-use super::{cuts, explanation, hand_list, proofs, truncate_error};
+use super::{cuts, explanation, hand_list, truncate_error};
+use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
 use crate::cli::output::warn;
 use crate::evidence::receipts::{Cause, Receipts, Tally};
 use crate::evidence::{
@@ -161,13 +161,13 @@ impl<'a> Batch<'a> {
         if let Err(error) = file.verify() {
             return self.report_false(path, error.name(), &error);
         }
-        let mut lines = proofs::describe_proof(&file);
+        let mut lines = explanation::describe_proof(&file);
         match signed.map(|(deal, signers)| (describe_seats(&file, deal), signers)) {
             Some((Ok(seats), signers)) => {
                 lines.extend(seats.into_iter().chain([explanation::describe_signers(signers)]));
             }
             Some((Err(failure), _)) => return self.report_false(path, failure.name(), &failure),
-            None => lines.extend(proofs::seat_caveat(&file)),
+            None => lines.extend(explanation::seat_caveat(&file)),
         }
         if root.is_none() && !self.trusted.keys.is_empty() {
             self.counts.unsigned += 1;
@@ -181,7 +181,7 @@ impl<'a> Batch<'a> {
             say!("PROVED: {}", display_path(path));
         } else {
             self.counts.without_root += 1;
-            say!("PROVED: {}: {}", display_path(path), proofs::NO_ROOT_CAVEAT);
+            say!("PROVED: {}: {}", display_path(path), explanation::NO_ROOT_CAVEAT);
         }
         say!("{}", lines.join("\n"));
     }
@@ -195,4 +195,44 @@ fn describe_seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure>
         None => Ok(format!("By the evidence of the hand, {card} was the common card.")),
     };
     cards.into_iter().map(line).collect()
+}
+
+#[derive(Default)]
+pub(super) struct Counts {
+    pub proved: usize,
+    /// The number of proved files that had no root to be compared with.
+    pub without_root: usize,
+    pub refused: usize,
+    /// The number of evidence files that are unchecked because no verifier key was given.
+    pub unchecked: usize,
+    /// The number of proof files that are unchecked because they have no trusted root. The verifier key does not cover
+    /// them.
+    pub unsigned: usize,
+    pub unreadable: usize,
+    /// The number of warnings of each kind, keyed by the warning's name.
+    pub warnings: BTreeMap<&'static str, usize>,
+}
+
+impl Counts {
+    pub fn summary(&self, skipped: usize) -> String {
+        let Counts { proved, without_root, refused, unchecked, unsigned, unreadable, .. } = *self;
+        let warnings: Vec<String> = self.warnings.iter().map(|(name, count)| format!("{count} {name}")).collect();
+        let if_any = |count: usize, text: String| if count == 0 { String::new() } else { text };
+        format!(
+            "Summary: {proved} proved{}, {refused} false, {unreadable} unreadable{}{}{}{}.",
+            if_any(without_root, format!(" ({without_root} without a root to compare with)")),
+            if_any(unchecked, format!(", {unchecked} unchecked for lack of --verifier-key")),
+            if_any(unsigned, format!(", {unsigned} unchecked for lack of a root")),
+            if_any(skipped, format!(", {skipped} skipped as not JSON")),
+            if_any(warnings.len(), format!("; warnings: {}", warnings.join(", "))),
+        )
+    }
+
+    pub const fn exit_code(&self) -> u8 {
+        match (self.refused, self.unreadable + self.unchecked + self.unsigned) {
+            (0, 0) => CLEAN,
+            (0, _) => UNUSABLE,
+            _ => FINDING,
+        }
+    }
 }

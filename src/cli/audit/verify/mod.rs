@@ -1,12 +1,10 @@
 //! `razz-dealer verify`: checks evidence files and proof files, offline.
 
 mod batch;
-mod counts;
 mod cuts;
 mod explanation;
 mod folders;
 pub(in crate::cli) mod hand_list;
-mod proofs;
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -22,8 +20,7 @@ pub(in crate::cli) use crate::evidence::PROOF_FORMAT as FORMAT;
 pub use crate::evidence::Unreadable;
 use crate::evidence::{EVIDENCE_FORMAT, MAX_PROOF_KIB, ProofFile, TrustedInputs, decode_text};
 use crate::fairness::{ProofError, Root};
-use crate::input;
-use crate::text;
+use crate::{input, text};
 
 /// All options of `verify`.
 #[derive(Clone, Debug, clap::Args)]
@@ -112,7 +109,7 @@ pub enum Verdict {
 /// If the text is not a proof file.
 pub fn judge(text: &str, root: Option<Root>) -> Result<Verdict, Unreadable> {
     let file = parse_proof_file(text, root)?;
-    Ok(file.verify().map_or_else(Verdict::Refused, |()| Verdict::Proved(proofs::describe_proof(&file))))
+    Ok(file.verify().map_or_else(Verdict::Refused, |()| Verdict::Proved(explanation::describe_proof(&file))))
 }
 
 fn parse_proof_file(text: &str, root: Option<Root>) -> Result<ProofFile, Unreadable> {
@@ -142,9 +139,9 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
     if args.root.is_some() {
         say!("PROVED");
     } else {
-        say!("PROVED: {}", proofs::NO_ROOT_CAVEAT);
+        say!("PROVED: {}", explanation::NO_ROOT_CAVEAT);
     }
-    for line in proofs::describe_proof(&file).into_iter().chain(proofs::seat_caveat(&file)) {
+    for line in explanation::describe_proof(&file).into_iter().chain(explanation::seat_caveat(&file)) {
         say!("{line}");
     }
     Ok(CLEAN)

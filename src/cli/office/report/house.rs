@@ -3,10 +3,9 @@
 use super::scope::ScopeArgs;
 use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::office::columns::format_thousands;
 use crate::cli::office::names::TableNames;
 use crate::cli::office::options::{CurrencyArgs, FormatArgs};
-use crate::cli::office::printer::Frame;
+use crate::cli::office::printer::{Frame, format_thousands};
 use crate::cli::office::service::ServiceArgs;
 use crate::cli::output::warn;
 use crate::lists::reports;

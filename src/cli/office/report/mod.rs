@@ -3,7 +3,6 @@
 mod house;
 mod players;
 mod quick_losses;
-mod results;
 mod scope;
 mod suspicious;
 
@@ -52,7 +51,7 @@ pub(in crate::cli) enum Report {
     #[command(after_help = "\
 A player's result is computed from their hands, net of rake. It differs from cash-outs minus buy-ins if the player was
 seated at the start or the end of the period.")]
-    Results(results::ResultsArgs),
+    Results(players::ResultsArgs),
     /// List a player's sessions, with their buy-in, result, hands and rake.
     #[command(after_help = "A session that overlaps the period is included in full. Its result is net of rake.")]
     Sessions(players::SessionsArgs),
@@ -85,7 +84,7 @@ existing reports are kept and the exit code is 1.")]
 pub(in crate::cli) async fn run(report: &Report) -> anyhow::Result<u8> {
     match report {
         Report::Rake(args) => house::report_rake(args).await,
-        Report::Results(args) => results::report_results(args).await,
+        Report::Results(args) => players::report_results(args).await,
         Report::Sessions(args) => players::report_sessions(args).await,
         Report::Pair(args) => players::report_pair(args).await,
         Report::Suspicious(args) => suspicious::run(args).await,

@@ -2,9 +2,8 @@
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::exit::CLEAN;
-use crate::cli::office::columns::format_thousands;
 use crate::cli::office::options::Format;
-use crate::cli::office::printer::warn_if_truncated;
+use crate::cli::office::printer::{format_thousands, warn_if_truncated};
 use crate::cli::output::warn;
 use crate::lists::reports;
 use crate::pb;

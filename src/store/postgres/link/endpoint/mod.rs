@@ -4,7 +4,6 @@ mod address;
 mod binding;
 mod credentials;
 mod login;
-mod passfile;
 mod saslprep;
 mod tls;
 mod tunnel;
