@@ -201,7 +201,8 @@ impl HttpsClient {
         let (head, body) =
             self.request(request).await.map_err(|error| HttpsError::from_transport(&error))?.into_parts();
         let ends_by_closing = ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| head.headers.contains_key(name));
-        let (mut body, mut bytes) = (Limited::new(body, self.max_bytes), Vec::new());
+        let mut body = Limited::new(body, self.max_bytes);
+        let mut bytes = Vec::new();
         while let Some(frame) = body.frame().await {
             match frame {
                 Ok(frame) => bytes.extend(frame.into_data().unwrap_or_default()),

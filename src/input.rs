@@ -14,7 +14,8 @@ const MAX_KIB: usize = 4 * 1024;
 
 /// Reads a file, and fails without reading the rest if it is larger than `max_kib` KiB.
 pub(crate) fn read_up_to(path: &Path, max_kib: usize) -> io::Result<Vec<u8>> {
-    let (file, max) = (File::open(path)?, max_kib * 1024);
+    let file = File::open(path)?;
+    let max = max_kib * 1024;
     // Allocate the buffer once, because growing it would leave copies of a secret in memory.
     let length = usize::try_from(file.metadata()?.len()).map_or(max, |length| length.min(max));
     let mut bytes = Vec::with_capacity(length + 1);

@@ -102,7 +102,8 @@ struct KeyFileContents {
 
 impl KeyFileContents {
     fn check_private(&self, path: &Path) -> Result<(), KeyFileError> {
-        let (mode, is_open) = (self.mode, self.mode & 0o077 != 0);
+        let mode = self.mode;
+        let is_open = self.mode & 0o077 != 0;
         if is_open { Err(KeyFileError::TooOpen { path: path.to_owned(), mode }) } else { Ok(()) }
     }
 }

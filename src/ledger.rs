@@ -256,7 +256,8 @@ pub fn results(hand: &Hand) -> Vec<PlayerResult> {
     dealt_in
         .map(|dealt| {
             if voided {
-                let (player, none) = (dealt.player.clone(), Chips::ZERO);
+                let player = dealt.player.clone();
+                let none = Chips::ZERO;
                 return PlayerResult { player, seat: dealt.seat, put_in: none, won: none, rake: none };
             }
             let put_in = hand.player(dealt.seat).map_or(Chips::ZERO, |player| player.put_in);

@@ -215,7 +215,9 @@ impl Audit<'_> {
         table: TableId,
         seq: Seq,
     ) -> Result<(), StoreError> {
-        let (store, at, number) = (self.store, Place::table(table), |stored: &StoredRecord| stored.record.seq.0);
+        let store = self.store;
+        let at = Place::table(table);
+        let number = |stored: &StoredRecord| stored.record.seq.0;
         let mut newer = Rows::new(seq.0, PAGE, number, |after, limit| store.table_records(table, Seq(after), limit));
         while !activity.suspect_timeouts.is_empty()
             && let Some(stored) = self.next_row(&at, &mut newer, |_| true).await?

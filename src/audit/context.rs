@@ -175,7 +175,8 @@ impl<'a> Audit<'a> {
     /// Reports a record that failed to replay. If its hash chain is intact, it was invalid when it was written, which
     /// is a `Replay` finding. Otherwise it is a `Record` finding.
     pub fn report_invalid_record(&mut self, at: &Place, stream: &Stream, before: Tip, sealed: &Sealed, wrong: Wrong) {
-        let (at, what) = (at.record(wrong.seq), wrong.what);
+        let at = at.record(wrong.seq);
+        let what = wrong.what;
         let is_chained = sealed.follows(stream, before);
         self.add_finding(if is_chained { Finding::Replay { at, what } } else { Finding::Record { at, what } });
     }

@@ -65,7 +65,8 @@ impl<'a> Audit<'a> {
         let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
         let Some(decks) = self.report_if_corrupt(&Place::table(table), decks)? else { return Ok(0) };
-        let (keys, mut marked) = (self.scope.keys.as_ref(), 0);
+        let keys = self.scope.keys.as_ref();
+        let mut marked = 0;
         for PendingDeck { stored, bond, is_marked } in hands {
             let at = Place::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());

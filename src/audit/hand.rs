@@ -22,7 +22,8 @@ impl Audit<'_> {
         let previous = self.begin_next_hand(activity, stored.number, table);
         let stream = Stream::Hand(stored.id);
         let (mut played, mut cards): (Option<PlayedHand>, Option<HandCards>) = (None, None);
-        let (mut cut, mut events) = (None, Vec::new());
+        let mut cut = None;
+        let mut events = Vec::new();
         for row in &stored.records {
             self.count_record();
             let before = played.as_ref().map_or(Tip::default(), |played| played.log.tip);

@@ -60,7 +60,8 @@ impl Audit<'_> {
             let new_ends = page.iter().filter(|hand| hand.number > marked).filter_map(|hand| hand.min_ended);
             self.with_next_marks(|reached| reached.first_end = new_ends.chain(reached.first_end).min());
             for columns in &page {
-                let (id, number) = (HandId(columns.hand.into_bytes()), u64::try_from(columns.number).unwrap_or(0));
+                let id = HandId(columns.hand.into_bytes());
+                let number = u64::try_from(columns.number).unwrap_or(0);
                 let at = Place::hand(table, number, id);
                 if let Err(what) =
                     check_hand_number(columns.number, after.0).and_then(|()| check_end_number(columns, end_before))

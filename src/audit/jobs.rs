@@ -113,9 +113,12 @@ impl Audit<'_> {
             (true, true) => 2,
             (true, false) => 4,
         };
-        let (waiting, done) = (Mutex::new(jobs.into_iter().enumerate()), Mutex::new(Vec::new()));
+        let waiting = Mutex::new(jobs.into_iter().enumerate());
+        let done = Mutex::new(Vec::new());
         let next = || waiting.lock().next();
-        let (audit, waiting_jobs, done_jobs) = (&*self, &waiting, &done);
+        let audit = &*self;
+        let waiting_jobs = &waiting;
+        let done_jobs = &done;
         let worker = |number: u8| async move {
             while number <= workers
                 && let Some((position, job)) = next()
@@ -130,7 +133,8 @@ impl Audit<'_> {
             }
         };
         tokio::join!(worker(1), worker(2), worker(3), worker(4));
-        let (mut done, mut first_error) = (done.into_inner(), Ok(()));
+        let mut done = done.into_inner();
+        let mut first_error = Ok(());
         done.sort_unstable_by_key(|(position, ..)| *position);
         for (_, part, result) in done {
             self.merge(part);
@@ -173,7 +177,8 @@ impl Audit<'_> {
 
 /// Counts all tables, hands and wallets. Stops counting at a store error, which the audit itself will hit later.
 async fn count_streams(store: &dyn Store) -> u64 {
-    let (mut streams, mut after) = (0_u64, None);
+    let mut streams = 0_u64;
+    let mut after = None;
     while let Ok(page) = store.tables(after, PAGE).await
         && let Some(last) = page.last()
     {

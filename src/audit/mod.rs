@@ -210,7 +210,8 @@ pub enum NotWhole {
 /// Returns the first finding, or the store's error.
 pub async fn verify_table(store: &dyn Store, table: TableId) -> Result<Whole, NotWhole> {
     let (report, result) = check(store, &Scope { only: Some(table), ..Scope::default() }, &mut |_| {}).await;
-    let (hash, Reconciled { progress, findings, .. }) = (result?, report.into());
+    let hash = result?;
+    let Reconciled { progress, findings, .. } = report.into();
     match findings.into_iter().find(|finding| !matches!(finding, Finding::Time { .. })) {
         Some(finding) => Err(finding.into()),
         None => Ok(Whole { records: progress.records, hands: progress.hands, hash }),

@@ -35,7 +35,8 @@ impl Audit<'_> {
             };
             let lost =
                 update_seen_versions(seen.entry(number).or_default(), stored.remove(&number)).into_iter().map(|mark| {
-                    let (summary, hash) = (mark.summary, hex::encode(&mark.hash[..16]));
+                    let summary = mark.summary;
+                    let hash = hex::encode(&mark.hash[..16]);
                     format!("staff record {number} is missing or changed: an earlier check saw {summary} (hash {hash})")
                 });
             for what in gap.into_iter().chain(lost) {

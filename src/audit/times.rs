@@ -37,7 +37,8 @@ impl Audit<'_> {
     /// Checks the timestamp in a hand's ID, which lists use to filter and sort hands. The ID and the first record use
     /// the same clock reading, so no delay can explain a difference between them.
     pub(super) fn compare_id_time(&mut self, at: &Place, stored: &AuditedHand, played: &PlayedHand) {
-        let (in_id, in_record) = (stored.id.began_at(), played.log.began_at);
+        let in_id = stored.id.began_at();
+        let in_record = played.log.began_at;
         let Some(first) = stored.records.first().filter(|_| seconds_between(in_id, in_record).is_some()) else {
             return;
         };

@@ -23,7 +23,8 @@ impl Audit<'_> {
     ) -> Result<(), StoreError> {
         let at = Place::wallet(player.clone());
         let mut mark = self.start_marks().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
-        let (tip, balance) = (mark.logged.link.tip(), Chips::new(mark.balance).unwrap_or_default());
+        let tip = mark.logged.link.tip();
+        let balance = Chips::new(mark.balance).unwrap_or_default();
         let wallet = PlayedWallet { player: player.clone(), balance, tip };
         match row {
             Some(row) if row.tip == tip && tip.seq > Seq(0) => self.compare_wallet(&at, row, &wallet),
@@ -50,7 +51,9 @@ impl Audit<'_> {
         mark: &mut WalletMark,
         row: Option<&StoredWallet>,
     ) -> Result<(), StoreError> {
-        let (store, player, done) = (self.store, wallet.player.clone(), wallet.tip.seq.0);
+        let store = self.store;
+        let player = wallet.player.clone();
+        let done = wallet.tip.seq.0;
         let all = TransferQuery::all(TransfersOf::wallet(player.clone()));
         let seq = |stored: &StoredTransfer| stored.stored.record.seq.0;
         let mut transfers = Rows::new(done, PAGE, seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit));
@@ -95,7 +98,8 @@ impl Audit<'_> {
         if seq.0 > marked && (self.start_marks().is_none() || self.was_replayed(&Series::Table(table))) {
             return Ok(());
         }
-        let (before, all) = (Seq(seq.0.saturating_sub(1)), TransferQuery::all(TransfersOf::Table(table)));
+        let before = Seq(seq.0.saturating_sub(1));
+        let all = TransferQuery::all(TransfersOf::Table(table));
         let record = self.store.table_records(table, before, 1).await;
         let record = self.report_if_corrupt(&at, record)?.unwrap_or_default().pop().filter(|row| row.record.seq == seq);
         let is_expected = record.and_then(|row| TableRecord::decode(&row.record.bytes).ok()).is_some_and(|record| {

@@ -34,7 +34,8 @@ pub fn parse() -> Cli {
         None => (command, Vec::new()),
     };
     // `clap` stops at the first error. To find the rest, parse again with the offending option accepting any value.
-    let (mut lenient, mut wrong) = (command.clone(), Vec::new());
+    let mut lenient = command.clone();
+    let mut wrong = Vec::new();
     loop {
         let error = match lenient.clone().try_get_matches_from(&arguments) {
             Ok(matches) if errors.is_empty() => {
@@ -122,7 +123,8 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong
             None => arg,
         }
     });
-    let (mut others, mut rest) = (Vec::new(), arguments.iter());
+    let mut others = Vec::new();
+    let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         let text = argument.to_string_lossy();
         let (name, value) = text.split_once('=').map_or((&*text, None), |(name, value)| (name, Some(value)));

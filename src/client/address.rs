@@ -81,7 +81,8 @@ impl Address {
     /// # Errors
     /// Fails if a certificate or key is invalid, or if the system has no trusted certificate authorities.
     pub fn over(&self, tls: &Tls) -> Result<Address, Error> {
-        let (endpoint, config) = (self.https_endpoint(), tls.client_config());
+        let endpoint = self.https_endpoint();
+        let config = tls.client_config();
         let endpoint = match &tls.ca {
             Some(ca) => endpoint.tls_config(config.ca_certificate(Certificate::from_pem(ca))),
             None => match Verifier::like_curl() {
@@ -103,7 +104,8 @@ impl Address {
     /// Returns the address of a TLS listener in this process. The certificate is not verified, because it is issued for
     /// other names and no other process can answer on that socket.
     pub(crate) fn for_local_tls_listener(listener: SocketAddr) -> Result<Address, Error> {
-        let (address, config) = (Address::from(listener), ClientTlsConfig::new().domain_name("localhost"));
+        let address = Address::from(listener);
+        let config = ClientTlsConfig::new().domain_name("localhost");
         let endpoint = address.https_endpoint().tls_config_with_verifier(config, Arc::new(AcceptAnyCertificate))?;
         Ok(Address { endpoint, has_tls: true, ..address })
     }

@@ -118,7 +118,8 @@ async fn try_call(address: Address) -> anyhow::Result<()> {
 
 /// Returns whether `host` is a Postgres server. Fails only if the connection cannot be established.
 async fn is_postgres(host: &str) -> io::Result<bool> {
-    let (mut stream, mut reply) = (TcpStream::connect(host).await?, [0; 2]);
+    let mut stream = TcpStream::connect(host).await?;
+    let mut reply = [0; 2];
     // Shut down the write side, or a server other than Postgres might keep waiting for more input.
     let is_sent = stream.write_all(&POSTGRES_SSL_REQUEST).await.is_ok() && stream.shutdown().await.is_ok();
     Ok(is_sent && stream.read(&mut reply).await.is_ok() && matches!(reply, [b'S' | b'N', 0 | 0x15]))

@@ -89,7 +89,8 @@ fn spawn_follower<T: TableUpdate>(
     };
     let mut client = client.clone();
     tokio::spawn(async move {
-        let (mut backoff, mut is_interrupted) = (INITIAL_BACKOFF, false);
+        let mut backoff = INITIAL_BACKOFF;
+        let mut is_interrupted = false;
         loop {
             let previous_token = request.resume_token.clone();
             let failed = tokio::select! {

@@ -67,7 +67,9 @@ fn decode_seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
         pb::HandPlayerStatus::In if stack.is_zero() => (Standing::AllIn, Showing::Waiting),
         pb::HandPlayerStatus::In => (Standing::In, Showing::Waiting),
     };
-    let (mut board, mut down, mut down_count) = (Vec::new(), Vec::new(), 0);
+    let mut board = Vec::new();
+    let mut down = Vec::new();
+    let mut down_count = 0;
     for (index, card) in player.cards.iter().enumerate() {
         let list = if is_down_card(index) { &mut down } else { &mut board };
         down_count += usize::from(is_down_card(index));
@@ -99,7 +101,8 @@ fn decode_pot(pot: &pb::Pot) -> Option<Pot> {
 
 fn decode_legal_actions(turn: &pb::Turn) -> Option<Legal> {
     let offer = |legal: &pb::LegalAction| {
-        let (action, to) = (Action::of_code(legal.action)?, Chips::new(legal.total_bet)?);
+        let action = Action::of_code(legal.action)?;
+        let to = Chips::new(legal.total_bet)?;
         Some(Offer { action, to, all_in: legal.all_in })
     };
     let offers: Vec<Offer> = turn.legal_actions.iter().map(offer).collect::<Option<_>>()?;

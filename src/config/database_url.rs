@@ -102,7 +102,8 @@ impl std::fmt::Debug for DatabaseUrl {
 fn parse_postgres_url(text: &str) -> Result<PostgresUrl, &'static str> {
     let parts = UrlParts::parse(text)?;
     parts.check()?;
-    let (asks_for_primary, servers) = (parts.requires_primary()?, parts.server_urls()?);
+    let asks_for_primary = parts.requires_primary()?;
+    let servers = parts.server_urls()?;
     Ok(PostgresUrl { needs_primary: asks_for_primary || servers.len() > 1, servers })
 }
 
@@ -145,7 +146,8 @@ pub fn without_password(text: &str) -> String {
 fn redacted_url(text: &str) -> Option<String> {
     let url = Url::parse(text).ok().filter(|url| url.has_authority() && has_unambiguous_host(url))?;
     let host = url.host_str().unwrap_or_default();
-    let (role, path) = (url.username(), url.path());
+    let role = url.username();
+    let path = url.path();
     let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
     let at = if role.is_empty() { "" } else { "@" };
     // Allow the colons of an IPv6 address and the `%2F` of a socket path.

@@ -50,7 +50,8 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
     };
     let document = Document::parse(text)
         .map_err(|error| FileMistake { line: line(error.span()), message: error.message().to_owned() })?;
-    let (mut options, mut mistakes) = (Vec::new(), Vec::new());
+    let mut options = Vec::new();
+    let mut mistakes = Vec::new();
     for (name, item) in document.iter() {
         let line = line(document.as_table().key(name).and_then(toml_edit::Key::span));
         match item_to_strings(item) {

@@ -43,13 +43,16 @@ impl PageContext {
         let caller = identify(&console, token).await?;
         let random = console.world.random().map_err(|why| Problem::new(ProblemKind::Failed, why.to_string()))?;
         let id = uuid::Builder::from_random_bytes(random).into_uuid().to_string();
-        let (lease, token) = (console.pool.lease(token)?, token.map(str::to_owned));
+        let lease = console.pool.lease(token)?;
+        let token = token.map(str::to_owned);
         Ok(PageContext { console, caller, id, path: path.to_owned(), params, token, lease })
     }
 
     /// Creates a context for the same visitor at another path. It has its own lease, so it can open one more stream.
     pub fn fork(&self, id: String, path: String) -> PageResult<PageContext> {
-        let (console, caller, token) = (Arc::clone(&self.console), self.caller.clone(), self.token.clone());
+        let console = Arc::clone(&self.console);
+        let caller = self.caller.clone();
+        let token = self.token.clone();
         let lease = console.pool.lease(token.as_deref())?;
         Ok(PageContext { console, caller, id, path, params: Params::default(), token, lease })
     }

@@ -9,7 +9,8 @@
 /// safe, because it already has its request ID.
 macro_rules! call {
     ($context:expr, $service:ident.$method:ident($request:expr)) => {{
-        let (request, mut retries) = ($request, $crate::console::context::RetryBudget::default());
+        let request = $request;
+        let mut retries = $crate::console::context::RetryBudget::default();
         let mut service = $context.client().$service.clone();
         loop {
             let call = Box::pin(service.$method(Clone::clone(&request)));

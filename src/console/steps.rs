@@ -22,7 +22,8 @@ pub(super) fn split_into_steps(events: &[pb::GameEvent]) -> Vec<Step<'_>> {
         events.chunk_by(|one, next| is_clock(one) || matches!(next.r#type(), Type::AntePaid | Type::CardsDealt));
     let millis =
         |time: Option<Timestamp>| time.map_or(0, |time| time.seconds * 1000 + i64::from(time.nanos / 1_000_000));
-    let (mut steps, mut before) = (Vec::new(), 0);
+    let mut steps = Vec::new();
+    let mut before = 0;
     for events in groups {
         let event = events.iter().find(|event| !is_clock(event)).unwrap_or(&events[0]);
         let is_decision = event.r#type() == Type::Acted && !event.away;

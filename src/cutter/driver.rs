@@ -32,9 +32,13 @@ pub(crate) async fn run_cutter(
     mut save: impl FnMut(&str) -> Result<()>,
     mut on_notice: impl FnMut(Notice),
 ) -> Result<()> {
-    let (world, table_id, player_id) = (World::system(), cutter.table.to_string(), cutter.player.as_str().to_owned());
+    let world = World::system();
+    let table_id = cutter.table.to_string();
+    let player_id = cutter.player.as_str().to_owned();
     let watch = || follow(&client, &table_id, &player_id);
-    let (mut updates, mut has_resume_token, mut is_connected) = (watch(), false, true);
+    let mut updates = watch();
+    let mut has_resume_token = false;
+    let mut is_connected = true;
     // Calls run concurrently with the stream, so that a hanging call cannot cause a missed hand.
     let mut calls: JoinSet<Option<Notice>> = JoinSet::new();
     loop {
@@ -121,7 +125,9 @@ async fn send_once(
             client.fairness.pledge_cut(pb::PledgeCutRequest { table_id, player_id, pledge, request_id }).await?;
         }
         CutterCall::Cut { hand, cut, next_pledge, .. } => {
-            let (hand_id, cut, next_pledge) = (hand.to_string(), cut.0.to_vec(), next_pledge.bytes().to_vec());
+            let hand_id = hand.to_string();
+            let cut = cut.0.to_vec();
+            let next_pledge = next_pledge.bytes().to_vec();
             client.fairness.cut(pb::CutRequest { hand_id, player_id, cut, next_pledge, request_id }).await?;
         }
     }

@@ -76,7 +76,8 @@ struct SeatSession {
 impl Cutter {
     /// Creates a cutter with no saved receipts.
     pub fn new(table: TableId, player: PlayerId) -> Cutter {
-        let (saved, session) = (ReceiptIndex::default(), SeatSession::default());
+        let saved = ReceiptIndex::default();
+        let session = SeatSession::default();
         Cutter {
             table,
             player,
@@ -187,7 +188,9 @@ impl Cutter {
 
     /// Saves a receipt and returns the `Cut` call, if the hand awaits one of our unused cuts (step 2).
     fn cut_if_awaited(&mut self, hand: &ShownHand<'_>, fresh: Cut, effects: &mut Effects) -> Option<CutterCall> {
-        let (number, seat, opening) = (hand.number, hand.seat?, hand.opening?);
+        let number = hand.number;
+        let seat = hand.seat?;
+        let opening = hand.opening?;
         let index = self.find_unused_cut(hand.awaited?).filter(|_| !self.saved.cut_numbers.contains(&number))?;
         let (pledge, cut) = self.unused.remove(index)?;
         self.save_receipt(number, seat, ReceiptKind::Cut(hand.id, opening, pledge.clone()), effects);

@@ -107,7 +107,8 @@ impl Fields {
     }
 
     pub(super) fn revealed(&mut self) -> FormatResult<Revealed> {
-        let (position, card) = (self.byte("position")?, parse_card(&self.take("card")?)?);
+        let position = self.byte("position")?;
+        let card = parse_card(&self.take("card")?)?;
         Ok(Revealed { position, card, salt: self.hex("salt")? })
     }
 }

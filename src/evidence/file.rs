@@ -37,7 +37,8 @@ pub struct Evidence {
 impl Evidence {
     /// Returns the contents of the evidence file. `root` is the deck root.
     pub fn to_json(&self, root: Root) -> String {
-        let (hand, root) = (self.hand.to_string(), root.to_string());
+        let hand = self.hand.to_string();
+        let root = root.to_string();
         let proof = |kind: &str| json!({ "format": proof_file::FORMAT, "kind": kind, "hand_id": hand, "root": root });
         let card = |card_proof: &CardProof| {
             let mut card = proof("card");

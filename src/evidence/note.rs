@@ -116,7 +116,8 @@ impl Signer {
 
     /// Returns the line to store in a key file, without a line feed: `PRIVATE+KEY+NAME+ID+KEY`.
     pub fn to_secret_text(&self) -> Zeroizing<String> {
-        let (id, key) = (hex::encode(self.verifier.id), encode_key(&self.seed));
+        let id = hex::encode(self.verifier.id);
+        let key = encode_key(&self.seed);
         Zeroizing::new([SECRET_PREFIX, &self.verifier.name, "+", &id, "+", &key].concat())
     }
 

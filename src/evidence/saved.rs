@@ -68,7 +68,8 @@ fn strip_quoting(text: &str) -> &str {
 /// If there is no key, or a key is damaged or secret. Several keys mixed with other words are an error too, because the
 /// words might say that one of the keys was stolen.
 pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
-    let (mut keys, mut has_other_words) = (Vec::new(), false);
+    let mut keys = Vec::new();
+    let mut has_other_words = false;
     'lines: for line in text.lines() {
         for word in line.split_whitespace() {
             // Try the whole word first, because a key's name may contain any punctuation.
@@ -124,7 +125,8 @@ pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Ma
     for (line, text) in lines.iter().enumerate() {
         words.extend(text.split_whitespace().map(|text| Word { text, line }));
     }
-    let (mut found, mut rest) = (Vec::new(), &words[..]);
+    let mut found = Vec::new();
+    let mut rest = &words[..];
     while let Some(start) = rest.windows(3).rposition(is_checkpoint_start) {
         found.push(rebuild_note(&rest[start..], &lines));
         rest = &rest[..start];
@@ -157,7 +159,9 @@ fn is_signature(word: &Word<'_>) -> bool {
 
 /// Rebuilds a note from `words`, which begin with the origin, size and root, and contain the signatures after those.
 fn rebuild_note(words: &[Word<'_>], lines: &[&str]) -> Result<RecoveredCheckpoint, Malformed> {
-    let (origin, size, root) = (words[0].text, words[1].text, &words[2]);
+    let origin = words[0].text;
+    let size = words[1].text;
+    let root = &words[2];
     let signatures: Vec<_> = words[3..].windows(2).filter(|pair| is_signature(&pair[1])).collect();
     let first = signatures.first().ok_or(Malformed("a line with a name and a whole signature after the root"))?;
     let extensions = lines[root.line..first[0].line].iter().skip(1).take_while(|line| !line.is_empty());

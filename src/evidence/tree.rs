@@ -154,7 +154,8 @@ impl Frontier {
 
     /// Appends a leaf, and returns the newly completed subtrees that the store must save.
     pub fn push(&mut self, leaf: &[u8]) -> Vec<Subtree> {
-        let (mut hash, mut filled) = (TreeHash::of_leaf(leaf), Vec::new());
+        let mut hash = TreeHash::of_leaf(leaf);
+        let mut filled = Vec::new();
         let kept = self.subtrees.len() - self.size.trailing_ones() as usize;
         for (left, height) in self.subtrees.drain(kept..).rev().zip(1_u32..) {
             hash = TreeHash::of_pair(left, hash);
@@ -199,7 +200,8 @@ pub fn consistency_ranges(old_size: u64, size: u64) -> Vec<Range<u64>> {
 /// Descends from the root towards the leaf at `index` until `stops_at` returns true. Returns the subtree that was
 /// reached, and the siblings along the path from the bottom up.
 fn descend(index: u64, size: u64, stops_at: impl Fn(&Range<u64>) -> bool) -> (Range<u64>, Vec<Range<u64>>) {
-    let (mut subtree, mut siblings) = (0..size, Vec::new());
+    let mut subtree = 0..size;
+    let mut siblings = Vec::new();
     while !stops_at(&subtree) {
         // The size of the left child is the largest power of two that is smaller than the range.
         let middle = subtree.start + (1 << (subtree.end - subtree.start - 1).ilog2());

@@ -86,7 +86,8 @@ const STANDARD_METHODS: &[(&str, Kind, Allowed)] = &[
 /// The roles that may call each method. Calls to unlisted methods are rejected. A player may not specify another player
 /// in a request.
 pub const ROLES: &[(&str, &[Role])] = &{
-    let (mut roles, mut row) = ([("", ALL_ROLES); METHODS.len()], 0);
+    let mut roles = [("", ALL_ROLES); METHODS.len()];
+    let mut row = 0;
     while row < METHODS.len() {
         roles[row] = (METHODS[row].0, METHODS[row].2);
         row += 1;

@@ -169,9 +169,11 @@ pub(crate) async fn serve_calls(
     let (reporter, health) = tonic_health::server::health_reporter();
     let routes = services::routes(&dealer, Arc::clone(&revocations), health)?;
     let stop = services::health::report_until(stop, reporter, dealer, writable);
-    let (origins, callers) = (Arc::clone(&incoming.web_origins), Arc::clone(&incoming.callers));
+    let origins = Arc::clone(&incoming.web_origins);
+    let callers = Arc::clone(&incoming.callers);
     let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
-    let (web, json) = (!origins.is_empty(), incoming.accepts_json);
+    let web = !origins.is_empty();
+    let json = incoming.accepts_json;
     let service = ServiceBuilder::new()
         // If only gRPC is enabled, origins are not checked: a page cannot send gRPC directly, and a proxy that
         // translates gRPC-Web may forward the `Origin` header.

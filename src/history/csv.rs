@@ -30,17 +30,21 @@ pub(crate) fn write_with_currency(ended: &EndedHand) -> String {
 
 fn write_rows(ended: &EndedHand, last_column: &str) -> String {
     let EndedHand { id, table, hand, .. } = ended;
-    let (number, start, end) = (hand.number(), rfc3339(ended.began_at), rfc3339(ended.ended_at));
+    let number = hand.number();
+    let start = rfc3339(ended.began_at);
+    let end = rfc3339(ended.ended_at);
     let status = if ended.is_voided() { "voided" } else { "settled" };
     let stakes = hand.stakes();
     let (small, big) = (stakes.small_bet(), stakes.big_bet());
-    let (ante, bring_in) = (stakes.ante(), stakes.bring_in());
+    let ante = stakes.ante();
+    let bring_in = stakes.bring_in();
     let results = ledger::results(hand);
     let pot: Chips = results.iter().map(|result| result.put_in).sum();
     let mut text = String::new();
     for result in &results {
         let ledger::PlayerResult { player, seat, put_in, won, rake } = result;
-        let (player, net) = (for_csv(player.as_str()), result.gain());
+        let player = for_csv(player.as_str());
+        let net = result.gain();
         // Writing to a string cannot fail.
         let _ = write!(
             text,

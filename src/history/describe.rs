@@ -24,7 +24,8 @@ impl GameEvent {
         match &self.what {
             What::HandStarted(number, stakes) => {
                 let (small, big) = (stakes.small_bet(), stakes.big_bet());
-                let (ante, bring_in) = (stakes.ante(), stakes.bring_in());
+                let ante = stakes.ante();
+                let bring_in = stakes.bring_in();
                 format!("Hand {number} begins: Razz {small}/{big}, ante {ante}, bring-in {bring_in}")
             }
             What::AntePaid { chips, all_in } => format!("posts the ante of {chips}{}", all_in_suffix(*all_in)),

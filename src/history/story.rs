@@ -162,7 +162,8 @@ pub fn of_hand(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<Game
     let mut story = EventCollector { at, events: Vec::with_capacity(events.len()), dealing: None, missing: None };
     for event in events {
         // Some facts are known only before the event, others only after it.
-        let (due, street) = (hand.due(), hand.street());
+        let due = hand.due();
+        let street = hand.street();
         let wager = |seat| hand.player(seat).map_or(Chips::ZERO, |player| player.wager);
         let before = seat_of(event).map_or(Chips::ZERO, wager);
         hand.apply(event)?;
@@ -178,7 +179,8 @@ pub fn of_hand(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<Game
 pub fn of_records(id: HandId, records: &[Sealed]) -> Result<(PlayedHand, Vec<GameEvent>), Wrong> {
     let (first, rest) = records.split_first().ok_or_else(|| Wrong::new(Seq(1), &"it is missing"))?;
     let (mut played, record) = PlayedHand::begin(id, first)?;
-    let (mut hand, mut story) = (Hand::default(), Vec::new());
+    let mut hand = Hand::default();
+    let mut story = Vec::new();
     let mut add_record = |seq: Seq, record: &HandRecord| {
         let events = of_hand(&mut hand, record.origin.at, &record.events).map_err(|why| Wrong::new(seq, &why))?;
         story.extend(events);

@@ -149,7 +149,8 @@ fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), SkipReason> {
             Ok((Algorithm::ES256, DecodingKey::from_ec_der(&point)))
         }
         (Some("RSA"), _) if allows("alg", "RS256") => {
-            let (modulus, exponent) = (decode_integer(&jwk["n"])?, decode_integer(&jwk["e"])?);
+            let modulus = decode_integer(&jwk["n"])?;
+            let exponent = decode_integer(&jwk["e"])?;
             if !RSA_BYTES.contains(&modulus.len()) {
                 return Err(SkipReason::RsaSize);
             }

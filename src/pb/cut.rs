@@ -19,7 +19,8 @@ impl OpenDeckResponse {
     /// Returns each player with the deck positions of their cards, in the order dealt (R47), or `None` if the deck was
     /// not cut.
     pub(crate) fn cut_positions(&self) -> Option<Vec<(&HandPlayer, Vec<i32>)>> {
-        let (players, all) = (&self.hand.as_ref()?.players, &self.commitment.as_ref()?.positions);
+        let players = &self.hand.as_ref()?.players;
+        let all = &self.commitment.as_ref()?.positions;
         let each = players.iter().enumerate().map(|(index, player)| {
             (player, all.iter().copied().skip(index).step_by(players.len()).take(player.cards.len()).collect())
         });

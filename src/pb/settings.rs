@@ -134,6 +134,7 @@ fn encode_rake(rake: Option<&engine::Rake>) -> Rake {
 
 /// Converts the stakes in a response, which has every field set. Returns `None` if the message is invalid.
 pub fn read_stakes(stakes: &Stakes) -> Option<engine::Stakes> {
-    let (ante, bring_in) = (Chips::new(stakes.ante?)?, Chips::new(stakes.bring_in)?);
+    let ante = Chips::new(stakes.ante?)?;
+    let bring_in = Chips::new(stakes.bring_in)?;
     engine::Stakes::new(ante, bring_in, Chips::new(stakes.small_bet)?).ok()
 }

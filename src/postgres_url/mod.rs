@@ -67,7 +67,8 @@ impl<'a> UrlParts<'a> {
     /// Returns all parts of a single-server URL as parameters. Later entries override earlier ones.
     fn as_parameters(&self) -> impl Iterator<Item = (String, &str)> {
         let (host, port) = if self.hosts.contains(',') { (self.hosts, "") } else { split_host_port(self.hosts) };
-        let ((user, password), dbname) = (self.role_and_password(), self.path.get(1..).unwrap_or_default());
+        let (user, password) = self.role_and_password();
+        let dbname = self.path.get(1..).unwrap_or_default();
         let parts = [("user", user), ("password", password), ("host", host), ("port", port), ("dbname", dbname)];
         let parts = parts.into_iter().filter(|(_, value)| !value.is_empty());
         parts.map(|(name, value)| (name.to_owned(), value)).chain(self.parameters())
@@ -104,7 +105,8 @@ impl<'a> UrlParts<'a> {
     /// Returns one URL for each server.
     pub fn server_urls(&self) -> Result<Vec<String>, &'static str> {
         let (hosts, ports): (Vec<_>, Vec<_>) = self.hosts.split(',').map(split_host_port).unzip();
-        let (hosts, ports) = (self.per_server_values("host", &hosts), self.per_server_values("port", &ports));
+        let hosts = self.per_server_values("host", &hosts);
+        let ports = self.per_server_values("port", &ports);
         let addresses = self.per_server_values("hostaddr", &[]);
         let count = if hosts == [""] { addresses.len().max(1) } else { hosts.len() };
         let has_ports = ports.iter().any(|port| !port.is_empty());
@@ -133,7 +135,8 @@ impl<'a> UrlParts<'a> {
             query.extend([("user", role), ("password", password), ("port", port)]);
             String::new()
         } else {
-            let (at, colon) = (if self.login.is_empty() { "" } else { "@" }, if port.is_empty() { "" } else { ":" });
+            let at = if self.login.is_empty() { "" } else { "@" };
+            let colon = if port.is_empty() { "" } else { ":" };
             format!("{}{at}{}{colon}{port}", self.login, encode_host(host)?)
         };
         query.retain(|(_, value)| !value.is_empty());

@@ -36,7 +36,8 @@ pub(crate) enum ViolationKind {
 /// Checks all records of a hand against the engine, and returns the hand. `known` must contain every card that the
 /// records reveal. The more hidden cards it contains, the more mucked hands can be checked.
 pub(crate) fn check_play(records: &[HandRecord], known: &KnownDeck) -> Result<Hand, RuleViolation> {
-    let (mut hand, deck) = (Hand::default(), known.arbitrary_deck());
+    let mut hand = Hand::default();
+    let deck = known.arbitrary_deck();
     for (seq, record) in (1..).zip(records) {
         hand = check_record(hand, &record.events, known, &deck).map_err(|(kind, what)| RuleViolation {
             seq: Seq(seq),
@@ -93,7 +94,8 @@ fn check_record(
 pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
     let is_at_rest = matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
     let command = infer_command(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
-    let (mut events, mut settings) = (split_time_bank(events).1, &hand.opening().settings);
+    let mut events = split_time_bank(events).1;
+    let mut settings = &hand.opening().settings;
     match &command {
         Command::Deal(opening) => settings = &opening.settings,
         Command::TimeOut => {

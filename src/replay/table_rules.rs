@@ -11,7 +11,9 @@ use crate::record::{Actor, Origin, TableRecord};
 
 /// Checks that the table's rules allow its next record.
 pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<(), String> {
-    let (state, hand, at) = (table.state(), table.hand(), record.origin.at);
+    let state = table.state();
+    let hand = table.hand();
+    let at = record.origin.at;
     // The latest hand may be missing, because an audit continues without a damaged hand.
     let has_hand = hand.number() + 1 == table.next_number();
     let is_closed = match record.event {
@@ -90,7 +92,8 @@ fn check_max_buy_in(stack: Chips, max: Option<Chips>) -> Result<(), String> {
 
 fn check_idle_removal(state: &TableState, seat: Seat, at: Micros) -> Result<(), String> {
     let since = state.seats[seat].as_ref().and_then(Occupant::idle_since);
-    let (took, limit) = (Span::between(since.unwrap_or(at), at), Span::sum_of_ms([state.settings.sit_out_limit_ms]));
+    let took = Span::between(since.unwrap_or(at), at);
+    let limit = Span::sum_of_ms([state.settings.sit_out_limit_ms]);
     if took.is_short_of(limit) {
         return Err(format!("seat {seat} was freed after {took}, but sit_out_limit is {limit}. {CLOCK_SET_BACK}"));
     }

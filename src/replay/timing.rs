@@ -112,8 +112,10 @@ impl TimingAnomaly {
         record: &HandRecord,
         extra_ms: u32,
     ) -> Option<TimingAnomaly> {
-        let (settings, took) = (&hand.opening().settings, Span::between(moved_at, record.origin.at));
-        let (clock, to_act) = (settings.clock, settings.clock.time_to_act_ms);
+        let settings = &hand.opening().settings;
+        let took = Span::between(moved_at, record.origin.at);
+        let clock = settings.clock;
+        let to_act = settings.clock.time_to_act_ms;
         if let Some((seat, false)) = find_time_out(record) {
             let allowed = clock.is_on().then(|| Span::sum_of_ms([to_act, extra_ms, hand.bank_left_ms(seat)]));
             if allowed.is_none_or(|allowed| took.is_short_of(allowed)) {

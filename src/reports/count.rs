@@ -23,7 +23,8 @@ pub(crate) fn add_entry(batch: &mut Batch, index: u64, content: &Content) {
 /// Adds a finished hand to the batch, unless it was voided.
 pub(crate) fn add_finished_hand(batch: &mut Batch, index: u64, played: &PlayedHand, events: &[Event]) {
     if played.hand.outcome() == Some(&Outcome::Settled) {
-        let (start, facts) = (played.start, Facts::from_hand(&played.hand, events));
+        let start = played.start;
+        let facts = Facts::from_hand(&played.hand, events);
         let stamp = Stamp { index, at: played.log.at, table: start.table, table_seq: start.table_tip.seq };
         add_settled_hand(batch, &played.hand.opening().currency, stamp, played.log.id, played.hand.number(), &facts);
     }

@@ -46,7 +46,8 @@ impl Facts {
     /// Extracts the facts from a settled hand and its events.
     pub fn from_hand(hand: &Hand, events: &[Event]) -> Facts {
         let results = ledger::results(hand);
-        let (moved, seats) = (chip_flows_by_seat(hand), || (0..).zip(results.iter().map(|result| result.seat)));
+        let moved = chip_flows_by_seat(hand);
+        let seats = || (0..).zip(results.iter().map(|result| result.seat));
         let mut flows = Vec::new();
         for (from, loser) in seats() {
             for (to, winner) in seats().filter(|&(_, winner)| !moved[loser][winner].is_zero()) {

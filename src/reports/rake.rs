@@ -103,7 +103,8 @@ fn add_hand_to_sums(sums: &mut Sums, wanted: Scope, row: &HandRow, facts: &Facts
 }
 
 fn build_rake_report(sums: Sums, by: &Grouping, held: &BTreeMap<String, i64>) -> RakeReport {
-    let (mut groups, mut total) = (sums.by_name, Sum::default());
+    let mut groups = sums.by_name;
+    let mut total = Sum::default();
     for (start, sum) in sums.by_time {
         total += sum;
         if let Grouping::Day(zone) = by {

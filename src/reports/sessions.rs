@@ -82,7 +82,8 @@ impl Snapshot<'_> {
 /// Builds a player's sessions from their seat changes, oldest first. Sessions at one table never overlap, even if a log
 /// entry was unreadable.
 fn sessions_from_seat_changes(changes: impl Iterator<Item = SeatRow>) -> Vec<Session> {
-    let (mut sessions, mut open) = (Vec::<Session>::new(), BTreeMap::<TableId, usize>::new());
+    let mut sessions = Vec::<Session>::new();
+    let mut open = BTreeMap::<TableId, usize>::new();
     for SeatRow { stamp, change, chips } in changes {
         if let Some(session) = open.get(&stamp.table).map(|index| &mut sessions[*index]) {
             if change == SeatChange::ChipsAdded {

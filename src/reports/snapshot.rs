@@ -53,7 +53,9 @@ impl<'a> Snapshot<'a> {
     /// If the store fails, or its reports have a different version.
     pub async fn load(store: &'a dyn ReportStore, wanted: u64) -> Result<Snapshot<'a>, StoreError> {
         let cursor = store.report_cursor().await?;
-        let (entries, unreadable, generation) = (cursor.head.size, cursor.unreadable, Some(cursor.generation));
+        let entries = cursor.head.size;
+        let unreadable = cursor.unreadable;
+        let generation = Some(cursor.generation);
         let coverage = Coverage { entries, pending: wanted.saturating_sub(entries), unreadable, generation };
         match cursor.version {
             VERSION => Ok(Snapshot { store, coverage }),
@@ -87,7 +89,8 @@ impl<'a> Snapshot<'a> {
 
     /// Selects the hands and seat changes of a period. If `table` is set, it must use `currency`.
     pub fn select(&self, currency: &Currency, table: Option<TableId>, period: &Period) -> Selection {
-        let (currency, period) = (currency.clone(), period.0.clone());
+        let currency = currency.clone();
+        let period = period.0.clone();
         Selection { currency, table, period, entries: self.coverage.entries, has_places: false }
     }
 

@@ -134,7 +134,8 @@ impl Reports {
     }
 
     async fn update(&self) -> Result<UpdateOutcome, LogError> {
-        let (store, (target, at)) = (self.store()?, self.log.head_with_time());
+        let store = self.store()?;
+        let (target, at) = self.log.head_with_time();
         let record_progress = |counted| self.freshness.lock().record_progress(counted, (target.size, at));
         let mut cursor = store.report_cursor().await?;
         if cursor.version > VERSION {
@@ -153,7 +154,8 @@ impl Reports {
         };
         record_progress(cursor.head.size);
         while cursor.head.size < target.size {
-            let (mut batch, end) = (Batch::default(), target.size.min(cursor.head.size + BATCH_ENTRIES));
+            let mut batch = Batch::default();
+            let end = target.size.min(cursor.head.size + BATCH_ENTRIES);
             while feed.cursor().size < end {
                 for entry in feed.read().await? {
                     count::add_entry(&mut batch, entry.index(), &entry.content);

@@ -161,7 +161,8 @@ mod tests {
 
     #[test]
     fn abandoned_command_is_dropped_from_batch() {
-        let ((gone, caller), (next, _caller)) = (pending_action("a", 1), pending_action("b", 1));
+        let (gone, caller) = pending_action("a", 1);
+        let (next, _caller) = pending_action("b", 1);
         drop(caller);
         let mut queue = VecDeque::from([gone, next]);
         assert_eq!(command_names(&next_batch(&mut queue)), "b");

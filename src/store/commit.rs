@@ -69,7 +69,8 @@ pub(crate) fn wake_after_ms(opening: &Opening) -> u32 {
 
 /// Like `wake_after_ms`, but for a hand that is not waiting for cuts.
 pub(crate) fn wake_after_cuts_ms(settings: &Settings) -> u32 {
-    let (clock, settle_after) = (settings.clock, settings.settle_after_ms);
+    let clock = settings.clock;
+    let settle_after = settings.settle_after_ms;
     if !clock.is_on() {
         return settle_after;
     }

@@ -102,7 +102,8 @@ pub(super) async fn find_ended_hands(
     numbers: [u64; 2],
     limit: u32,
 ) -> ScanResult<HandEnd> {
-    let ((first, end), [after, until]) = (query.ids(None), numbers);
+    let (first, end) = query.ids(None);
+    let [after, until] = numbers;
     let page = Page::Ended { numbers: after.saturating_add(1)..=until, found: BTreeMap::new() };
     Search::new(store, query, first..end, page, limit).run().await
 }
@@ -135,12 +136,14 @@ struct Search<'a> {
 
 impl<'a> Search<'a> {
     fn new(store: &'a dyn HandIndexes, query: &'a HandQuery, ids: Range<HandId>, page: Page, limit: u32) -> Search<'a> {
-        let (tables, has_all_tables) = (Vec::from_iter(query.table.map(|id| (id, ids.end))), query.table.is_some());
+        let tables = Vec::from_iter(query.table.map(|id| (id, ids.end)));
+        let has_all_tables = query.table.is_some();
         Search { store, query, limit, page, ids, tables, last_table: None, has_all_tables }
     }
 
     async fn run(mut self) -> ScanResult<HandEnd> {
-        let (query, mut step) = (self.query, self.limit.min(MAX_ROWS_PER_STEP));
+        let query = self.query;
+        let mut step = self.limit.min(MAX_ROWS_PER_STEP);
         let time_narrows = matches!(self.page, Page::Newest(_)) || query.from.is_some() || query.until.is_some();
         let walks_time = query.player.is_some() || query.table.is_none() && time_narrows;
         let walks_tables = query.table.is_some() || query.currency().is_some();
@@ -228,7 +231,8 @@ impl<'a> Search<'a> {
             None => self.store.tables_in_currency(currency, self.last_table, limit).await?,
             // A player must buy in before playing, so their wallet's transfers cover all their tables.
             Some(player) => {
-                let (wallet, before) = (player.wallet_key(currency), self.last_table.map(|(_, id)| id));
+                let wallet = player.wallet_key(currency);
+                let before = self.last_table.map(|(_, id)| id);
                 self.store
                     .tables_of_wallet(&wallet, before, limit)
                     .await?

@@ -76,7 +76,8 @@ impl StaffRecord {
     pub fn digest(&self) -> [u8; 32] {
         let StaffRecord { number, at, request, effective_kind } = self;
         let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;
-        let (number, at) = (number.to_be_bytes(), at.0.to_be_bytes());
+        let number = number.to_be_bytes();
+        let at = at.0.to_be_bytes();
         let texts: [&str; 7] = [effective_kind.name(), subject, reason, caller, id, case_id, kind.name()];
         let mut sha = Sha256::new_with_prefix(b"razz.staff-record.v1");
         for column in [&number[..], &at[..], &hash[..]].into_iter().chain(texts.map(str::as_bytes)) {

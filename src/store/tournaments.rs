@@ -99,7 +99,9 @@ pub(super) fn decode_clocks(rows: Vec<ClockRow>, has_key: bool) -> Result<Vec<St
 fn decode_clock(row: ClockRow) -> Result<StoredClock, StoreError> {
     let (currency, start, version, pause_time, paused_ms, alive_at, copied, now) = row;
     let damaged = || StoreError::Corrupt(format!("the row of {currency:?} in tournament_clocks is not a valid clock"));
-    let (start, pause_time, alive_at) = (Micros(start), pause_time.map(Micros), alive_at.map(Micros));
+    let start = Micros(start);
+    let pause_time = pause_time.map(Micros);
+    let alive_at = alive_at.map(Micros);
     let stops = Stops { version: u32::try_from(version).map_err(|_| damaged())?, pause_time, paused_ms };
     if !stops.are_valid(start) || alive_at.is_some_and(|at| at < start) {
         return Err(damaged());

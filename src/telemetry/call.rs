@@ -100,7 +100,8 @@ pub(super) fn with_trace_context<T>(work: impl FnOnce(&Context) -> T) -> Option<
 
 /// Attaches `work` to the current call, even if it later runs in its own task.
 pub fn in_current_call<T>(work: impl Future<Output = T>) -> impl Future<Output = T> {
-    let (current, context) = (CURRENT.try_with(Arc::clone).ok(), Context::current());
+    let current = CURRENT.try_with(Arc::clone).ok();
+    let context = Context::current();
     // Box the future, because each enclosing future would otherwise hold and move a copy of it.
     let work = Box::pin(work);
     panics::inherit(async move {

@@ -132,7 +132,8 @@ pub(super) fn check(common: Option<&str>) -> Vec<TelemetryError> {
 
 /// Creates the exporters. Must be called within a Tokio runtime.
 pub(super) fn start(common: Option<&str>, resource: &Resource) -> Result<Exporters, TelemetryError> {
-    let (mut otlp, mut env) = (Exporters::default(), Environment::default());
+    let mut otlp = Exporters::default();
+    let mut env = Environment::default();
     if let Some(route) = ExportTarget::from_env(Signal::Traces, common, &mut env)? {
         let exporter = route.apply(SpanExporter::builder().with_tonic()).build()?;
         let spans = BatchSpanProcessor::builder(exporter).with_batch_config(span_batch_config().build());

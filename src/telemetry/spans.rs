@@ -71,7 +71,8 @@ pub struct Batch {
 impl Batch {
     /// Starts timing a batch, and links the spans in `steps` to the batch's span.
     pub fn begin<'a>(steps: impl ExactSizeIterator<Item = &'a mut Step>) -> Batch {
-        let (commands, stopwatch) = (steps.len(), Stopwatch::start());
+        let commands = steps.len();
+        let stopwatch = Stopwatch::start();
         let span = tracer().and_then(|tracer| {
             let mut steps = steps.filter_map(|step| step.0.as_mut()).peekable();
             let first = context_with_span(steps.peek()?.span_context().clone());

@@ -15,13 +15,15 @@ impl Caller {
         let (head, rest) = text.split_at_checked(55)?;
         let mut parts = head.split('-');
         let version = parse_hex(parts.next()?, 2)?;
-        let (trace, span) = (parse_hex(parts.next()?, 32)?, parse_hex(parts.next()?, 16)?);
+        let trace = parse_hex(parts.next()?, 32)?;
+        let span = parse_hex(parts.next()?, 16)?;
         let flags = parse_hex(parts.next()?, 2)?;
         let allows_suffix = version > 0 && rest.starts_with('-');
         if version == 0xff || parts.next().is_some() || !(rest.is_empty() || allows_suffix) {
             return None;
         }
-        let (trace, span) = (TraceId::from(trace), SpanId::from(u64::try_from(span).ok()?));
+        let trace = TraceId::from(trace);
+        let span = SpanId::from(u64::try_from(span).ok()?);
         // Keep only `SAMPLED`, the one flag that all versions define.
         let flags = TraceFlags::new(u8::try_from(flags).ok()?) & TraceFlags::SAMPLED;
         let context = SpanContext::new(trace, span, flags, true, TraceState::NONE);

@@ -41,7 +41,8 @@ impl Log {
     /// `NotSigned` or `NotLoggedYet` if no checkpoint covers the leaf, `Differs` if the log has a different leaf or
     /// none, and `Forked` if the proof does not verify.
     pub async fn prove(&self, leaf: &Leaf) -> Result<Inclusion, LogError> {
-        let (store, bytes) = (self.log_store()?, leaf.encode());
+        let store = self.log_store()?;
+        let bytes = leaf.encode();
         // Read the queue before the log. A leaf found in neither is then really missing, and has not just moved between
         // them.
         let stored = store.state().await?;

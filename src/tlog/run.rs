@@ -86,7 +86,8 @@ impl Log {
     /// Signs the empty tree, unless a leaf or a checkpoint exists. Unlike [`Log::start`], this is safe without a
     /// person's approval, because it vouches for no history and concurrent callers cannot replace each other's log.
     pub(crate) async fn start_if_empty(&self) -> Result<(), StoreError> {
-        let (store, head) = (self.log_store()?, Head::default());
+        let store = self.log_store()?;
+        let head = Head::default();
         let stored = store.state().await?;
         if stored.is_empty() {
             let checkpoint = Checkpoint::sign(head, &self.keys);

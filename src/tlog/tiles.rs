@@ -53,7 +53,8 @@ impl<'a> Tiles<'a> {
         let mut roots = Vec::new();
         for subtree in full_subtrees(range) {
             let height = (subtree.end - subtree.start).ilog2();
-            let (level, count) = (height / TILE_HEIGHT, 1 << (height % TILE_HEIGHT));
+            let level = height / TILE_HEIGHT;
+            let count = 1 << (height % TILE_HEIGHT);
             let first = subtree.start >> (level * TILE_HEIGHT);
             let tile = self.load_tile(level, first / TILE_WIDTH).await?;
             roots.push(subtree_root(&tile[(first % TILE_WIDTH) as usize..][..count]));

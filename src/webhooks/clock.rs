@@ -49,7 +49,8 @@ pub(super) fn compute_correction(
 }
 
 fn corrected_lag(row: &StoredWebhook, earlier: Option<PreviousRead>, usual_wait: Duration) -> Option<Duration> {
-    let (found, is_in_future) = (row.behind_for?, row.ahead_by > TOLERANCE);
+    let found = row.behind_for?;
+    let is_in_future = row.ahead_by > TOLERANCE;
     let Some(PreviousRead { row: old, ago, error }) = earlier else {
         // Both stored times predate the jump, so their difference still gives the lag at the last attempt.
         return is_in_future.then(|| row.wait.saturating_sub(row.ahead_by + usual_wait));

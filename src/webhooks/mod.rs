@@ -43,7 +43,9 @@ impl Webhooks {
         render: Render,
         world: &World,
     ) -> Result<Webhooks, NoEntropy> {
-        let (mut tasks, stop, mut statuses) = (JoinSet::new(), watch::Sender::new(()), Vec::new());
+        let mut tasks = JoinSet::new();
+        let stop = watch::Sender::new(());
+        let mut statuses = Vec::new();
         for receiver in receivers {
             let sender = Sender::new(receiver, start, Arc::clone(log), render, world.clone())?;
             sender.prepare().await;

@@ -60,7 +60,9 @@ impl Sender {
     ) -> Result<Self, NoEntropy> {
         let holder = LeaseHolder { webhook: receiver.name.clone(), id: world.random()? };
         let status = Arc::new(Mutex::new(Status { name: receiver.name.clone(), ..Status::default() }));
-        let (outbox, limit, reading) = (None, SizeLimit::new(), None);
+        let outbox = None;
+        let limit = SizeLimit::new();
+        let reading = None;
         Ok(Sender { receiver, holder, start, log, render, world, outbox, limit, reading, status, reported: None })
     }
 
@@ -146,11 +148,13 @@ impl Sender {
     async fn load_corrected(&mut self) -> anyhow::Result<StoredWebhook> {
         let began = Stopwatch::start();
         let found = self.load().await?;
-        let (read, took) = (Stopwatch::start(), began.elapsed());
+        let read = Stopwatch::start();
+        let took = began.elapsed();
         let earlier =
             self.reading.map(|(row, read, error)| PreviousRead { row, ago: read.elapsed(), error: error + took });
         let to = compute_correction(&found, earlier, self.receiver.timeout * 2);
-        let (wait, behind_for) = (to.wait.unwrap_or(found.wait), to.behind_for.or(found.behind_for));
+        let wait = to.wait.unwrap_or(found.wait);
+        let behind_for = to.behind_for.or(found.behind_for);
         let stored = StoredWebhook { wait, behind_for, ..found };
         self.reading = Some((stored, read, took));
         self.status.lock().set_stored(stored, self.log.status().size);
@@ -176,14 +180,16 @@ impl Sender {
     /// Acquires the lease for a post. The post must finish before the lease expires, or two dealers could post
     /// concurrently. The lease therefore lasts two timeouts: one for the claim and one for the post.
     async fn claim(&self, post: &Post) -> anyhow::Result<bool> {
-        let (limit, began) = (self.receiver.timeout, Stopwatch::start());
+        let limit = self.receiver.timeout;
+        let began = Stopwatch::start();
         let is_claimed = self.store()?.claim(&self.holder, post.from, post.to.size, limit * 2).await?;
         ensure!(began.elapsed() < limit, "acquiring the lease took longer than --webhook-timeout-ms");
         Ok(is_claimed)
     }
 
     async fn send(&mut self, post: &Post, failures: u64) -> anyhow::Result<()> {
-        let (webhook, index) = (self.receiver.name.as_str(), post.from.size);
+        let webhook = self.receiver.name.as_str();
+        let index = post.from.size;
         match self.receiver.post(post, self.world.now() / 1_000_000).await {
             Ok(()) => {
                 self.status.lock().accepted += 1;
@@ -200,7 +206,9 @@ impl Sender {
     /// Stores the time of the next attempt, and splits the post if it was too large.
     async fn back_off(&mut self, post: &Post, failures: u64, failure: PostFailure) -> anyhow::Result<()> {
         let PostFailure { error, retry_after } = failure;
-        let (webhook, index, bytes) = (self.receiver.name.as_str(), post.from.size, post.body.len());
+        let webhook = self.receiver.name.as_str();
+        let index = post.from.size;
+        let bytes = post.body.len();
         self.status.lock().failed += 1;
         let is_split = self.limit.shrink(post, &error);
         let [jitter] = self.world.random::<1>().unwrap_or_default();

@@ -41,7 +41,8 @@ async fn main() {
     fill_missing_months(&mut owner).await;
 
     let store = Arc::new(PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store"));
-    let (world, key) = (World::system(), SealingKey::new([7; 32]));
+    let world = World::system();
+    let key = SealingKey::new([7; 32]);
     let dealer = Dealer::new(Arc::clone(&store) as Arc<dyn Store>, world.clone(), key, Decks::OsEntropy);
     let mut cases: [(&str, Vec<HandQuery>); 4] = [
         ("my last 50 hands", Vec::new()),
@@ -144,7 +145,8 @@ async fn store_backdated_copy(owner: &mut PgConnection, (hand, records): (HandId
     let mut transaction = owner.begin().await.expect("a transaction");
     sqlx::query("SET LOCAL session_replication_role = replica").execute(&mut *transaction).await.expect("set");
     let sql = "INSERT INTO hands (hand, table_id, number, key_id, sealed) VALUES ($1, $2, $3, '', '')";
-    let (table, number) = (Uuid::from_bytes(played.start.table.0), i32::try_from(1_000 - ago).expect("small"));
+    let table = Uuid::from_bytes(played.start.table.0);
+    let number = i32::try_from(1_000 - ago).expect("small");
     sqlx::query(sql).bind(uuid).bind(table).bind(number).execute(&mut *transaction).await.expect("a hand");
     let mut tip = Tip::default();
     for record in records {

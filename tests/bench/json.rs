@@ -68,7 +68,8 @@ struct Table {
 impl Table {
     /// Plays hands for `RUN_TIME`, and returns the number of actions. Deals always use gRPC.
     async fn play(&mut self, mut grpc: Client, json: Option<&JsonClient>) -> u32 {
-        let (start, mut actions) = (Stopwatch::start(), 0);
+        let start = Stopwatch::start();
+        let mut actions = 0;
         while start.elapsed() < RUN_TIME {
             let request = six_max::next_request(&mut self.requests, &mut self.bots, &self.last);
             actions += u32::from(matches!(request, six_max::Request::Act(_)));
@@ -88,7 +89,8 @@ fn cpu_micros(serve: &ServeProcess) -> f64 {
 }
 
 fn sandbox_start_millis(dealer: &str) -> f64 {
-    let (start, mut command) = (Stopwatch::start(), command_for(dealer, &["sandbox", "--until-stdin-closes"]));
+    let start = Stopwatch::start();
+    let mut command = command_for(dealer, &["sandbox", "--until-stdin-closes"]);
     let mut sandbox =
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().expect("started");
     lines_with_timeout(sandbox.stdout.take().expect("a pipe")).next().expect("the address");
@@ -116,7 +118,8 @@ async fn main() {
     let mut command = command_for(dealer, &["serve", "--listen=127.0.0.1:0", "--http-json", "--log-json", "--migrate"]);
     command.args(["--database", url, "--key-file", &key]);
     let serve = ServeProcess::spawn(command);
-    let (mut grpc, mut tables) = (serve.client().await, Vec::new());
+    let mut grpc = serve.client().await;
+    let mut tables = Vec::new();
     for number in 0..TABLES {
         let mut requests = SixMaxTable::new(number, 1_000_000, NO_DELAY);
         set_up_table(&mut grpc, &mut requests).await;
@@ -135,7 +138,8 @@ async fn main() {
         }
     }
     for (side, (name, _)) in sides.iter().enumerate() {
-        let (cost, ratio) = (rounds.map(|costs| costs[side]), rounds.map(|costs| costs[side] / costs[0]));
+        let cost = rounds.map(|costs| costs[side]);
+        let ratio = rounds.map(|costs| costs[side] / costs[0]);
         println!(
             "{name}: {} µs of CPU per action, ratio {}",
             format_median_and_range(cost),

@@ -27,7 +27,8 @@ async fn time_all_reports(tables: u32) {
     let folder = tempfile::tempdir().expect("a folder");
     let store = Arc::new(SqliteStore::open(&folder.path().join("open.db")).await.expect("a store"));
     let limits = Limits { cache_bytes: 1024 * 1024 * 1024, ..Limits::default() };
-    let (world, key) = (World::system(), SealingKey::new([7; 32]));
+    let world = World::system();
+    let key = SealingKey::new([7; 32]);
     let dealer = Dealer::with_limits(Arc::clone(&store) as Arc<dyn Store>, world, key, Decks::OsEntropy, limits);
     let dealer = Arc::new(dealer);
     for seat in 1..=6 {

@@ -45,7 +45,8 @@ async fn main() {
 }
 
 async fn measure_load(name: &str, store: &dyn LogStore, hands: &[Facts]) {
-    let (store, mut now) = (store.reports().expect("reports"), START);
+    let store = store.reports().expect("reports");
+    let mut now = START;
     for (round, hands) in (1..).zip(hands.chunks(100_000)) {
         for shift in hands.chunks(TABLES * SESSION_HANDS) {
             now = add_sessions(store, shift, now).await;
@@ -60,7 +61,8 @@ async fn measure_load(name: &str, store: &dyn LogStore, hands: &[Facts]) {
 /// Adds one session at each table to the reports, and returns the time at which the sessions end.
 async fn add_sessions(store: &dyn ReportStore, hands: &[Facts], mut now: i64) -> i64 {
     let cursor = store.report_cursor().await.expect("a cursor");
-    let (mut batch, mut index) = (Batch::default(), cursor.head.size);
+    let mut batch = Batch::default();
+    let mut index = cursor.head.size;
     let mut next = |table: u8, at: i64| {
         index += 1;
         Stamp { index: index - 1, at: Micros(at), table: TableId([table; 16]), table_seq: Seq(index) }
@@ -93,7 +95,8 @@ async fn add_sessions(store: &dyn ReportStore, hands: &[Facts], mut now: i64) ->
 }
 
 async fn time_all_reports(store: &dyn ReportStore, period: &Period) {
-    let (snapshot, currency) = (Snapshot::load(store, 0).await.expect("a snapshot"), &Currency::default());
+    let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
+    let currency = &Currency::default();
     let players = [0, 1].map(|number| PlayerId::new(&player_id(number)).expect("an id"));
     let by_day = Grouping::Day(TimeZone::get("Europe/Berlin").expect("a zone"));
     for (name, by) in
@@ -115,7 +118,8 @@ async fn time_all_reports(store: &dyn ReportStore, period: &Period) {
     }
     time_report("quick losses", async || snapshot.quick_losses(currency, period).await.expect("a list").hands).await;
     time_report("suspicious pairs", async || {
-        let (mut scan, mut detector) = (snapshot.scan(currency, period), Detector::default());
+        let mut scan = snapshot.scan(currency, period);
+        let mut detector = Detector::default();
         while let Some(hands) = scan.next().await.expect("hands") {
             for (row, facts) in &hands {
                 detector.add_hand(row.hand, facts);
@@ -128,7 +132,8 @@ async fn time_all_reports(store: &dyn ReportStore, period: &Period) {
 
 /// Runs `work` five times and prints the timings. `work` returns the number of hands that its report covers.
 async fn time_report<T: std::fmt::Display>(name: &str, work: impl AsyncFn() -> T) {
-    let (mut millis, mut hands) = ([0; 5], String::new());
+    let mut millis = [0; 5];
+    let mut hands = String::new();
     for run in &mut millis {
         let watch = Stopwatch::start();
         hands = work().await.to_string();

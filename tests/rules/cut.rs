@@ -67,7 +67,8 @@ impl CutHand {
 /// Plays a hand and returns each seat's cards. The players cut in random order, and take each opportunity to leave or
 /// fold with a probability of `percent`.
 fn play_and_collect_cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: &mut Dice) -> PerSeat<Vec<Card>> {
-    let (mut hand, mut order) = (CutHand::open(seats, 100, cut.is_some()), seats.to_vec());
+    let mut hand = CutHand::open(seats, 100, cut.is_some());
+    let mut order = seats.to_vec();
     dice.shuffle(&mut order);
     for seat in order {
         if let Some(cut) = cut {
@@ -89,7 +90,8 @@ fn play_and_collect_cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: 
 #[ignore = "needs an optimised build: tests/run"]
 fn r47_folding_or_leaving_after_cut_changes_no_cards() {
     let changes_cards = |number: u8, is_cut: bool| {
-        let (dice, cut) = (&mut Dice::new(47, number.into()), is_cut.then_some(Cut([number; 32])));
+        let dice = &mut Dice::new(47, number.into());
+        let cut = is_cut.then_some(Cut([number; 32]));
         let mut seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
         dice.shuffle(&mut seats);
         seats.truncate(usize::from(2 + number % 6));

@@ -163,7 +163,8 @@ fn r28_random_seven_card_hands_use_best_five_cards() {
     let mut before: Option<(Low, OracleValue)> = None;
     for _ in 0..support::sample::size("RAZZ_LOW_HANDS", 10_000, 1_000_000) {
         let seven = draw_cards::<7>(&mut dice, &mut cards);
-        let (low, key) = (Low::of(card_set(&seven)), best_of_seven(seven));
+        let low = Low::of(card_set(&seven));
+        let key = best_of_seven(seven);
         assert_matches_oracle(low, &key, &seven);
         if let Some((other_low, other_key)) = before {
             assert_eq!(low.cmp(&other_low), key.cmp(&other_key), "{seven:?} against the hand before");

@@ -54,7 +54,8 @@ fn r33_low_cards_are_ordered_like_hand_description() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn r28_low_cards_form_best_hand_on_every_street() {
-    let (view, mut dice) = (single_seat_view(), Dice::new(28, 5));
+    let view = single_seat_view();
+    let mut dice = Dice::new(28, 5);
     for round in 0..3_000 {
         let mut deck: Vec<_> = Card::all().take(4 * (2 + round % 12)).map(Some).collect();
         dice.shuffle(&mut deck);

@@ -24,8 +24,8 @@ fn opening(rules_revision: u32, number: u64, stacks: &[(u8, u64)]) -> Arc<Openin
         let seat = Seat::new(seat).expect("a seat");
         DealtIn { seat, player: player(seat), stack: chips(stack), card_key: None, cut_pledge: None, name: None }
     };
-    let (dealt_in, bond) =
-        (stacks.iter().map(dealt_in).collect(), DeckBond { origin: DeckOrigin::OsEntropy, root: [0; 32] });
+    let dealt_in = stacks.iter().map(dealt_in).collect();
+    let bond = DeckBond { origin: DeckOrigin::OsEntropy, root: [0; 32] };
     Arc::new(Opening {
         number,
         rules_revision,
@@ -48,7 +48,9 @@ fn apply_command(hand: &mut Hand, deck: &Deck, command: &Command) {
 /// Plays a hand to its end, and returns it with the seats that were asked to show or muck. All players check or call,
 /// except that seat 1 folds when it can if `first_folds` is set. Every choice to show or muck times out.
 fn play_hand(opening: Arc<Opening>, first_folds: bool) -> (Hand, Vec<Seat>) {
-    let (mut hand, deck, mut asked) = (Hand::default(), deck(3, opening.number), Vec::new());
+    let mut hand = Hand::default();
+    let deck = deck(3, opening.number);
+    let mut asked = Vec::new();
     apply_command(&mut hand, &deck, &Command::Deal(opening));
     while let Some(seat) = hand.waits_for() {
         let folds = (first_folds && seat.number() == 1).then_some(Action::Fold);

@@ -239,7 +239,8 @@ fn write_key_file(path: &Path, text: &str) {
 #[test]
 fn key_file_is_created_once_with_mode_0600() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (path, world) = (key_path(&folder), World::scripted(0, 1, 1));
+    let path = key_path(&folder);
+    let world = World::scripted(0, 1, 1);
     let created = load_or_create(&path, &world).expect("makes");
     let text = fs::read_to_string(&path).expect("reads");
     assert_eq!(fs::metadata(&path).expect("is there").permissions().mode() & 0o7777, 0o600);
@@ -261,7 +262,8 @@ fn key_file_is_created_once_with_mode_0600() {
 #[test]
 fn key_file_accessible_to_others_is_rejected() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (path, world) = (key_path(&folder), World::scripted(0, 1, 1));
+    let path = key_path(&folder);
+    let world = World::scripted(0, 1, 1);
     load_or_create(&path, &world).expect("makes");
     for mode in [0o640, 0o604, 0o620, 0o601] {
         fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("sets the mode");
@@ -275,7 +277,8 @@ fn key_file_accessible_to_others_is_rejected() {
 #[test]
 fn damaged_key_file_is_rejected_and_not_overwritten() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (path, world) = (key_path(&folder), World::scripted(0, 1, 1));
+    let path = key_path(&folder);
+    let world = World::scripted(0, 1, 1);
     let created = load_or_create(&path, &world).expect("makes");
     let original = fs::read_to_string(&path).expect("reads");
     let hex = original.split_whitespace().last().expect("a key").to_owned();

@@ -14,7 +14,8 @@ const SHORT_TIMEOUT: Duration = Duration::from_millis(20);
 async fn faulty_store_forwards_signed_log_and_durability_check() {
     let db = TestDb::postgres().await;
     let store = FaultyStore::new(db.store().await, Fault::Block, 0);
-    let (log, parts) = (store.log().expect("the signed log"), store.parts());
+    let log = store.log().expect("the signed log");
+    let parts = store.parts();
     assert!(parts.log_audit.and(parts.reports).and(parts.webhooks).and(parts.wallet_lists).is_some());
     assert!(log.audit().and(log.reports()).and(log.webhooks()).and(store.wallet_lists()).is_some(), "older accessors");
     let (epoch, _) = store.wallet(&player(1)).await.expect("a wallet");

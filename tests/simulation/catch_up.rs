@@ -31,7 +31,8 @@ pub struct CatchUpChecker {
 
 impl CatchUpChecker {
     pub fn observe(self: &Arc<CatchUpChecker>, dealer: &Arc<Dealer>) {
-        let (checker, weak) = (Arc::clone(self), Arc::downgrade(dealer));
+        let checker = Arc::clone(self);
+        let weak = Arc::downgrade(dealer);
         dealer.observe_catch_ups(move |caught_up| {
             let (table, hand) = checker.rows.lock().expect("no panic").take().expect("a read before each catch-up");
             let loaded =
@@ -64,7 +65,8 @@ fn run_with_failovers(seed: u64, drops_age: bool) -> (u64, usize) {
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime");
     LocalSet::new().block_on(&runtime, async {
-        let (fleet, mut dice) = (Rc::new(Fleet::new(seed, 3)), Dice::new(seed, 0));
+        let fleet = Rc::new(Fleet::new(seed, 3));
+        let mut dice = Dice::new(seed, 0);
         fleet.checker.drops_age.store(drops_age, Ordering::Relaxed);
         fleet.store.data().journal = Some(Vec::new());
         let mut callers = JoinSet::new();

@@ -56,7 +56,8 @@ impl Fleet {
     pub fn new(seed: u64, count: u64) -> Fleet {
         let store = Arc::new(MemoryStore::default());
         store.data().clock = 1_750_000_000_000_000;
-        let (scheduler, checker) = (Arc::new(Scheduler::new(seed)), Arc::default());
+        let scheduler = Arc::new(Scheduler::new(seed));
+        let checker = Arc::default();
         let mut fleet = Fleet { store, scheduler, checker, dealers: Vec::new(), seed };
         for number in 0..count {
             let dealer = Mutex::new(fleet.new_dealer(number));
@@ -72,7 +73,8 @@ impl Fleet {
 
     /// Creates a dealer with an empty cache.
     fn new_dealer(&self, number: u64) -> Arc<Dealer> {
-        let (store, scheduler) = (Arc::clone(&self.store), Arc::clone(&self.scheduler));
+        let store = Arc::clone(&self.store);
+        let scheduler = Arc::clone(&self.scheduler);
         let connected = SimulatedStore { store, scheduler, checker: Arc::clone(&self.checker) };
         // Derive the dealer's random numbers from the seed, and make them differ from those of all earlier dealers.
         let world = World::scripted(0, 1, Dice::new(self.seed, 100 + number).below(u64::MAX));

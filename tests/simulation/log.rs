@@ -19,8 +19,10 @@ impl LogStore for SimulatedStore {
     async fn state(&self) -> Result<StoredLog, StoreError> {
         self.read(async {
             let Data { epoch, log, .. } = &*self.store.data();
-            let (head, checkpoint) = (log.hashed.head, log.hashed.checkpoint.clone());
-            let (leaves, has_queued) = (log.leaves.len() as u64, !log.queue.is_empty());
+            let head = log.hashed.head;
+            let checkpoint = log.hashed.checkpoint.clone();
+            let leaves = log.leaves.len() as u64;
+            let has_queued = !log.queue.is_empty();
             Ok(StoredLog { epoch: *epoch, head, checkpoint, leaves, has_queued })
         })
         .await

@@ -97,7 +97,10 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
             let fleet = Rc::clone(&fleet);
             clocks.spawn_local(async move { fleet.run_log_job(number).await });
         }
-        let (mut deposited, mut covered, mut idle, mut steps) = (BTreeMap::new(), BTreeSet::new(), 0, 0_u64);
+        let mut deposited = BTreeMap::new();
+        let mut covered = BTreeSet::new();
+        let mut idle = 0;
+        let mut steps = 0_u64;
         while !callers.is_empty() {
             // Let all runnable tasks continue until they block on the store.
             tokio::time::advance(STEP).await;
@@ -141,7 +144,8 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
 
 /// Checks that the evidence of each finished hand verifies, with no warning about a timer.
 fn verify_hands(fleet: &Fleet) {
-    let (data, keys) = (fleet.store.data(), [forger::signer().verifier().clone()]);
+    let data = fleet.store.data();
+    let keys = [forger::signer().verifier().clone()];
     for id in &data.ended {
         let records = data.hands[id].records.iter().map(|stored| stored.record.bytes.clone()).collect();
         let (verdict, mut warnings) =
@@ -186,7 +190,8 @@ fn fingerprint(fleet: &Fleet) -> Hash {
 fn concurrent_dealers_keep_invariants_under_random_faults() {
     let actions = support::sample::size("RAZZ_SIMULATION_ACTIONS", 1, FULL_SAMPLE_RECORDS);
     let first = number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1);
-    let (next, done) = (AtomicU64::new(first), AtomicU64::new(0));
+    let next = AtomicU64::new(first);
+    let done = AtomicU64::new(0);
     let covered = Mutex::new(BTreeSet::new());
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {

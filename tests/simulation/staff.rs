@@ -125,15 +125,17 @@ impl StaffSimulation {
         let timed = TABLES[3].settings(&mut self.dice.borrow_mut(), now);
         let levels = Arc::new(Arc::unwrap_or_clone(schedule(now)).with_clock(true, Stops::default()));
         for table in [CASH, TOURNAMENT[0], TOURNAMENT[1]] {
-            let (tournament, context) = ((table != CASH).then(|| Arc::clone(&levels)), self.context());
+            let tournament = (table != CASH).then(|| Arc::clone(&levels));
+            let context = self.context();
             let settings = TableSettings { tournament, deal_after_ms: Some(2), cut_time_ms: 0, ..timed.clone() };
             self.call(async |dealer| dealer.create_table(table, settings.clone(), &context).await)
                 .await
                 .expect("a table");
         }
         for player in PLAYERS {
-            let (wallet, amount, context) =
-                (player_id(player).wallet_key(&self.currency), chips(1_000_000), self.context());
+            let wallet = player_id(player).wallet_key(&self.currency);
+            let amount = chips(1_000_000);
+            let context = self.context();
             self.call(async |dealer| dealer.deposit(wallet.clone(), amount, &context).await).await.expect("chips");
             self.deposited.set(self.deposited.get() + amount.units());
         }
@@ -142,7 +144,8 @@ impl StaffSimulation {
     /// Makes random players take a seat, sit in and move between tables, even while they are suspended.
     async fn run_players(&self) {
         while self.wait(5).await {
-            let (name, table) = (self.pick(&PLAYERS), self.pick(&[CASH, TOURNAMENT[0], TOURNAMENT[1]]));
+            let name = self.pick(&PLAYERS);
+            let table = self.pick(&[CASH, TOURNAMENT[0], TOURNAMENT[1]]);
             let command = match self.random_below(3) {
                 0 => TableCommand::TakeSeat { seat: None, player: player_id(name), chips: chips(200) },
                 1 => TableCommand::SetSittingOut { player: player_id(name), sitting_out: false },
@@ -171,7 +174,8 @@ impl StaffSimulation {
     /// Repeatedly opens and ends cases with this ID. No other task uses the ID, so each case must stay as this task
     /// left it.
     async fn manage_cases(&self, case_id: &str) {
-        let (mut kinds, mut done) = (BTreeMap::<&str, StaffKind>::new(), Vec::<StaffRecord>::new());
+        let mut kinds = BTreeMap::<&str, StaffKind>::new();
+        let mut done = Vec::<StaffRecord>::new();
         while self.wait(60).await {
             let player = self.pick(&PLAYERS[..3]);
             if let Some(first) =
@@ -196,7 +200,8 @@ impl StaffSimulation {
 
     async fn check_case(&self, player: &str, kind: StaffKind) {
         assert!(kind == Reinstate || !self.is_playing_at(CASH, player), "{player} plays while suspended");
-        let (wallet, context) = (player_id(player).wallet_key(&self.currency), self.context());
+        let wallet = player_id(player).wallet_key(&self.currency);
+        let context = self.context();
         match self.call(async |dealer| dealer.withdraw(wallet.clone(), chips(1), &context).await).await {
             Ok(_) if kind != Freeze => self.deposited.set(self.deposited.get() - 1),
             Err(DealerError::Store(StoreError::Suspended)) => {}
@@ -221,7 +226,9 @@ impl StaffSimulation {
                 self.simulate_outage().await;
             }
             self.change_pause(Pause).await;
-            let (dealt, stops, context) = (hands(), self.clock().stops, self.context());
+            let dealt = hands();
+            let stops = self.clock().stops;
+            let context = self.context();
             self.wait(100).await;
             let deal = TableRequest::Deal { hand: dealt[0] + 1 };
             let refused =
@@ -290,7 +297,8 @@ impl StaffSimulation {
 }
 
 async fn run_staff_simulation(fleet: Rc<Fleet>, seed: u64) -> (Currency, i64, BTreeSet<&'static str>) {
-    let (currency, dice) = (Currency::new("cup").expect("a currency"), RefCell::new(Dice::new(seed, 10)));
+    let currency = Currency::new("cup").expect("a currency");
+    let dice = RefCell::new(Dice::new(seed, 10));
     let simulation = StaffSimulation {
         fleet,
         currency,
@@ -314,7 +322,8 @@ async fn run_staff_simulation(fleet: Rc<Fleet>, seed: u64) -> (Currency, i64, BT
 #[test]
 fn suspensions_and_pauses_hold_under_random_faults() {
     let runs = support::sample::size("RAZZ_SIMULATION_STAFF_RUNS", 1, RUNS);
-    let (first, mut covered) = (crate::number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1), BTreeSet::new());
+    let first = crate::number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1);
+    let mut covered = BTreeSet::new();
     for seed in first..first + runs {
         println!("RAZZ_SIMULATION_SEED={seed}");
         covered.extend(

@@ -27,7 +27,8 @@ async fn retry_and_proofs_do_not_reread_30000_table_changes() {
         let shared = Arc::clone(&store);
         Dealer::new(shared, World::scripted(0, 1, 9), SealingKey::new([1; 32]), Decks::OsEntropy)
     };
-    let (dealer, stakes) = (start(), Stakes::new(chips(1), chips(2), chips(10)).expect("stakes"));
+    let dealer = start();
+    let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
     let settings = Settings::new(stakes, Preset::Pokerstars.rules());
     dealer.create_table(TABLE, settings.into(), &context("create")).await.expect("a table");
     let players = Seat::all().take(2).map(|seat| (seat, PlayerId::new(&format!("p{seat}")).expect("an id")));

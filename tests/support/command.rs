@@ -181,7 +181,8 @@ impl ServeProcess {
         // Construct the value before waiting, so that the process is killed if the wait panics.
         let mut serve = ServeProcess { child, addr: ([127, 0, 0, 1], 0).into(), log: output };
         serve.addr = eventually_blocking(TIMEOUT, "the address of serve", || {
-            let (has_ended, log) = (reader.is_finished(), serve.log());
+            let has_ended = reader.is_finished();
+            let log = serve.log();
             address_in_log(&log).ok_or(log).inspect_err(|log| assert!(!has_ended, "serve ended: {log}"))
         });
         serve

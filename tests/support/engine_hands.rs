@@ -42,7 +42,8 @@ fn play_hand(
     table.ready_to_deal(1).ok()?;
     let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
     let mut events = table.deal(1, &deck, bond).expect("players are ready");
-    let (mut hand, mut story) = (Hand::default(), Vec::new());
+    let mut hand = Hand::default();
+    let mut story = Vec::new();
     let began_at = START + i64::try_from(index).expect("small") * 60_000_000;
     let mut at = began_at;
     loop {
@@ -84,7 +85,8 @@ pub fn random_hand(seed: u64, index: u64, open_decks: bool) -> Option<FinishedHa
 /// Plays a random hand in which the first player to act leaves the table, so that the dealer acts for them (R38).
 pub fn hand_with_departure(seed: u64, index: u64) -> Option<FinishedHand> {
     let mut dice = Dice::new(seed, index);
-    let (table, style) = (random_tables::table(&mut dice), random_tables::play_style(&mut dice));
+    let table = random_tables::table(&mut dice);
+    let style = random_tables::play_style(&mut dice);
     let mut leaver = None;
     play_hand(table, random_tables::deck(seed, index), index, |table| {
         let seat = table.hand().waits_for();

@@ -61,7 +61,8 @@ pub fn inclusion_proof(leaves: &[Vec<u8>], index: usize, signer: Signer) -> Stri
         }
         tree.head()
     };
-    let (index, size) = (index as u64, leaves.len() as u64);
+    let index = index as u64;
+    let size = leaves.len() as u64;
     let path = inclusion_ranges(index, size).into_iter().map(|range| head(range).root).collect();
     let note = Checkpoint::sign(head(0..size), &[signer]).expect("a key");
     Inclusion::new(index, path, &note).expect("a checkpoint").to_string()
@@ -87,7 +88,8 @@ impl ForgedHand {
     /// separate settlement record, and it may be voided. Returns `None` if too few players have chips.
     pub fn random(index: u64) -> Option<ForgedHand> {
         let dice = &mut Dice::new(3001, index);
-        let (mut table, style) = (random_tables::table(dice), random_tables::play_style(dice));
+        let mut table = random_tables::table(dice);
+        let style = random_tables::play_style(dice);
         let mut key = [7; 32];
         key[..8].copy_from_slice(&index.to_be_bytes());
         let (secret, origin) = if dice.chance(50) {
@@ -145,10 +147,13 @@ impl ForgedHand {
 
     /// Fills in the deck root and the card proofs that a real dealer would record for the current events.
     pub fn write_proofs(&mut self) {
-        let (commitment, deck) = (self.commitment(), self.secret.dealt());
+        let commitment = self.commitment();
+        let deck = self.secret.dealt();
         self.opening().bond.root = commitment.root().0;
         let opens = self.opening().settings.open_decks;
-        let (mut revealed, mut is_over, mut hand) = (Vec::new(), false, Hand::default());
+        let mut revealed = Vec::new();
+        let mut is_over = false;
+        let mut hand = Hand::default();
         for record in &mut self.records {
             let positions: Vec<u8> = record.revealed().iter().map(|(position, _)| *position).collect();
             record.proof = Proof { salts: deck.salts(&positions), ..Proof::default() };
@@ -180,7 +185,8 @@ impl ForgedHand {
         match viewer {
             Viewer::Public => {}
             Viewer::Player(player) => {
-                let (hand, commitment) = (self.replay().expect("a hand"), self.commitment());
+                let hand = self.replay().expect("a hand");
+                let commitment = self.commitment();
                 let hidden = hand.visible(viewer).into_iter().filter(|&it| hand.revealed().all(|open| open != it));
                 evidence.cards = hidden.map(|position| commitment.card_proof(position).expect("a card")).collect();
                 evidence.player = Some(player.clone());

@@ -69,7 +69,8 @@ impl Records {
 
     /// Asserts that no stream has a gap or a duplicate request, and that every journal entry has a record.
     pub fn assert_contains(&self, journal: &[JournalEntry]) {
-        let (mut requests, mut last) = (BTreeSet::new(), BTreeMap::new());
+        let mut requests = BTreeSet::new();
+        let mut last = BTreeMap::new();
         for Record { stream, seq, request } in &self.0 {
             let before = last.insert(stream, *seq).unwrap_or(0);
             assert_eq!(*seq, before + 1, "a gap in {stream:?}");

@@ -15,7 +15,9 @@ pub fn find_mismatch(hand: &pb::Hand) -> Option<String> {
     hand.players.iter().find_map(|player| {
         let held = player.cards.iter().chain([&hand.common_card]).map(String::as_str);
         let visible: Vec<&str> = held.filter(|card| !matches!(*card, "" | "??")).collect();
-        let (seat, found, expected) = (player.seat, &player.low_cards, best_low(&visible));
+        let seat = player.seat;
+        let found = &player.low_cards;
+        let expected = best_low(&visible);
         (*found != expected).then(|| format!("low_cards of seat {seat}: {found:?}, but {visible:?} make {expected:?}"))
     })
 }
@@ -50,7 +52,8 @@ pub fn hand_message(view: View) -> pb::Hand {
         sealed: None,
         cut: None,
     };
-    let (known, played) = (KnownCards::default(), Hand::default());
+    let known = KnownCards::default();
+    let played = Hand::default();
     let history = HandHistory { hand, events: Vec::new(), known, played, table_name: "".into() };
     grpc::hand_history(&history).hand.expect("a hand")
 }

@@ -98,7 +98,8 @@ impl Model {
         let mut id = [7; 16];
         id[..2].copy_from_slice(&number.to_be_bytes());
         let (epoch, _) = store.wallet(&player(HOUSE)).await.expect("a wallet");
-        let (id, table) = (TableId(id), Table::new(settings(), Micros(World::system().now())));
+        let id = TableId(id);
+        let table = Table::new(settings(), Micros(World::system().now()));
         let key = SealingKey::new([1; 32]);
         Model { id, table, tip: Tip::default(), hand: None, wallets: BTreeMap::new(), key, epoch }
     }
@@ -215,7 +216,8 @@ impl Model {
     }
 
     pub fn take_seat(&self, number: u8, request: &str, amount: i64) -> Commit {
-        let (player, chips) = (self.player(number), chips(amount));
+        let player = self.player(number);
+        let chips = chips(amount);
         self.change(request, &TableCommand::TakeSeat { seat: Some(seat(number)), player, chips })
     }
 
@@ -239,7 +241,8 @@ impl Model {
     }
 
     fn commit_for_event(&self, request: &str, event: TableEvent) -> Commit {
-        let (mut next, request) = (self.table.clone(), request_key(request));
+        let mut next = self.table.clone();
+        let request = request_key(request);
         let mut origin = origin(&request);
         if event == TableEvent::TableCreated {
             origin.at = next.state().created_at;
@@ -249,7 +252,8 @@ impl Model {
         let state = next.state();
         let record = TableRecord { origin, event: event.clone(), state: state.clone() };
         let record = Sealed::next(&Stream::Table(self.id), self.tip, record.encode());
-        let (table, seq) = (self.id, record.seq);
+        let table = self.id;
+        let seq = record.seq;
         let moved = match event {
             TableEvent::SeatTaken { seat, player, chips, .. } | TableEvent::ChipsAdded { seat, player, chips } => {
                 Some((player, chips, TransferKind::BuyIn { table, seq, seat }))
@@ -266,7 +270,9 @@ impl Model {
         });
         let players = PerSeat::from_fn(|seat| state.seats[seat].as_ref().map(|occupant| occupant.player.clone()));
         let small_bet = state.settings.hand.stakes.small_bet().units();
-        let (previous, latest, closed) = (self.tip.hash, self.latest_hand(), state.closed);
+        let previous = self.tip.hash;
+        let latest = self.latest_hand();
+        let closed = state.closed;
         Commit::Table(Box::new(TableChange {
             table,
             previous,
@@ -293,10 +299,8 @@ impl Model {
     /// Builds the commit that deals the next hand. If no player can act, the same commit settles the hand.
     pub fn deal(&self, request: &str) -> Commit {
         let number = self.table.next_number();
-        let (id, nonce) = (
-            HandId(World::system().uuid_v7(World::system().now()).expect("an id")),
-            World::system().random().expect("a nonce"),
-        );
+        let id = HandId(World::system().uuid_v7(World::system().now()).expect("an id"));
+        let nonce = World::system().random().expect("a nonce");
         let deck = deck_secret(number).dealt();
         let root = deck.commit(HandRef(id.0)).root().0;
         let bond = DeckBond { origin: DeckOrigin::OsEntropy, root };
@@ -315,7 +319,8 @@ impl Model {
             key_id: self.key.id().to_vec(),
             sealed: seal(&self.key, nonce, id.0, number, &deck_secret(number)),
         };
-        let (table_hash, wake_after_ms) = (self.tip.hash, self.table.settings().settle_after_ms);
+        let table_hash = self.tip.hash;
+        let wake_after_ms = self.table.settings().settle_after_ms;
         Commit::Deal(Box::new(Deal {
             table: self.id,
             table_hash,
@@ -351,7 +356,8 @@ impl Model {
         let events = self.table.end(self.table.hand().number(), command).expect("a legal end");
         let mut next = self.clone();
         let record = next.record_events(request, events, None);
-        let (hand, results) = (next.hand.expect("a hand").id, results(next.table.hand()));
+        let hand = next.hand.expect("a hand").id;
+        let results = results(next.table.hand());
         Commit::End(Box::new(End { table: self.id, hand, record, results }))
     }
 
@@ -361,7 +367,8 @@ impl Model {
         for event in &events {
             self.table.apply_to_hand(event).expect("an event of the engine");
         }
-        let (played, hand) = (self.table.hand(), self.hand.as_mut().expect("a hand"));
+        let played = self.table.hand();
+        let hand = self.hand.as_mut().expect("a hand");
         let deck = deck_secret(played.number()).dealt();
         let revealed: Vec<u8> = events.iter().flat_map(Event::revealed).map(|(position, _)| position).collect();
         let mut proof = Proof { salts: deck.salts(&revealed), ..Proof::default() };

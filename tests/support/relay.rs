@@ -55,7 +55,8 @@ impl Relay {
 
     /// Rewrites `url` to connect through the relay.
     pub fn proxied_url(&self, url: &str) -> String {
-        let (server, addr) = (host_and_port(url), self.addr.to_string());
+        let server = host_and_port(url);
+        let addr = self.addr.to_string();
         url.replace(&server, &addr)
     }
 
@@ -118,7 +119,8 @@ async fn relay_connection(connection: u64, client: TcpStream, server: String, wa
     let Ok(server) = TcpStream::connect(server).await else { return };
     client.set_nodelay(true).expect("a socket");
     server.set_nodelay(true).expect("a socket");
-    let ((from_client, to_client), (from_server, to_server)) = (client.into_split(), server.into_split());
+    let (from_client, to_client) = client.into_split();
+    let (from_server, to_server) = server.into_split();
     let (matched, has_matched) = watch::channel(false);
     let up = pump(connection, from_client, to_server, watched.clone(), Side::Client(matched));
     let down = pump(connection, from_server, to_client, watched, Side::Server(has_matched));

@@ -68,7 +68,8 @@ pub fn resume(table_id: &str) -> pb::ResumeTournamentRequest {
 
 /// Builds a request that seats player `number` in the seat with the same number.
 pub fn take_seat(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
-    let (table_id, player_id) = (TABLE.to_owned(), player(number));
+    let table_id = TABLE.to_owned();
+    let player_id = player(number);
     pb::TakeSeatRequest {
         table_id,
         player_id,
@@ -102,7 +103,8 @@ pub fn sit_in(number: i32) -> pb::SitInRequest {
 }
 
 pub fn set_card_key(number: i32, card_key: &[u8]) -> pb::SetCardKeyRequest {
-    let (table_id, player_id) = (TABLE.to_owned(), player(number));
+    let table_id = TABLE.to_owned();
+    let player_id = player(number);
     pb::SetCardKeyRequest { table_id, player_id, card_key: card_key.to_vec(), request_id: fresh_id() }
 }
 
@@ -156,6 +158,7 @@ pub fn evidence(hand_id: &str, as_player: &str) -> pb::GetEvidenceRequest {
 }
 
 pub fn open_deck(hand_id: &str) -> pb::OpenDeckRequest {
-    let (opened_by, reason) = ("board".to_owned(), "a complaint".to_owned());
+    let opened_by = "board".to_owned();
+    let reason = "a complaint".to_owned();
     pb::OpenDeckRequest { hand_id: hand_id.to_owned(), opened_by, reason, request_id: fresh_id(), quiet: false }
 }

@@ -167,10 +167,13 @@ impl SixMaxTable {
 
     /// Builds the requests that create the table, fund the players' wallets and seat the players.
     pub fn setup_requests(&mut self) -> Vec<Request> {
-        let (table_id, settings, request_id) = (self.id.clone(), Some(self.settings()), self.request_id());
+        let table_id = self.id.clone();
+        let settings = Some(self.settings());
+        let request_id = self.request_id();
         let mut requests = vec![Request::Create(pb::CreateTableRequest { table_id, settings, request_id })];
         for seat in 1..=PLAYERS {
-            let (player_id, buy_in) = (self.player(seat), self.chips);
+            let player_id = self.player(seat);
+            let buy_in = self.chips;
             let request_id = self.request_id();
             let deposit = pb::DepositRequest {
                 player_id: player_id.clone(),
@@ -178,7 +181,9 @@ impl SixMaxTable {
                 request_id,
                 ..Default::default()
             };
-            let (table_id, seat, request_id) = (self.id.clone(), i32::from(seat), self.request_id());
+            let table_id = self.id.clone();
+            let seat = i32::from(seat);
+            let request_id = self.request_id();
             let sit =
                 pb::TakeSeatRequest { table_id, player_id, buy_in, seat, request_id, ..pb::TakeSeatRequest::default() };
             requests.extend([Request::Deposit(deposit), Request::Sit(sit)]);
@@ -188,7 +193,8 @@ impl SixMaxTable {
 
     /// Builds a request to deal the hand with this number.
     pub fn deal(&mut self, hand_number: i32) -> Request {
-        let (table_id, request_id) = (self.id.clone(), self.request_id());
+        let table_id = self.id.clone();
+        let request_id = self.request_id();
         Request::Deal(pb::DealRequest { table_id, hand_number, request_id, during_pause: false })
     }
 
@@ -210,12 +216,16 @@ impl SixMaxTable {
     }
 
     pub fn add_chips(&mut self, seat: u8, amount: i64) -> Request {
-        let (table_id, player_id, request_id) = (self.id.clone(), self.player(seat), self.request_id());
+        let table_id = self.id.clone();
+        let player_id = self.player(seat);
+        let request_id = self.request_id();
         Request::AddChips(pb::AddChipsRequest { table_id, player_id, amount, request_id })
     }
 
     pub fn leave(&mut self, seat: u8) -> Request {
-        let (table_id, player_id, request_id) = (self.id.clone(), self.player(seat), self.request_id());
+        let table_id = self.id.clone();
+        let player_id = self.player(seat);
+        let request_id = self.request_id();
         Request::Leave(pb::LeaveSeatRequest {
             table_id,
             player_id,

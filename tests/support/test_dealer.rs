@@ -246,7 +246,8 @@ impl TestDealer {
                 .deposit(player(number).wallet_key(&currency), chips(10_000), &context())
                 .await
                 .expect("a deposit");
-            let (seat, player) = (Some(seat(number)), player(number));
+            let seat = Some(seat(number));
+            let player = player(number);
             self.change(TableCommand::TakeSeat { seat, player, chips: chips(500) }).await.expect("a seat");
         }
     }

@@ -117,7 +117,8 @@ pub trait WithTimeout: Future + Sized {
     /// loop, because a single read never times out.
     #[track_caller]
     fn with_timeout(self, what: &str) -> impl Future<Output = Self::Output> {
-        let (wait, future) = (Wait::begin(TIMEOUT, what), Box::pin(self));
+        let wait = Wait::begin(TIMEOUT, what);
+        let future = Box::pin(self);
         async move { timeout(wait.limit, future).await.unwrap_or_else(|_| wait.fail()) }
     }
 }

@@ -99,7 +99,8 @@ impl LogSnapshot {
 
     fn assert_extends(&self, mut heads: Vec<Head>) {
         heads.sort_by_key(|head| head.size);
-        let (mut tree, mut leaves) = (Frontier::default(), self.leaves.iter());
+        let mut tree = Frontier::default();
+        let mut leaves = self.leaves.iter();
         for head in heads {
             while tree.size() < head.size {
                 tree.push(leaves.next().unwrap_or_else(|| panic!("{head:?} covers leaves that are lost")));
@@ -124,9 +125,11 @@ pub struct Witness {
 
 impl Witness {
     pub fn start(dealers: &[SocketAddr]) -> Witness {
-        let (notes, mut tasks) = (Arc::<Mutex<BTreeSet<String>>>::default(), JoinSet::new());
+        let notes = Arc::<Mutex<BTreeSet<String>>>::default();
+        let mut tasks = JoinSet::new();
         for &dealer in dealers {
-            let (mut client, notes) = (Client::lazy(dealer), Arc::clone(&notes));
+            let mut client = Client::lazy(dealer);
+            let notes = Arc::clone(&notes);
             tasks.spawn(async move {
                 loop {
                     if let Ok(answer) = client.log.get_checkpoint(pb::GetCheckpointRequest::default()).await {

@@ -64,7 +64,8 @@ pub fn import_violations(path: &str, text: &str) -> Vec<(usize, String)> {
 
 /// Returns the lines inside `impl TYPE` blocks, with their numbers. This relies on rustfmt's layout.
 fn impl_lines<'a>(text: &'a str, of: &str) -> impl Iterator<Item = (usize, &'a str)> {
-    let (start, mut is_inside) = (format!("impl {of} {{"), false);
+    let start = format!("impl {of} {{");
+    let mut is_inside = false;
     (1..).zip(text.lines()).filter(move |(_, line)| {
         is_inside = *line == start || (is_inside && *line != "}");
         is_inside

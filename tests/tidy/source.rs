@@ -12,7 +12,8 @@ impl Source {
     pub fn read(text: &str) -> Source {
         let chars: Vec<char> = text.chars().collect();
         let mut source = Source { tokens: Vec::new(), texts: Vec::new() };
-        let (mut at, mut line) = (0, 1);
+        let mut at = 0;
+        let mut line = 1;
         while at < chars.len() {
             let rest = &chars[at..];
             let word = rest.iter().take_while(|c| c.is_alphanumeric() || **c == '_').count();
@@ -53,7 +54,8 @@ impl Source {
         if self.token(at) != "{" {
             return vec![head(at)];
         }
-        let (mut heads, mut depth) = (Vec::new(), 0);
+        let mut heads = Vec::new();
+        let mut depth = 0;
         for here in at..self.tokens.len() {
             match self.token(here) {
                 "{" => depth += 1,
@@ -73,7 +75,8 @@ impl Source {
     /// Returns the top-level modules that a file uses. `file_depth` is the depth of the file's own module. Code that
     /// could hide such a use is returned as `the whole crate`: an alias of the crate, or `super` inside a group.
     pub fn modules_used(&self, file_depth: usize) -> Vec<(usize, &str)> {
-        let (mut named, mut braces) = (Vec::new(), Vec::new());
+        let mut named = Vec::new();
+        let mut braces = Vec::new();
         let mut in_use = false;
         for (at, (line, token)) in self.tokens.iter().enumerate() {
             let before = |back: usize| at.checked_sub(back).map_or("", |at| self.token(at));
@@ -105,7 +108,8 @@ impl Source {
     /// Returns all paths that begin with `crate` or `super` as absolute paths, with groups expanded. `module` is the
     /// path of the file's own module.
     pub fn paths(&self, module: &[&str]) -> Vec<(usize, Vec<String>)> {
-        let (mut paths, mut braces) = (Vec::new(), Vec::new());
+        let mut paths = Vec::new();
+        let mut braces = Vec::new();
         for at in 0..self.tokens.len() {
             let before = |back: usize| at.checked_sub(back).map_or("", |at| self.token(at));
             match self.token(at) {
@@ -161,7 +165,8 @@ impl Source {
 
 /// Returns the length of a block comment. Block comments can be nested.
 fn block_comment_length(rest: &[char]) -> usize {
-    let (mut depth, mut at) = (0, 0);
+    let mut depth = 0;
+    let mut at = 0;
     while at < rest.len() {
         let step = match rest[at..] {
             ['/', '*', ..] => 1,

@@ -18,7 +18,8 @@ impl Audit<'_> {
         let Some(log) = self.log.filter(|log| log.state.has_queued) else { return Ok(()) };
         let mut after = i64::MIN;
         loop {
-            let (page, mut lengths) = (log.reads.queued(after, LEAVES_PER_PAGE).await?, BTreeMap::new());
+            let page = log.reads.queued(after, LEAVES_PER_PAGE).await?;
+            let mut lengths = BTreeMap::new();
             for (id, bytes) in &page {
                 after = *id;
                 let Ok(Leaf { subject, .. }) = Leaf::decode(bytes) else {

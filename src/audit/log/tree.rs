@@ -41,7 +41,8 @@ impl Audit<'_> {
         let Some(log) = self.log else { return Ok(()) };
         self.check_surplus_hashes(log).await?;
         let mut tree = self.start_marks().map_or_else(Frontier::default, |start| start.log.clone());
-        let (first, size) = (tree.size(), log.state.head.size.min(log.state.leaves));
+        let first = tree.size();
+        let size = log.state.head.size.min(log.state.leaves);
         if size < first {
             let what =
                 format!("it had {first} hashed leaves at the last check, but has only {size}, as after a restore");
@@ -51,7 +52,8 @@ impl Audit<'_> {
         let mut claims = self.collect_heads(log);
         let older = verify_older_heads(log, &mut claims, tree.head()).await?;
         let mut undecided = claims[older..].iter_mut().peekable();
-        let (boundary, mut at_boundary) = (self.boundary(), None);
+        let boundary = self.boundary();
+        let mut at_boundary = None;
         let mut decide = |tree: &Frontier| {
             if tree.size() == boundary {
                 at_boundary = Some(tree.clone());

@@ -46,7 +46,8 @@ impl Comparison {
         if before.version != VERSION {
             return Ok(None);
         }
-        let ([mut stored, counted], mut sizes) = ([salt; 2].map(DailyTotals::new), BTreeMap::new());
+        let [mut stored, counted] = [salt; 2].map(DailyTotals::new);
+        let mut sizes = BTreeMap::new();
         let mut next = Some(SumId::FIRST);
         while let Some(after) = next {
             let (size, mut page) = reads.stored_sums(&after, PAGE).await?;
@@ -59,7 +60,8 @@ impl Comparison {
             let is_full = page.len() == PAGE as usize;
             next = page.pop().filter(|_| is_full).map(|last| last.id);
         }
-        let (head, (common, damaged)) = (store.report_cursor().await?.head, Default::default());
+        let head = store.report_cursor().await?.head;
+        let (common, damaged) = Default::default();
         Ok(Some(Comparison { head, generation: before.generation, stored, counted, sizes, common, damaged }))
     }
 

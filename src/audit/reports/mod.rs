@@ -125,7 +125,8 @@ impl Audit<'_> {
 
     /// Adds the log's entries to `comparison`, up to the reports' cursor.
     async fn count_log(&self, comparison: &mut Comparison) -> Result<(), SkipReason> {
-        let (head, mut tree) = (comparison.head, Frontier::default());
+        let head = comparison.head;
+        let mut tree = Frontier::default();
         while tree.size() < head.size {
             let Some(log) = self.reads else { break };
             let leaves = log.first_leaves(tree.size()..head.size, PAGE).await?;

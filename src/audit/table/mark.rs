@@ -17,7 +17,8 @@ impl TableReplay<'_> {
     pub(super) fn advance_mark(&mut self, is_logged: bool) {
         self.is_at_mark &= is_logged;
         let Some(PlayedTable { table, tip, .. }) = self.table.as_ref().filter(|_| self.is_at_mark) else { return };
-        let ((hand, hash), mark) = (self.latest.unwrap_or_default(), &mut self.mark);
+        let (hand, hash) = self.latest.unwrap_or_default();
+        let mark = &mut self.mark;
         (mark.record, mark.hand, mark.hand_id) =
             (Link::from_tip(*tip), Link { number: self.hands, hash: hash.0 }, hand.0);
         (mark.rake, mark.conduct) = (table.chips().rake.units(), self.since_deal.to_mark());
@@ -63,11 +64,14 @@ impl Audit<'_> {
         replay: &mut TableReplay<'_>,
         mark: &TableMark,
     ) -> Result<(), StoreError> {
-        let (id, at) = (replay.id, Place::table(replay.id));
-        let (seq, number) = (mark.record.number, mark.hand.number);
+        let id = replay.id;
+        let at = Place::table(replay.id);
+        let seq = mark.record.number;
+        let number = mark.hand.number;
         let records = self.store.table_records(id, Seq(seq.saturating_sub(2)), if seq > 1 { 2 } else { 1 }).await;
         let mut records = self.report_if_corrupt(&at, records)?.unwrap_or_default();
-        let (last, previous) = (records.pop(), records.pop().map(|stored| stored.record.tip()));
+        let last = records.pop();
+        let previous = records.pop().map(|stored| stored.record.tip());
         let has_record = last.as_ref().is_some_and(|last| last.record.tip() == mark.record.tip());
         let state = last.and_then(|last| state_at_mark(id, mark, &last.record, previous.unwrap_or_default()));
         // Load the actual hand. Without it, the table would accept any time banks and missed turns that the next hand

@@ -108,8 +108,10 @@ impl Audit<'_> {
             }
             self.resume_from_mark(&mut replay, mark).await?;
         }
-        let (seq, number) = (replay.mark.record.number, replay.mark.hand.number);
-        let (store, all) = (self.store, TransferQuery::all(TransfersOf::Table(id)));
+        let seq = replay.mark.record.number;
+        let number = replay.mark.hand.number;
+        let store = self.store;
+        let all = TransferQuery::all(TransfersOf::Table(id));
         // In a store that is not shared, reading hands blocks commits, so use smaller pages and do not prefetch.
         let page = if store.is_shared() { HANDS_PER_PAGE } else { HANDS_PER_PAGE / 2 };
         let mut readers = TableReaders {
@@ -192,7 +194,9 @@ impl Audit<'_> {
         leaves: &mut LeafSequence,
         stored: AuditedHand,
     ) -> Result<(), StoreError> {
-        let (table, id, number) = (replay.id, stored.id, stored.number);
+        let table = replay.id;
+        let id = stored.id;
+        let number = stored.number;
         self.unreported.hands += 1;
         let state = replay.table.as_ref().map(|played| played.table.state());
         let (played, events) =
@@ -237,7 +241,8 @@ impl Audit<'_> {
     ) -> Option<TableRecord> {
         let moved: Vec<Transfer> = transfers.iter().map(|stored| stored.transfer.clone()).collect();
         self.count_record();
-        let (sealed, at) = (&stored.record, Place::table(replay.id));
+        let sealed = &stored.record;
+        let at = Place::table(replay.id);
         let next = match replay.table.clone() {
             None => PlayedTable::begin(replay.id, sealed),
             Some(mut table) => table.take(sealed).map(|record| (table, record)),

@@ -59,7 +59,8 @@ impl Audit<'_> {
         let latest = row.latest.map(|latest| latest.id);
         self.compare(&at, "the latest hand", &hand(latest), &hand(replay.latest.map(|latest| latest.0)));
         self.compare(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
-        let (state, chips) = (table.state(), table.chips());
+        let state = table.state();
+        let chips = table.chips();
         let since =
             |seat| replay.newer_results.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
         for seat in Seat::all() {

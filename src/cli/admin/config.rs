@@ -76,7 +76,8 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
     let help = arg.get_long_help().or_else(|| arg.get_help()).map(ToString::to_string).unwrap_or_default();
     // `clap` strips the final full stop, so add it back.
     let mut text = wrap_as_comment(&format!("{help}."));
-    let (name, id) = (arg.get_long().unwrap_or_default(), arg.get_id().as_str());
+    let name = arg.get_long().unwrap_or_default();
+    let id = arg.get_id().as_str();
     if matches.get_raw(id).into_iter().flatten().any(|value| value.to_str().is_none()) {
         let message = format!("--{name} is not UTF-8, so a TOML file cannot hold it\n");
         return Err(clap::Error::raw(ErrorKind::InvalidUtf8, message));

@@ -154,8 +154,9 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
     }
     let mut lines = Vec::new();
     for (key, (decks, in_use)) in counts {
-        let (id, is_available, is_retired) =
-            (hex::encode(&key), available.contains(&key), old.get(&key) == Some(&true));
+        let id = hex::encode(&key);
+        let is_available = available.contains(&key);
+        let is_retired = old.get(&key) == Some(&true);
         let current = available.first() == Some(&key);
         let is_free = old.get(&key) == Some(&false) && decks == 0 && !current;
         if as_json {
@@ -182,8 +183,10 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
 }
 
 async fn rewrap_decks(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u8> {
-    let (world, current) = (World::system(), keys.current());
-    let (mut encrypted, mut unchanged) = (0_u64, 0_u64);
+    let world = World::system();
+    let current = keys.current();
+    let mut encrypted = 0_u64;
+    let mut unchanged = 0_u64;
     // Maps each failure reason to the number of affected decks and the first affected hand.
     let mut failed = BTreeMap::<String, (u64, String)>::new();
     for_each_deck(store, async |stored| {
@@ -224,7 +227,8 @@ async fn retire_key(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::R
             Ok(CLEAN)
         }
         Err(StoreError::KeyNeeded) => {
-            let (mut decks, mut has_newest) = (0_u64, false);
+            let mut decks = 0_u64;
+            let mut has_newest = false;
             for_each_deck(store, async |stored| {
                 has_newest = stored.deck.key_id == id.0;
                 decks += u64::from(has_newest);

@@ -43,7 +43,8 @@ pub struct RecoverArgs {
 /// # Errors
 /// If the database cannot be opened, or fails.
 pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
-    let (url, world) = (DatabaseUrl::parse(&args.database)?, World::system());
+    let url = DatabaseUrl::parse(&args.database)?;
+    let world = World::system();
     let keys = match deck_keys::available_keys(&url, &args.keys)? {
         Some(keys) => keys,
         // Use a throwaway key: this command encrypts nothing, and most hands can be settled without their deck's key.
@@ -59,8 +60,11 @@ pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
 }
 
 async fn recover_hands(dealer: &Dealer, dry_run: bool, clock: impl Fn() -> Micros) -> anyhow::Result<u8> {
-    let (mut after, mut due_hands) = (None, Vec::new());
-    let (mut counts, mut damaged, mut locked) = ([0_u64; 3], 0_u64, 0_u64);
+    let mut after = None;
+    let mut due_hands = Vec::new();
+    let mut counts = [0_u64; 3];
+    let mut damaged = 0_u64;
+    let mut locked = 0_u64;
     loop {
         let (open, next) = dealer.open_hands(after).await?;
         for hand in &open {

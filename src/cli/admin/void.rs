@@ -40,7 +40,9 @@ pub struct VoidArgs {
 /// If the service rejects the request or is unavailable.
 pub async fn run(args: &VoidArgs) -> anyhow::Result<u8> {
     let random: [u8; 32] = World::system().random()?;
-    let (hand_id, reason, request_id) = (args.hand.to_string(), args.reason.clone(), hex::encode(random));
+    let hand_id = args.hand.to_string();
+    let reason = args.reason.clone();
+    let request_id = hex::encode(random);
     let request = pb::VoidHandRequest { hand_id, reason, request_id };
     let mut client = args.access.connect(&args.connect).await?;
     let hand = client.dealer.void_hand(request).await?.into_inner().hand.unwrap_or_default();

@@ -172,7 +172,8 @@ impl std::fmt::Debug for InputFiles {
 
 impl InputFiles {
     pub fn from_matches(mut matches: &ArgMatches) -> InputFiles {
-        let (mut command, mut inputs) = ("", Vec::new());
+        let mut command = "";
+        let mut inputs = Vec::new();
         while let Some(subcommand) = matches.subcommand() {
             (command, matches) = subcommand;
         }
@@ -223,7 +224,8 @@ impl InputFiles {
             if kinds.clone().any(|kind| kind.readers.contains(reader)) {
                 return None;
             }
-            let (FileKind { name, usage, .. }, path) = (kinds.next()?, path.to_string_lossy());
+            let FileKind { name, usage, .. } = kinds.next()?;
+            let path = path.to_string_lossy();
             let expected = FILE_KINDS.iter().find(|kind| kind.readers.contains(reader))?.name;
             Some(format!("`{reader}` expects {expected}. {} is {name}: {usage}", for_terminal(&path)))
         })

@@ -32,7 +32,8 @@ pub(in crate::cli) fn load_existing(path: &Path) -> anyhow::Result<Vec<Signer>> 
 fn check_names_and_dedup(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
     let mut distinct: Vec<Signer> = Vec::new();
     for key in keys {
-        let (first, name) = (distinct.first().unwrap_or(&key).verifier().name(), key.verifier().name());
+        let first = distinct.first().unwrap_or(&key).verifier().name();
+        let name = key.verifier().name();
         ensure!(
             name == first,
             "the keys of a log must have the same name, but one is {first} and another is {name}: to rotate the key, \

@@ -136,7 +136,8 @@ pub(in crate::cli) struct Period {
 impl Period {
     pub fn between(from: Option<Time>, until: Option<Time>, now: &ZonedDateTime) -> anyhow::Result<Period> {
         let resolve = |time: Option<Time>| time.map(|time| time.resolve(now)).transpose();
-        let (from, until) = (resolve(from).context("--from")?, resolve(until).context("--until")?);
+        let from = resolve(from).context("--from")?;
+        let until = resolve(until).context("--until")?;
         let period = Period { from, until, zone: now.time_zone().clone() };
         ensure!(
             from.zip(until).is_none_or(|(from, until)| from < until),

@@ -53,7 +53,8 @@ pub(super) fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
-        let (path, name) = (entry.path(), entry.file_name());
+        let path = entry.path();
+        let name = entry.file_name();
         // `file_type` does not follow symlinks, which could form a cycle.
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             paths.extend(list_files(&path).unwrap_or_else(|_| vec![path]));
@@ -98,7 +99,8 @@ pub(super) fn read_valid(
     path: &Path,
     check: impl Fn(&Checkpoint) -> anyhow::Result<()>,
 ) -> (Vec<SavedCheckpoint>, Option<String>) {
-    let (mut passed, mut error) = (Vec::new(), None);
+    let mut passed = Vec::new();
+    let mut error = None;
     for found in read_listed(path) {
         match found.and_then(|saved| check(&saved.checkpoint).map(|()| saved)) {
             Ok(saved) => passed.push(saved),

@@ -52,7 +52,8 @@ pub(super) async fn open_deck(
     hand: Uuid,
     options: pb::OpenDeckOptions,
 ) -> anyhow::Result<pb::OpenDeckResponse> {
-    let (pb::OpenDeckOptions { opened_by, reason, request_id, quiet }, hand_id) = (options, hand.to_string());
+    let pb::OpenDeckOptions { opened_by, reason, request_id, quiet } = options;
+    let hand_id = hand.to_string();
     if quiet {
         // A dealer on schema 1 would ignore `quiet` and notify the table's watchers. Behind a load balancer, each call
         // may reach a different dealer, so first check that all dealers support the option.

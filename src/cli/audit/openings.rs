@@ -50,7 +50,8 @@ async fn print_openings(args: &OpeningsArgs, source: &mut HandSource) -> anyhow:
     let id = |id: Option<Uuid>| id.map(|id| id.to_string()).unwrap_or_default();
     let mut request =
         pb::ListDeckOpeningsRequest { table_id: id(args.table), hand_id: id(args.hand), ..Default::default() };
-    let (mut count, mut damaged) = (0, BTreeSet::new());
+    let mut count = 0;
+    let mut damaged = BTreeSet::new();
     loop {
         let page = source.list_deck_openings(request.clone()).await?;
         for opening in &page.openings {
@@ -72,7 +73,8 @@ fn format_opening(opening: &pb::DeckOpening) -> String {
     let hand = if hand_id.is_empty() { "archived" } else { hand_id };
     let how = if opening.quiet { "opened quietly" } else { "opened" };
     let caller = if caller_name.is_empty() { "not checked".to_owned() } else { quoted(caller_name) };
-    let (opened_by, reason) = (quoted(opened_by), quoted(reason));
+    let opened_by = quoted(opened_by);
+    let reason = quoted(reason);
     format!("{time} table {table_id} hand {hand_number} ({hand}) {how} by {opened_by} (caller {caller}): {reason}")
 }
 

@@ -180,7 +180,8 @@ fn deck_proof_json(header: &ProofHeader, deck: &OpenedDeck) -> Value {
 
 fn hand_proof_json(header: &ProofHeader, proof: &Multiproof) -> Value {
     let card = |shown: &Revealed| {
-        let (card, salt) = (shown.card.to_string(), hex::encode(shown.salt));
+        let card = shown.card.to_string();
+        let salt = hex::encode(shown.salt);
         json!({ "position": shown.position, "card": card, "salt": salt })
     };
     let nodes: Vec<String> = proof.nodes.iter().map(hex::encode).collect();
@@ -223,7 +224,8 @@ async fn open_deck_for_proof(args: &ProofArgs, address: &Address) -> anyhow::Res
         request_id: format!("proof-{}", hex::encode(nonce)),
     };
     let response = client.audits.open_deck(request).await?.into_inner();
-    let (commitment, order) = (response.commitment.unwrap_or_default(), response.deck);
+    let commitment = response.commitment.unwrap_or_default();
+    let order = response.deck;
     let header = ProofHeader::new(hand, &commitment.deck_root);
     anyhow::ensure!(
         !commitment.seed.is_empty(),

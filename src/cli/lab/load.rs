@@ -119,7 +119,8 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     }
     let threads = ServiceThreads::start()?;
     let service = if args.connect.is_empty() {
-        let (args, clock) = (args.clone(), clock.clone());
+        let args = args.clone();
+        let clock = clock.clone();
         Some(threads.run(async move { start_embedded_service(&args, clock).await }).await?)
     } else {
         None
@@ -165,7 +166,8 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
 
 async fn run_players(args: &LoadArgs, plan: Plan, clock: World) -> anyhow::Result<u8> {
     let mut players = Players::seat(plan, clock).await?;
-    let (mut rounds, mut code) = (Rounds::new(args.repeat), CLEAN);
+    let mut rounds = Rounds::new(args.repeat);
+    let mut code = CLEAN;
     while rounds.next().await? {
         let report = players.measure().await?;
         let mut json = report.json();
@@ -190,7 +192,8 @@ async fn run_watchers(args: &LoadArgs, watchers: u32, clock: World) -> anyhow::R
         length: Duration::from_secs(args.seconds.unwrap_or_default().into()),
     };
     let watchers = Watchers::connect(plan, clock).await?;
-    let (mut rounds, mut code) = (Rounds::new(args.repeat), CLEAN);
+    let mut rounds = Rounds::new(args.repeat);
+    let mut code = CLEAN;
     while rounds.next().await? {
         let report = watchers.measure().await?;
         say!("{}", if args.json { report.json().to_string() } else { report.text() });

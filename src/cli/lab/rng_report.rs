@@ -56,7 +56,8 @@ pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
     if let Some(path) = &args.picture {
         files::check_writable(path).with_context(|| describe_picture(path))?;
     }
-    let (world, bar) = (World::system(), progress_bar(args.shuffles));
+    let world = World::system();
+    let bar = progress_bar(args.shuffles);
     let deal = |hand| match args.seed {
         Some(seed) => Ok(cards(&numbered_seed(seed, hand))),
         None => world.random().map(|bytes| cards(&Seed::new(bytes))),

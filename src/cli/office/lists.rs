@@ -81,7 +81,8 @@ pub(in crate::cli) struct TablesArgs {
 
 /// Prints the tables.
 pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8> {
-    let (filter, service) = (&args.filter, args.service.connect().await?);
+    let filter = &args.filter;
+    let service = args.service.connect().await?;
     let request = pb::ListTablesRequest {
         player_id: filter.player_id(),
         include_closed: args.include_closed,
@@ -120,7 +121,8 @@ pub(in crate::cli) struct HandsArgs {
 /// Prints the hands.
 pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let period = args.period.resolve(args.list.format())?;
-    let (filter, service) = (&args.filter, args.service.connect().await?);
+    let filter = &args.filter;
+    let service = args.service.connect().await?;
     // With `--table` but no `--currency`, the table may be in any currency.
     let currency = filter.selected_currency().filter(|name| args.table.is_none() || !name.is_empty());
     let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
@@ -154,7 +156,8 @@ pub(in crate::cli) struct WalletsArgs {
 
 /// Prints the wallets.
 pub(in crate::cli) async fn list_wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
-    let (filter, service) = (&args.filter, args.service.connect().await?);
+    let filter = &args.filter;
+    let service = args.service.connect().await?;
     let request = pb::ListWalletsRequest {
         player_id: filter.player_id(),
         currency: filter.currency.name().to_owned(),
@@ -188,7 +191,8 @@ pub(in crate::cli) struct TransfersArgs {
 /// Prints the transfers.
 pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Result<u8> {
     let period = args.period.resolve(args.list.format())?;
-    let (filter, service) = (&args.filter, args.service.connect().await?);
+    let filter = &args.filter;
+    let service = args.service.connect().await?;
     let currency = filter.selected_currency().filter(|name| args.table.is_none() || !name.is_empty());
     let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
     let [start_time, end_time] = period.bounds();

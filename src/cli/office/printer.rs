@@ -236,7 +236,8 @@ pub(super) fn align_rows(rows: &[Vec<Cell>], zone: &TimeZone, names: &TableNames
         let cells: Vec<String> = rows.iter().map(|row| format_cell(&row[column], zone, names)).collect();
         let width = cells.iter().map(|cell| text::display_width(cell)).max().unwrap_or_default();
         for (line, cell) in lines.iter_mut().zip(&cells) {
-            let (padding, cell) = (" ".repeat(width - text::display_width(cell)), for_terminal(cell));
+            let padding = " ".repeat(width - text::display_width(cell));
+            let cell = for_terminal(cell);
             line.extend(if has_numbers { [&*padding, &*cell, "  "] } else { [&*cell, &*padding, "  "] });
         }
     }

@@ -142,13 +142,15 @@ pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
             allow_no_wallet,
             args: StopArgs { reason, service },
         } => {
-            let (player_id, case_id) = (player.to_string(), case_id.unwrap_or_default());
+            let player_id = player.to_string();
+            let case_id = case_id.unwrap_or_default();
             let request =
                 pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
             suspend(&service.connect().await?, request).await?
         }
         StaffCommand::Reinstate { player, case_id, args: UndoArgs { reason, service } } => {
-            let (player_id, case_id) = (player.to_string(), case_id.unwrap_or_default());
+            let player_id = player.to_string();
+            let case_id = case_id.unwrap_or_default();
             let request = pb::ReinstatePlayerRequest { player_id, reason, request_id, case_id };
             reinstate(&service.connect().await?, request).await?
         }
@@ -187,7 +189,8 @@ pub(in crate::cli) async fn run_revocation(change: RevocationCommand) -> anyhow:
 
 async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow::Result<u8> {
     let response = service.call(request.clone()).await?;
-    let (player, record) = (request.player_id, response.record.unwrap_or_default());
+    let player = request.player_id;
+    let record = response.record.unwrap_or_default();
     ensure!(
         record.case_id == request.case_id,
         "the service is too old to support cases: it suspended {player} in the shared case instead, which replaces \

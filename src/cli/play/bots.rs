@@ -81,7 +81,8 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
     say!("Press Ctrl-C to make them leave with their chips.");
     let plan = Plan { table_id, players, buy_in: args.buy_in, pace: args.pace };
     let bots = TableBots::new(client, plan, u64::from_be_bytes(world.random()?));
-    let (first, stop) = (stop_signal()?, oneshot::channel());
+    let first = stop_signal()?;
+    let stop = oneshot::channel();
     tokio::spawn(async move {
         first.await;
         say!("The bots are leaving. Those in a hand fold, and get their chips when it is over.");

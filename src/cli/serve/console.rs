@@ -85,8 +85,10 @@ impl ConsoleArgs {
 }
 
 pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
-    let (dealer, verifier_keys) = (args.dealer_address()?, args.verifier_keys.load()?);
-    let (log, log_json) = (args.log.clone(), args.log_json);
+    let dealer = args.dealer_address()?;
+    let verifier_keys = args.verifier_keys.load()?;
+    let log = args.log.clone();
+    let log_json = args.log_json;
     let settings = telemetry::Settings { log, log_json, otlp_endpoint: None, metrics_listen: None };
     let telemetry = Telemetry::start(&settings, &World::system()).await?;
     process::exit_on_panic();

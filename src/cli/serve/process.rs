@@ -43,7 +43,8 @@ pub(super) fn handle_sigxfsz() -> std::io::Result<()> {
 /// No data is lost, because every acknowledged command is already in the database.
 pub(super) fn exit_on_panic() {
     std::panic::set_hook(Box::new(|info| {
-        let (panic, location) = (info.payload_as_str().unwrap_or_default(), info.location().map(ToString::to_string));
+        let panic = info.payload_as_str().unwrap_or_default();
+        let location = info.location().map(ToString::to_string);
         let backtrace = Some(Backtrace::capture()).filter(|trace| trace.status() == BacktraceStatus::Captured);
         let backtrace = backtrace.map(|trace| trace.to_string());
         if panics::is_contained() {

@@ -92,7 +92,8 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     process::exit_on_panic();
     // Install the signal handlers first. The database's temporary folder exists until the database is open, and a
     // signal must not kill the process before that folder is deleted.
-    let (stop, hangup) = (stop_signal()?, hangup_signal()?);
+    let stop = stop_signal()?;
+    let hangup = hangup_signal()?;
     let (incoming, address, console) = bind_listeners(&config, callers).await?;
     let (dealer, key) = temporary_dealer().await?;
     let url = console.as_ref().map(|console| format!(r#", "console": {}"#, Value::from(console.url.as_str())));
@@ -116,7 +117,8 @@ async fn temporary_dealer() -> anyhow::Result<(Arc<Dealer>, Verifier)> {
     let store = temporary_store().await.context("the temporary database cannot be created (check TMPDIR)")?;
     store.simulate(world.clone()).await?;
     let signer = Signer::new("razz-dealer-sandbox", &world.random()?)?;
-    let (verifier, deck_key) = (signer.verifier().clone(), SealingKey::new(world.random()?));
+    let verifier = signer.verifier().clone();
+    let deck_key = SealingKey::new(world.random()?);
     let dealer = Dealer::sandbox(Arc::new(store), world, deck_key.into()).with_log_keys(vec![signer]);
     dealer.log().start().await?;
     Ok((Arc::new(dealer), verifier))

@@ -170,7 +170,8 @@ fn partial_failure_error(why: Problem, players: &[String]) -> Problem {
     if !matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) || why.reason == "REQUEST_ID_REUSED" {
         return why;
     }
-    let (players, cause) = (players.join(", "), errors::explain(&why));
+    let players = players.join(", ");
+    let cause = errors::explain(&why);
     let message = format!(
         "the table is open, but these players got no chips yet: {players}. {cause} To finish, correct that and send \
          this form again, unchanged"

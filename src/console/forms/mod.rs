@@ -61,7 +61,8 @@ async fn load_details(page: &PageContext, form: &Form) -> PageResult<subject::Su
 }
 
 pub(super) async fn show(page: &PageContext, name: &str) -> PageResult {
-    let (form, mut values) = (find_form(page, name)?, page.params.clone());
+    let form = find_form(page, name)?;
+    let mut values = page.params.clone();
     if let Some(redirect) = staff::redirect_to_only_case(page, form).await? {
         return Ok(redirect);
     }
@@ -79,7 +80,8 @@ pub(super) async fn show(page: &PageContext, name: &str) -> PageResult {
 }
 
 pub(super) async fn submit(page: &PageContext, name: &str) -> PageResult {
-    let (form, values) = (find_form(page, name)?, &page.params);
+    let form = find_form(page, name)?;
+    let values = &page.params;
     let stage = values.get("stage");
     let mut problem = form.check(values).err();
     if problem.is_none() && stage == "confirmed" {

@@ -35,11 +35,14 @@ pub fn duration(text: &str) -> Option<Duration> {
         return seconds(text);
     }
     let text = text.to_lowercase();
-    let (mut rest, mut sum, mut last_unit) = (text.as_str(), std::time::Duration::ZERO, u32::MAX);
+    let mut rest = text.as_str();
+    let mut sum = std::time::Duration::ZERO;
+    let mut last_unit = u32::MAX;
     while !rest.is_empty() {
         let (number, tail) = rest.split_at(rest.find(char::is_alphabetic)?);
         rest = tail.trim_start_matches(char::is_alphabetic);
-        let (number, name) = (number.trim(), tail.strip_suffix(rest)?);
+        let number = number.trim();
+        let name = tail.strip_suffix(rest)?;
         let &(_, unit) = UNITS.iter().find(|(names, unit)| names.contains(&name) && *unit < last_unit)?;
         // Reject `1.500 min`, where the point could be a thousands separator. The console prints three decimals only
         // for seconds.

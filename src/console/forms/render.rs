@@ -25,7 +25,8 @@ pub fn input_page(
     problem: Option<&Problem>,
 ) -> Response {
     let errors: Vec<_> = form.fields.iter().map(|field| field.error_message(problem?)).collect();
-    let (first_error, placed) = (errors.iter().position(Option::is_some), errors.iter().flatten().count());
+    let first_error = errors.iter().position(Option::is_some);
+    let placed = errors.iter().flatten().count();
     let suggestions = &subject.suggestions;
     let inputs = |is_more: bool| {
         html! {
@@ -100,7 +101,8 @@ fn render_form_page(
     heading: &str,
     content: &Markup,
 ) -> Response {
-    let (path, is_long) = (format!("/do/{}", form.name), form.fields.len() > 6);
+    let path = format!("/do/{}", form.name);
+    let is_long = form.fields.len() > 6;
     let empty = url(&path, &subject.keys.iter().map(|name| (*name, values.get(name))).collect::<Vec<_>>());
     let content = html! {
         @if page.params.has("request_id") { script type="module" src="/assets/form.js" {} }
@@ -122,7 +124,9 @@ fn render_form_page(
 }
 
 fn render_field(field: &Field, value: &str, error: Option<&str>, has_focus: bool, suggestions: &Suggestions) -> Markup {
-    let (name, note, invalid) = (field.name, format!("{}-note", field.name), error.map(|_| "true"));
+    let name = field.name;
+    let note = format!("{}-note", field.name);
+    let invalid = error.map(|_| "true");
     let keyboard = (field.kind == FieldKind::Number).then_some("numeric");
     let has_list = matches!(field.kind, FieldKind::Player | FieldKind::Players) && !suggestions.players.is_empty();
     html! {

@@ -126,8 +126,10 @@ fn command_ids(page: &PageContext) -> [String; 3] {
 }
 
 async fn take_seat(page: &PageContext) -> PageResult {
-    let ([table_id, player_id, request_id], display_name) = (command_ids(page), page.param("display_name"));
-    let (buy_in, seat) = (parse_number(&page.params, "buy_in").unwrap_or_default(), parse_i32(&page.params, "seat"));
+    let [table_id, player_id, request_id] = command_ids(page);
+    let display_name = page.param("display_name");
+    let buy_in = parse_number(&page.params, "buy_in").unwrap_or_default();
+    let seat = parse_i32(&page.params, "seat");
     let sitting_out = page.params.has("sitting_out") && !page.params.has("deal_in");
     let request = pb::TakeSeatRequest { table_id, player_id, buy_in, seat, request_id, display_name, sitting_out };
     match call!(page, tables.take_seat(request)) {
@@ -140,8 +142,8 @@ async fn take_seat(page: &PageContext) -> PageResult {
 }
 
 async fn add_chips(page: &PageContext) -> PageResult {
-    let ([table_id, player_id, request_id], amount) =
-        (command_ids(page), parse_number(&page.params, "amount").unwrap_or_default());
+    let [table_id, player_id, request_id] = command_ids(page);
+    let amount = parse_number(&page.params, "amount").unwrap_or_default();
     let request = pb::AddChipsRequest { table_id, player_id, amount, request_id };
     call!(page, tables.add_chips(request)).map(|_| redirect_to_table(page))
 }

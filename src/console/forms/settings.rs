@@ -164,7 +164,8 @@ fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
 /// Parses the guest list. Trailing commas are dropped, but an ID may contain a comma, so the IDs of existing guests are
 /// accepted unchanged.
 fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
-    let (typed, before) = (values.get(GUESTS), Params::parse(values.get("before").as_bytes()));
+    let typed = values.get(GUESTS);
+    let before = Params::parse(values.get("before").as_bytes());
     if !values.has(PRIVATE) {
         let why = "only a private table has guests: tick “Private”, or leave this empty";
         return if ["", before.get(GUESTS)].contains(&typed) {
@@ -212,7 +213,8 @@ pub fn fill_settings(values: &mut Params, settings: Option<&pb::TableSettings>) 
 }
 
 fn to_form_values(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
-    let (stakes, rake) = (settings.stakes.unwrap_or_default(), settings.rake.clone().unwrap_or_default());
+    let stakes = settings.stakes.unwrap_or_default();
+    let rake = settings.rake.clone().unwrap_or_default();
     let chips = |chips: i64| if chips == 0 { String::new() } else { chips.to_string() };
     let time = |time: Option<prost_types::Duration>| {
         let time = time.and_then(|time| std::time::Duration::try_from(time).ok());

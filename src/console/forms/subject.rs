@@ -56,7 +56,8 @@ async fn look_up_subject(page: &PageContext, subject: Subject) -> PageResult<Sub
         Subject::Name => Ok(SubjectDetails { warning: unknown_name_warning(page).await, ..SubjectDetails::default() }),
         Subject::Player => {
             let id = page.params.get("player_id");
-            let (facts, cancel_url) = (vec![("Player", format::text(id))], Some(url("/player", &[("id", id)])));
+            let facts = vec![("Player", format::text(id))];
+            let cancel_url = Some(url("/player", &[("id", id)]));
             Ok(SubjectDetails {
                 facts,
                 keys: &["player_id", "case_id", "shared_case"],

@@ -30,7 +30,8 @@ pub fn bar_chart(bars: &[(String, i64)]) -> Markup {
 
 /// Renders a line chart of the running total of `gains`, starting at 0.
 pub fn running_total_chart(gains: impl Iterator<Item = i64>, caption: &str) -> Markup {
-    let (mut totals, mut total) = (vec![0], 0_i64);
+    let mut totals = vec![0];
+    let mut total = 0_i64;
     for gain in gains {
         total = total.saturating_add(gain);
         totals.push(total);
@@ -38,7 +39,9 @@ pub fn running_total_chart(gains: impl Iterator<Item = i64>, caption: &str) -> M
     let (low, high) = totals.iter().fold((0, 0), |(low, high), total| (low.min(*total), high.max(*total)));
     let points: Vec<_> =
         totals.iter().enumerate().map(|(x, y)| format!("{x},{}", y_coordinate(*y, low, high))).collect();
-    let (points, width, zero) = (points.join(" "), totals.len() - 1, y_coordinate(0, low, high));
+    let points = points.join(" ");
+    let width = totals.len() - 1;
+    let zero = y_coordinate(0, low, high);
     html! {
         figure.line {
             div aria-hidden="true" { span { (number(high)) } span { (number(low)) } }

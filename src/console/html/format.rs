@@ -120,7 +120,8 @@ fn format_event_text(event: &pb::GameEvent) -> String {
         return event.text.clone();
     }
     let is_separator = |letter: char| !letter.is_alphanumeric();
-    let (mut line, mut previous) = (String::new(), "");
+    let mut line = String::new();
+    let mut previous = "";
     for chunk in event.text.split_inclusive(is_separator) {
         let word = chunk.trim_end_matches(is_separator);
         line += &match word.parse() {
@@ -147,7 +148,8 @@ pub fn actor_note(actor: Option<&pb::Actor>) -> Markup {
 
 /// Returns the button label for an action.
 pub fn action_label(legal: &pb::LegalAction) -> String {
-    let (chips, total) = (number(legal.chips), number(legal.total_bet));
+    let chips = number(legal.chips);
+    let total = number(legal.total_bet);
     match legal.action() {
         ActionType::Fold => "Fold".to_owned(),
         ActionType::Check => "Check".to_owned(),

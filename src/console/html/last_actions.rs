@@ -61,7 +61,8 @@ impl LastActions {
 }
 
 fn describe_in_past_tense(action: &pb::LegalAction) -> String {
-    let (chips, total) = (number(action.chips), number(action.total_bet));
+    let chips = number(action.chips);
+    let total = number(action.total_bet);
     match action.action() {
         ActionType::Check => "Checked".to_owned(),
         ActionType::Call => format!("Called {chips}"),

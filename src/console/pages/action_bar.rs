@@ -13,7 +13,8 @@ use crate::console::http::url;
 use crate::pb::{self, ActionType};
 
 pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings, offer: Option<&Offer>) -> Markup {
-    let (own, hand) = (own_seat(page, table), open_hand(table));
+    let own = own_seat(page, table);
+    let hand = open_hand(table);
     if let Some((hand, turn)) = hand.and_then(|hand| Some((hand, hand.turn.as_ref()?)))
         && turn.player_id == page.player()
     {

@@ -40,10 +40,12 @@ pub async fn page(page: &PageContext) -> PageResult {
 async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
     let request =
         pb::ListDeckOpeningsRequest { page_size: 25, page_token: context.param("opened-decks"), ..Default::default() };
-    let (page, names) = (call!(context, audits.list_deck_openings(request))?, TableNames::load(context).await);
+    let page = call!(context, audits.list_deck_openings(request))?;
+    let names = TableNames::load(context).await;
     let row = |opening: &pb::DeckOpening| {
         // The ID is empty if the hand is missing, so there is nothing to link to.
-        let (id, number) = (&opening.hand_id, opening.hand_number);
+        let id = &opening.hand_id;
+        let number = opening.hand_number;
         [
             html! { @if id.is_empty() { "Hand " (number) } @else { (links::hand(id, number)) } },
             names.link(context, &opening.table_id),

@@ -28,7 +28,8 @@ macro_rules! lists {
         pub fn file<'a>($context: &'a PageContext, name: &str) -> BoxFuture<'a, PageResult> {
             match name.strip_suffix(".csv") {
                 $(Some($name) => async move {
-                    let (mut request, mut sheet) = ($request, CsvBuilder::new($context, $columns).await?);
+                    let mut request = $request;
+                    let mut sheet = CsvBuilder::new($context, $columns).await?;
                     (request.page_size, request.page_token) = (PAGE_SIZE, String::new());
                     loop {
                         let $page = call!($context, $service.$method(request.clone()))?;

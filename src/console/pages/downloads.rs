@@ -55,7 +55,9 @@ async fn export_hand(page: &PageContext, hand: &pb::Hand, format: ExportFormat) 
         as_player: viewer_id(page, hand),
         ..Default::default()
     };
-    let (mut parts, mut text, mut hands) = (call!(page, histories.export_hands(request))?, String::new(), 0);
+    let mut parts = call!(page, histories.export_hands(request))?;
+    let mut text = String::new();
+    let mut hands = 0;
     while let Some(part) = with_timeout("export_hands", parts.message()).await? {
         text.push_str(&part.text);
         hands += part.hand_count;

@@ -21,7 +21,8 @@ const LISTED_STEPS: usize = 250;
 async fn fetch_history(page: &PageContext, id: &str) -> PageResult<(pb::Hand, Vec<pb::GameEvent>, pb::TableSettings)> {
     let request = pb::GetHandHistoryRequest { hand_id: id.to_owned(), as_player: page.as_player() };
     let history = call!(page, histories.get_hand_history(request))?;
-    let (hand, mut events) = (history.hand.unwrap_or_default(), history.events);
+    let hand = history.hand.unwrap_or_default();
+    let mut events = history.events;
     let table = pb::GetTableRequest { table_id: hand.table_id.clone(), as_player: String::new() };
     let settings =
         call!(page, tables.get_table(table)).ok().and_then(|response| response.table?.settings).unwrap_or_default();
@@ -33,7 +34,8 @@ async fn fetch_history(page: &PageContext, id: &str) -> PageResult<(pb::Hand, Ve
 
 pub async fn page(page: &PageContext, id: &str) -> PageResult {
     let (hand, events, settings) = fetch_history(page, id).await?;
-    let (table, is_over) = (format::table_name(&hand.table_id, Some(&settings)), hand.end_time.is_some());
+    let table = format::table_name(&hand.table_id, Some(&settings));
+    let is_over = hand.end_time.is_some();
     let verdict = evidence::check(page, &hand).await;
     let content = html! {
         div.heading {

@@ -13,7 +13,8 @@ use crate::pb::{self, HandStatus};
 
 pub async fn page(page: &PageContext) -> PageResult {
     page.require("ListHands")?;
-    let (names, table) = (TableNames::load(page).await, page.params.get("table"));
+    let names = TableNames::load(page).await;
+    let table = page.params.get("table");
     let hands = async { render_list(page, &names, parse_filter(page)?, 30).await };
     let fields = [("player", "Player"), ("from", "First day"), ("to", "Last day")];
     let content = html! {
@@ -26,7 +27,8 @@ pub async fn page(page: &PageContext) -> PageResult {
 
 pub fn parse_filter(page: &PageContext) -> PageResult<pb::HandFilter> {
     let (start_time, end_time) = days::parse_period(page)?;
-    let (player_id, table_id) = (page.param("player"), page.param("table"));
+    let player_id = page.param("player");
+    let table_id = page.param("table");
     Ok(pb::HandFilter { player_id, table_id, start_time, end_time, all_currencies: true, ..Default::default() })
 }
 

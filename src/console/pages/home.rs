@@ -23,7 +23,8 @@ struct TableGroups {
 
 pub async fn page(page: &PageContext) -> PageResult {
     let request = pb::ListWalletsRequest { all_currencies: true, page_size: 1000, ..Default::default() };
-    let (wallets, tables) = (call!(page, wallets.list_wallets(request))?.wallets, load_table_groups(page).await?);
+    let wallets = call!(page, wallets.list_wallets(request))?.wallets;
+    let tables = load_table_groups(page).await?;
     let groups = [("Your tables", &tables.seated), ("You are invited", &tables.invited), ("Free seats", &tables.open)];
     let content = html! {
         div id="home" {
@@ -99,7 +100,8 @@ fn render_balances(wallets: &[pb::Wallet]) -> Markup {
 }
 
 async fn render_table_entry(page: &PageContext, table: &pb::TableSummary, wallets: &[pb::Wallet]) -> Markup {
-    let (settings, path) = (table.settings.clone().unwrap_or_default(), format!("/tables/{}", table.table_id));
+    let settings = table.settings.clone().unwrap_or_default();
+    let path = format!("/tables/{}", table.table_id);
     let balance = wallets.iter().find(|wallet| wallet.currency == settings.currency).map_or(0, |wallet| wallet.balance);
     let sit_down = buy_in::sit_down_button(page, table, Some(balance)).await;
     html! {

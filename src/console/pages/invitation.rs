@@ -21,7 +21,8 @@ pub async fn accept(console: &Console, request: &Parts, params: &Params) -> Resp
 }
 
 async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageResult {
-    let (token, current) = (params.get("token"), current_caller(console, request).await?);
+    let token = params.get("token");
+    let current = current_caller(console, request).await?;
     if token.is_empty() && current.is_some() {
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
@@ -52,7 +53,8 @@ fn panel_response(content: &Markup) -> Response {
 }
 
 fn switch_user_prompt(current: &str, invited: &str) -> Markup {
-    let (current, invited) = (format::text(current), format::text(invited));
+    let current = format::text(current);
+    let invited = format::text(invited);
     html! {
         h1 { "Switch to " (invited) "?" }
         p { "This browser is signed in as " b { (current) } ". The link is for " b { (invited) } "." }

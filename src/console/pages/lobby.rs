@@ -29,7 +29,8 @@ impl TableNames {
 }
 
 pub fn list_request(page: &PageContext) -> pb::ListTablesRequest {
-    let (page_token, include_closed) = (page.param("tables"), page.params.has("closed"));
+    let page_token = page.param("tables");
+    let include_closed = page.params.has("closed");
     pb::ListTablesRequest { page_token, include_closed, all_currencies: true, page_size: 25, ..Default::default() }
 }
 

@@ -34,7 +34,8 @@ pub async fn pair_page(page: &PageContext) -> PageResult {
 
 async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
     let request = pair_request(page)?;
-    let (report, names) = (call!(page, reports.get_pair_report(request))?, TableNames::load(page).await);
+    let report = call!(page, reports.get_pair_report(request))?;
+    let names = TableNames::load(page).await;
     let pair = report.pair.unwrap_or_default();
     let row = |hand: &pb::SharedHand| {
         let link = links::hand(&hand.hand_id, hand.hand_number);
@@ -52,7 +53,9 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
 }
 
 fn render_summary(page: &PageContext, pair: &pb::PlayerPair) -> Markup {
-    let (one, other, currency) = (&pair.player_id, &pair.other_player_id, page.params.get("currency"));
+    let one = &pair.player_id;
+    let other = &pair.other_player_id;
+    let currency = page.params.get("currency");
     html! {
         h2 { (links::player(page, one, currency)) " and " (links::player(page, other, currency)) }
         (widgets::figures(&[
@@ -138,6 +141,7 @@ pub fn pair_request(page: &PageContext) -> PageResult<pb::GetPairReportRequest> 
 
 pub fn search_request(page: &PageContext) -> PageResult<pb::ListSuspiciousPairsRequest> {
     let (start_time, end_time) = days::parse_period(page)?;
-    let (currency, page_token) = (page.param("currency"), page.param("pairs"));
+    let currency = page.param("currency");
+    let page_token = page.param("pairs");
     Ok(pb::ListSuspiciousPairsRequest { start_time, end_time, page_size: 15, page_token, currency })
 }

@@ -32,7 +32,9 @@ pub fn form(page: &PageContext, table: &pb::Table, content: &Markup) -> Markup {
 
 /// Handles a button press at a table. The move is always made as the visitor's own player.
 pub async fn submit(page: &PageContext, id: &str) -> PageResult {
-    let (table_id, player_id, request_id) = (id.to_owned(), page.player().to_owned(), page.param("request_id"));
+    let table_id = id.to_owned();
+    let player_id = page.player().to_owned();
+    let request_id = page.param("request_id");
     let number = |name| page.params.get(name).parse::<i32>().unwrap_or_default();
     let result = match page.params.get("move") {
         "deal" => {
@@ -73,7 +75,8 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
     let amount = page.params.get("amount").parse().unwrap_or_default();
     let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: page.as_player() };
     let table = call!(page, tables.get_table(request))?.table.unwrap_or_default();
-    let (own, is_rebuy) = (own_seat(page, &table), page.params.get("move") == "rebuy");
+    let own = own_seat(page, &table);
+    let is_rebuy = page.params.get("move") == "rebuy";
     let mut result = move_chips_to_table(page, id, is_rebuy, amount).await;
     if result.as_ref().is_err_and(|problem| problem.reason == "BALANCE_TOO_LOW")
         && let Some(settings) = &table.settings
@@ -88,14 +91,16 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
     }
     result?;
     if is_rebuy && own.is_some_and(|own| own.sitting_out && !own.leaving) {
-        let (player_id, request_id) = (page.player().to_owned(), page.param("request_id") + "-in");
+        let player_id = page.player().to_owned();
+        let request_id = page.param("request_id") + "-in";
         call!(page, tables.sit_in(pb::SitInRequest { table_id: id.to_owned(), player_id, request_id }))?;
     }
     Ok(())
 }
 
 async fn move_chips_to_table(page: &PageContext, id: &str, is_rebuy: bool, amount: i64) -> PageResult<()> {
-    let (table_id, player_id) = (id.to_owned(), page.player().to_owned());
+    let table_id = id.to_owned();
+    let player_id = page.player().to_owned();
     // Add a suffix, because "Sit in" can share this form's ID. A missing ID stays empty, so the dealer rejects it.
     let request_id = page.param("request_id") + if page.params.has("request_id") { "-buy" } else { "" };
     let result = if is_rebuy {

@@ -21,14 +21,16 @@ pub async fn page(page: &PageContext) -> PageResult {
     if id.is_empty() {
         return Ok(http::redirect("/players"));
     }
-    let (currency, is_house) = (page.params.get("currency"), id == HOUSE);
+    let currency = page.params.get("currency");
+    let is_house = id == HOUSE;
     let all = pb::ListWalletsRequest {
         player_id: id.into(),
         all_currencies: true,
         page_size: PAGE_SIZE,
         ..Default::default()
     };
-    let (wallets, names) = (wallets::render_list(page, all).await?, TableNames::load(page).await);
+    let wallets = wallets::render_list(page, all).await?;
+    let names = TableNames::load(page).await;
     let filter = pb::HandFilter { player_id: id.into(), currency: currency.into(), ..Default::default() };
     let wallet = [("player_id", id), ("currency", currency)];
     let content = html! {
@@ -136,13 +138,15 @@ async fn render_transfers(context: &PageContext, names: &TableNames) -> PageResu
 }
 
 pub fn sessions_request(page: &PageContext) -> pb::ListSessionsRequest {
-    let (player_id, currency, page_token) =
-        (shown_player_id(page).to_owned(), page.param("currency"), page.param("sessions"));
+    let player_id = shown_player_id(page).to_owned();
+    let currency = page.param("currency");
+    let page_token = page.param("sessions");
     pb::ListSessionsRequest { player_id, currency, page_token, page_size: SESSIONS_PAGE_SIZE, ..Default::default() }
 }
 
 pub fn transfers_request(page: &PageContext) -> pb::ListTransfersRequest {
-    let (player_id, currency, page_token) =
-        (shown_player_id(page).to_owned(), page.param("currency"), page.param("transfers"));
+    let player_id = shown_player_id(page).to_owned();
+    let currency = page.param("currency");
+    let page_token = page.param("transfers");
     pb::ListTransfersRequest { player_id, currency, page_token, page_size: PAGE_SIZE, ..Default::default() }
 }

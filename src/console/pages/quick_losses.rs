@@ -50,6 +50,7 @@ fn render_loss(page: &PageContext, loss: &pb::QuickLoss) -> Markup {
 
 pub fn list_request(page: &PageContext) -> PageResult<pb::ListQuickLossesRequest> {
     let (start_time, end_time) = days::parse_period(page)?;
-    let (currency, page_token) = (page.param("currency"), page.param("quick-losses"));
+    let currency = page.param("currency");
+    let page_token = page.param("quick-losses");
     Ok(pb::ListQuickLossesRequest { start_time, end_time, currency, page_size: 15, page_token })
 }

@@ -40,7 +40,8 @@ async fn table_link(page: &PageContext) -> PageResult<Markup> {
 
 pub fn list_request(page: &PageContext) -> PageResult<pb::ListResultsRequest> {
     let (start_time, end_time) = days::parse_period(page)?;
-    let (table_id, currency) = (page.param("table"), page.param("currency"));
+    let table_id = page.param("table");
+    let currency = page.param("currency");
     Ok(pb::ListResultsRequest {
         start_time,
         end_time,

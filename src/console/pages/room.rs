@@ -56,7 +56,8 @@ pub async fn render_tables(context: &PageContext) -> PageResult<Markup> {
 
 async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup {
     let own = tables.iter().find(|table| table.player_ids.iter().any(|id| id == page.player()));
-    let (mut free, balance) = (None, buy_in::fetch_balance(page, "").await);
+    let mut free = None;
+    let balance = buy_in::fetch_balance(page, "").await;
     for table in tables.iter().filter(|table| !table.player_ids.is_empty()) {
         if own.is_none() && free.is_none() && table.settings.as_ref().is_some_and(|it| it.currency.is_empty()) {
             free = buy_in::sit_down_button(page, table, balance).await;

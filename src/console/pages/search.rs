@@ -70,7 +70,8 @@ async fn find_tables_by_name(context: &PageContext, part: &str) -> PageResult<Ve
     let matches = |table: &pb::TableSummary| {
         format::table_name(&table.table_id, table.settings.as_ref()).to_lowercase().contains(part)
     };
-    let (mut tables, mut page_token) = (Vec::new(), String::new());
+    let mut tables = Vec::new();
+    let mut page_token = String::new();
     loop {
         let request = pb::ListTablesRequest { page_token, page_size: 500, all_currencies: true, ..Default::default() };
         let page = call!(context, tables.list_tables(request))?;

@@ -27,7 +27,8 @@ pub fn page(request: &Parts, params: &Params) -> Response {
 /// can see an invitation in the URL's fragment.
 fn render_page(request: &Parts, params: &Params, error: Option<&str>) -> Response {
     let form = render_form(params, error);
-    let (site, next) = (guard::header(request, "sec-fetch-site"), next_url(params));
+    let site = guard::header(request, "sec-fetch-site");
+    let next = next_url(params);
     // The browser omits the cookie when it follows a link from another site, and over plain HTTP it omits
     // `Sec-Fetch-Site` too. The visitor may still be signed in: a second request from this page has the cookie.
     let may_be_signed_in = guard::token_from_cookie(request).is_none() && ["", "cross-site"].contains(&site);

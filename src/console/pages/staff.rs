@@ -76,7 +76,8 @@ fn kind_label(record: &pb::StaffRecord) -> &'static str {
 
 /// Renders whether and why a player is suspended, with links to the forms that change the suspension.
 pub async fn render_status(page: &PageContext, player: &str) -> PageResult<Markup> {
-    let (open, id) = (cases::list_open(page, player).await?, ("player_id", player));
+    let open = cases::list_open(page, player).await?;
+    let id = ("player_id", player);
     let end = if open.len() > 1 { "End this case" } else { "Reinstate" };
     let add = if open.is_empty() { "Suspend" } else { "Open another case" };
     Ok(html! {
@@ -101,6 +102,7 @@ pub async fn render_status(page: &PageContext, player: &str) -> PageResult<Marku
 }
 
 pub fn list_request(page: &PageContext) -> pb::ListStaffRecordsRequest {
-    let (subject, page_token) = (page.param("subject"), page.param("records"));
+    let subject = page.param("subject");
+    let page_token = page.param("records");
     pb::ListStaffRecordsRequest { subject, page_size: 50, page_token }
 }

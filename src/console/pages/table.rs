@@ -53,7 +53,8 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
 }
 
 async fn fetch_initial_table(page: &PageContext, id: &str) -> PageResult<Option<pb::Table>> {
-    let (table_id, as_player) = (id.to_owned(), page.as_player());
+    let table_id = id.to_owned();
+    let as_player = page.as_player();
     // Use `GetTable` for a player, because closing their stream would report them as disconnected.
     if !page.player().is_empty() {
         return Ok(call!(page, tables.get_table(pb::GetTableRequest { table_id, as_player }))?.table);
@@ -71,7 +72,8 @@ pub fn render_regions(
     actions: &LastActions,
     funds: &Funds,
 ) -> [(&'static str, Markup); 6] {
-    let (settings, offer) = (&table.settings.clone().unwrap_or_default(), funds.offer(page, table));
+    let settings = &table.settings.clone().unwrap_or_default();
+    let offer = funds.offer(page, table);
     [
         ("winners", render_outcome(table, table.hand.as_ref())),
         ("title", render_title(page, table, settings)),
@@ -128,7 +130,8 @@ pub fn open_hand(table: &pb::Table) -> Option<&pb::Hand> {
 }
 
 fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
-    let (id, level) = (table.table_id.as_str(), table.level.as_ref());
+    let id = table.table_id.as_str();
+    let level = table.level.as_ref();
     let seconds = |time: prost_types::Duration| time.to_string().replace('s', " s");
     let form = |method, form, label| links::form(page, method, form, label, &[("table_id", id)]);
     html! {
@@ -178,10 +181,11 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
 }
 
 fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
-    let (id, is_staff) = (table.table_id.as_str(), !page.has_role(Role::Player));
+    let id = table.table_id.as_str();
+    let is_staff = !page.has_role(Role::Player);
     let row = |player: &pb::TablePlayer| {
-        let (values, is_own) =
-            ([("table_id", id), ("player_id", &player.player_id)], player.player_id == page.player());
+        let values = [("table_id", id), ("player_id", &player.player_id)];
+        let is_own = player.player_id == page.player();
         let buttons = html! {
             div.buttons {
                 @if is_own && !player.sitting_out {

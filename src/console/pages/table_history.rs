@@ -19,7 +19,8 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
         page_size: PAGE_SIZE,
         page_token: context.param("changes"),
     };
-    let (page, names) = (call!(context, audits.list_table_changes(request))?, TableNames::load(context).await);
+    let page = call!(context, audits.list_table_changes(request))?;
+    let names = TableNames::load(context).await;
     let row = |change: &pb::TableChange| {
         [
             format::time(context, change.time),

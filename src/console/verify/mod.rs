@@ -58,7 +58,8 @@ static SERVED_PAGE: LazyLock<String> = LazyLock::new(|| {
 
 static OFFLINE_PAGE: LazyLock<String> = LazyLock::new(|| {
     let code = MODULES.iter().flat_map(|(_, source)| source.lines()).filter(|line| !line.starts_with("import "));
-    let ((script, script_hash), (style, style_hash)) = (inline_with_hash(code), inline_with_hash(STYLE.lines()));
+    let (script, script_hash) = inline_with_hash(code);
+    let (style, style_hash) = inline_with_hash(STYLE.lines());
     let head = format!(
         "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; base-uri 'none'; \
          form-action 'none'; img-src data:; script-src '{script_hash}'; style-src '{style_hash}'\">\n\

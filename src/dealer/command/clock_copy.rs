@@ -70,7 +70,8 @@ pub(super) async fn copy_clock(
     slot: &Arc<Slot>,
     cached: &Arc<CachedTable>,
 ) -> Result<bool, DealerError> {
-    let (state, table) = (&*dealer.state, cached.table.state());
+    let state = &*dealer.state;
+    let table = cached.table.state();
     let key = table.clock_key().filter(|_| state.store.parts().clocks.is_some());
     let Some((key, schedule)) = key.zip(table.settings.tournament.as_deref()) else { return Ok(false) };
     let stops = update_clock(state, &key, &|clock, now| with_required_heartbeats(schedule, clock, now)).await?.stops;

@@ -108,7 +108,8 @@ impl Drop for InFlightCommit {
 
 /// Whether a command has settled or voided the table's hand.
 pub(super) fn ends_hand(before: &CachedTable, after: &CachedTable) -> bool {
-    let (old, hand) = (before.table.hand(), after.table.hand());
+    let old = before.table.hand();
+    let hand = after.table.hand();
     let had_ended = old.number() == hand.number() && !old.is_open();
     hand.outcome().is_some() && !had_ended
 }

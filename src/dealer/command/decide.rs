@@ -82,8 +82,8 @@ async fn decide_effect(
             }
             let revision = Box::pin(state.rules_revision()).await?;
             let next = state.next_deck(cached, *hand)?;
-            let (events, at) =
-                (table.deal_with_revision(revision, next.at, *hand, &next.deck.deck, next.bond)?, next.at);
+            let events = table.deal_with_revision(revision, next.at, *hand, &next.deck.deck, next.bond)?;
+            let at = next.at;
             Some((Effect::Deal(events, Box::new(next)), at))
         }
         TableRequest::Act { hand, player, action, expected_seq } => {
@@ -129,7 +129,8 @@ async fn decide_effect(
             table.decide(&TableCommand::ChangeSettings(settings), at)?.map(|event| (Effect::Table(event), at))
         }
         TableRequest::Table(command) => {
-            let (caller, now) = (caller_kind(state, context, command).await?, state.now_for_comparison());
+            let caller = caller_kind(state, context, command).await?;
+            let now = state.now_for_comparison();
             let event = table.decide_for(caller, command, now)?;
             if let Some(TableEvent::DeckOpened { hand, .. }) = &event {
                 // If the deck cannot be loaded, do not record that it was opened.

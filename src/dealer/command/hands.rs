@@ -76,7 +76,8 @@ impl Dealer {
         };
         let is_action = |&hand: &u64| matches!(request, TableRequest::Act { .. }) && request.hand() == Some(hand);
         let Some(hand) = deferred_settlement(&done.table).filter(is_action) else { return Ok(done) };
-        let (context, settle) = (RequestContext::for_settlement(), TableRequest::Settle { hand });
+        let context = RequestContext::for_settlement();
+        let settle = TableRequest::Settle { hand };
         match Box::pin(execute(self, table, &context, &settle)).await {
             // Another command has voided the hand or dealt the next one.
             Err(DealerError::Rejected { .. }) => {

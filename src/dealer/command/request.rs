@@ -142,7 +142,8 @@ impl TableRequest {
             TableRequest::DealInPause { hand } => request_hash("DealInPause", &[&hand.to_be_bytes()]),
             // An action with a different `expected_seq` is a new request, not a retry.
             TableRequest::Act { hand, player, action, expected_seq } => {
-                let (player, seq) = (player.as_str().as_bytes(), expected_seq.unwrap_or_default().to_be_bytes());
+                let player = player.as_str().as_bytes();
+                let seq = expected_seq.unwrap_or_default().to_be_bytes();
                 request_hash("Act", &[&hand.to_be_bytes(), player, action.word().as_bytes(), &seq])
             }
             TableRequest::TimeOut { hand, seq } => {
@@ -208,12 +209,13 @@ fn hash_table_command(command: &TableCommand) -> RequestHash {
         }
         TableCommand::Close => request_hash("CloseTable", &[]),
         TableCommand::TakeSeatAs { seat, player, chips, name } => {
-            let (seat, name) = ([seat.map_or(0, Seat::number)], name.as_str().as_bytes());
+            let seat = [seat.map_or(0, Seat::number)];
+            let name = name.as_str().as_bytes();
             request_hash("TakeSeat", &[&seat, player.as_str().as_bytes(), &chips_bytes(chips), name])
         }
         TableCommand::TakeSeatSittingOut { seat, player, chips, name } => {
-            let (seat, name) =
-                ([seat.map_or(0, Seat::number)], name.as_ref().map_or("", PlayerName::as_str).as_bytes());
+            let seat = [seat.map_or(0, Seat::number)];
+            let name = name.as_ref().map_or("", PlayerName::as_str).as_bytes();
             request_hash("TakeSeatSittingOut", &[&seat, player.as_str().as_bytes(), &chips_bytes(chips), name])
         }
         TableCommand::LeaveAfterPlay { player } => request_hash("LeaveAfterPlay", &[player.as_str().as_bytes()]),

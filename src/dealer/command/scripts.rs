@@ -14,7 +14,8 @@ impl Dealer {
         let Some(scripts) = &state.scripts else {
             return Err(DealerError::ScriptMismatch("only a sandbox can deal scripted hands".to_owned()));
         };
-        let (_permit, slot) = (state.permits.try_acquire_command()?, state.cache.slot(table));
+        let _permit = state.permits.try_acquire_command()?;
+        let slot = state.cache.slot(table);
         // A concurrent deal holds the same lock, so it either uses this script or makes this call fail.
         let _guard = lock_with_timeout(&slot.writer).await?;
         let cached = state.snapshot_from_slot(table, &slot).await?;

@@ -62,7 +62,8 @@ impl Dealer {
     async fn open_tables_of(&self, player: &PlayerId) -> Result<Vec<TableId>, DealerError> {
         let filter =
             LobbyFilter { player: Some(player.clone()), currencies: Currencies::All, ..LobbyFilter::default() };
-        let (mut tables, mut before) = (Vec::new(), None);
+        let mut tables = Vec::new();
+        let mut before = None;
         loop {
             let page = self.state.store.lobby(&filter, before, PAGE_SIZE).await?;
             tables.extend(page.iter().map(|row| row.key.1));

@@ -113,7 +113,8 @@ async fn find_tables(
     test: &(dyn Fn(&TableSettings) -> bool + Sync),
 ) -> Result<Vec<TableId>, StoreError> {
     let filter = LobbyFilter { currencies: Currencies::One(key.currency.clone()), ..LobbyFilter::default() };
-    let (mut found, mut before) = (Vec::new(), None::<(Micros, TableId)>);
+    let mut found = Vec::new();
+    let mut before = None::<(Micros, TableId)>;
     loop {
         let page = state.store.lobby(&filter, before, PAGE_SIZE).await?;
         before = page.get(PAGE_SIZE as usize - 1).map(|last| last.key);

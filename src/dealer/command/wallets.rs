@@ -50,7 +50,9 @@ impl Dealer {
         transfer: &Transfer,
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
-        let (state, player, hash) = (&*self.state, &transfer.wallet(), payment_hash(transfer));
+        let state = &*self.state;
+        let player = &transfer.wallet();
+        let hash = payment_hash(transfer);
         let _permit = state.permits.try_acquire_command()?;
         let _guard = self.wallet_locks.lock(player).await?;
         for _ in 0..MAX_ATTEMPTS {
@@ -58,7 +60,8 @@ impl Dealer {
             let origin = context.origin(hash, state.now());
             let error = match prepare_transfer(state, transfer.clone(), &wallet, context, origin).await {
                 Ok(new) => {
-                    let (balance, tip) = (wallet.balance + transfer.gain(), new.record.tip());
+                    let balance = wallet.balance + transfer.gain();
+                    let tip = new.record.tip();
                     match state.store.commit(epoch, Commit::Transfer(Box::new(new))).await {
                         Ok(()) => return Ok(WalletAnswer { player: wallet.player, balance, tip }),
                         Err(StoreError::Conflict | StoreError::BalanceTooLow) => {
@@ -89,7 +92,8 @@ impl Dealer {
 /// Computes the request hash of a deposit or withdrawal. Without a currency or a reference, it equals the hash that
 /// older dealers stored, so a retry still matches.
 fn payment_hash(transfer: &Transfer) -> RequestHash {
-    let (wallet, chips) = (transfer.wallet(), transfer.chips.units().to_be_bytes());
+    let wallet = transfer.wallet();
+    let chips = transfer.chips.units().to_be_bytes();
     let mut fields = vec![wallet.as_str().as_bytes(), &chips];
     fields.extend(transfer.reference.as_deref().map(str::as_bytes));
     request_hash(if transfer.kind.is_gain() { "Deposit" } else { "Withdraw" }, &fields)

@@ -31,7 +31,8 @@ impl Dealer {
     }
 
     async fn fire_timers(self: &Arc<Dealer>) {
-        let (permits, timers) = (Arc::new(Semaphore::new(MAX_CONCURRENT_TIMERS)), &self.state.timers);
+        let permits = Arc::new(Semaphore::new(MAX_CONCURRENT_TIMERS));
+        let timers = &self.state.timers;
         // The semaphore is never closed.
         while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
             // Tick once per table, so that a long queue of timers is not mistaken for a stalled process.

@@ -50,7 +50,8 @@ async fn check_deck_keys(dealer: &Dealer) -> Result<(), StoreError> {
 
 /// Returns the key IDs found among finished hands, each with the number of decks seen.
 async fn keys_of_ended_hands(store: &dyn Store) -> Result<BTreeMap<Vec<u8>, u64>, StoreError> {
-    let (mut keys, mut after) = (BTreeMap::new(), None);
+    let mut keys = BTreeMap::new();
+    let mut after = None;
     let Some(newest) = store.hands(&HandQuery::everything(), None, 1).await?.pop() else { return Ok(keys) };
     for left in (1..=2 * PAGES).rev() {
         let decks = store.decks(after, PAGE).await?;
@@ -69,7 +70,8 @@ fn next_page_cursor(last: HandId, newest: HandId, left: i64, samples: i64) -> Ha
     if !(1..=samples).contains(&left) {
         return last;
     }
-    let (from, until) = (last.began_at().0, newest.began_at().0);
+    let from = last.began_at().0;
+    let until = newest.began_at().0;
     last.max(HandId::first_at(Micros(from + (until - from) / left)))
 }
 

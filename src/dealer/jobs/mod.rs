@@ -32,7 +32,8 @@ impl Dealer {
     /// If a job panics, or if a job that should run forever returns. A panic while processing a single table is only
     /// treated as an error for that table.
     pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
-        let (clock, log) = (panic_on_exit("clock", Arc::clone(&self).run_clock()), Arc::clone(&self.log));
+        let clock = panic_on_exit("clock", Arc::clone(&self).run_clock());
+        let log = Arc::clone(&self.log);
         // The jobs are boxed because tokio's task code is compiled once for each future type.
         let jobs: [Pin<Box<dyn Future<Output = ()> + Send>>; _] = [
             Box::pin(async move {

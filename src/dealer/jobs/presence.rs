@@ -112,7 +112,9 @@ impl Presence {
         if !own.disconnected {
             self.connected_at = Some(table.tip.seq);
         } else if streams.set_reporting(&self.key, true) {
-            let (dealer, key, since) = (Arc::clone(&self.dealer), self.key.clone(), self.connected_at);
+            let dealer = Arc::clone(&self.dealer);
+            let key = self.key.clone();
+            let since = self.connected_at;
             tokio::spawn(async move {
                 dealer.report_connection(&key, since).await;
                 if !dealer.player_streams.set_reporting(&key, false) {
@@ -128,7 +130,8 @@ impl Drop for Presence {
     fn drop(&mut self) {
         // If there is no runtime, the process is shutting down.
         let (true, Ok(runtime)) = (self.is_counted, Handle::try_current()) else { return };
-        let (dealer, key) = (Arc::clone(&self.dealer), self.key.clone());
+        let dealer = Arc::clone(&self.dealer);
+        let key = self.key.clone();
         let is_closed_by_dealer = Arc::clone(&self.is_closed_by_dealer);
         runtime.spawn(async move {
             tokio::time::sleep(RECONNECT_GRACE).await;
@@ -163,7 +166,8 @@ impl Dealer {
             own.disconnected && !self.is_reported_by_platform(*table, seat, since).await?
         } else {
             let gives_time = |settings: &Settings| settings.clock.reconnect_ms > 0;
-            let (this_hand, next_hand) = (&cached.table.hand().opening().settings, cached.table.settings());
+            let this_hand = &cached.table.hand().opening().settings;
+            let next_hand = cached.table.settings();
             !own.disconnected && (gives_time(this_hand) || gives_time(next_hand))
         };
         if is_needed {

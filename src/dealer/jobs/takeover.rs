@@ -127,7 +127,9 @@ impl Dealer {
     /// # Errors
     /// If the store fails.
     pub async fn settle_overdue(&self, idle: &mut IdleHands) -> Result<Round, DealerError> {
-        let (now, mut after, mut done) = (self.state.now().0, None, Round::default());
+        let now = self.state.now().0;
+        let mut after = None;
+        let mut done = Round::default();
         let round = idle.0.values().map(|idle| idle.round).max().unwrap_or(0) + 1;
         loop {
             let page = self.state.store.overdue_hands(after, PAGE).await.map_err(DealerError::from);
@@ -180,7 +182,8 @@ impl Dealer {
             // An outage can be ignored here, because the search below hits it too and records it.
             _ => {}
         }
-        let (state, mut after) = (&self.state, None);
+        let state = &self.state;
+        let mut after = None;
         let soon = Micros(state.now().0.saturating_add(RECHECK_DELAY));
         loop {
             let page = state.store.idle_tables(after, PAGE).await.map_err(DealerError::from);

@@ -58,7 +58,8 @@ fn build_request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Opti
         }
         Task::ActForAbsent | Task::TimeOut => {
             let latest = cached.latest()?;
-            let (hand, seq) = (latest.number(), latest.log.tip.seq);
+            let hand = latest.number();
+            let seq = latest.log.tip.seq;
             let context = RequestContext::for_dealer(&format!("clock {}", seq.0));
             let request = if restarts_clock {
                 TableRequest::RestartClock { hand, seq }

@@ -62,7 +62,10 @@ impl Dealer {
     /// permit.
     pub(super) async fn hand_actors(&self, records: &[Sealed]) -> Result<HandActors, DealerError> {
         let mut reader = TableReader::new(&*self.state.store);
-        let (mut hand, mut actors, mut start, mut index) = (Hand::default(), HandActors::default(), None, 0);
+        let mut hand = Hand::default();
+        let mut actors = HandActors::default();
+        let mut start = None;
+        let mut index = 0;
         for sealed in records {
             let record = HandRecord::decode(&sealed.bytes)?;
             let at = record.origin.at;
@@ -92,7 +95,8 @@ impl Dealer {
 
     /// Returns the actor of each transfer.
     pub(crate) async fn transfer_actors(&self, transfers: &[StoredTransfer]) -> Result<Vec<Attribution>, DealerError> {
-        let (mut reader, mut actors) = (TableReader::new(&*self.state.store), Vec::new());
+        let mut reader = TableReader::new(&*self.state.store);
+        let mut actors = Vec::new();
         let _permit = self.state.permits.acquire_list().await?;
         for transfer in transfers {
             actors.push(reader.transfer_actor(&WalletRecord::decode(&transfer.stored.record.bytes)?).await?);
@@ -102,7 +106,8 @@ impl Dealer {
 
     /// Returns the actor, if any, of each feed entry. The caller must hold a permit.
     pub(super) async fn entry_actors(&self, entries: &[Entry]) -> Result<Vec<Option<Attribution>>, StoreError> {
-        let (mut reader, mut actors) = (TableReader::new(&*self.state.store), Vec::new());
+        let mut reader = TableReader::new(&*self.state.store);
+        let mut actors = Vec::new();
         for entry in entries {
             actors.push(match &entry.content {
                 Content::Hand(_, events, last) => is_voided(events).then(|| Attribution::Direct(last.clone())),
@@ -159,7 +164,8 @@ impl TableReader<'_> {
         at: Micros,
         has_missed_turns: bool,
     ) -> Result<Attribution, StoreError> {
-        let (first, mut last_away) = (start.table_tip.seq.0, None);
+        let first = start.table_tip.seq.0;
+        let mut last_away = None;
         for seq in (first..).take(SEARCH_LIMIT) {
             match self.get(start.table, seq).await? {
                 Some(record) if seq == first || record.origin.at <= at => {

@@ -22,7 +22,8 @@ impl Dealer {
     /// # Errors
     /// If the store cannot be read.
     pub async fn deck_keys(&self) -> Result<Vec<DeckKey>, DealerError> {
-        let (old, in_use) = (self.state.store.old_keys().await?, self.state.store.keys_in_use().await?);
+        let old = self.state.store.old_keys().await?;
+        let in_use = self.state.store.keys_in_use().await?;
         let mut ids: Vec<Vec<u8>> = self.state.keys.ids().map(KeyId::to_vec).collect();
         let loaded = ids.len();
         for id in in_use.into_iter().map(|(id, _)| id).chain(old.keys().cloned()) {

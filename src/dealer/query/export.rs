@@ -117,7 +117,8 @@ impl Dealer {
     /// Starts an export, or resumes one from the cursor `from`. The export covers all hands that have ended by the time
     /// its first page is read.
     pub fn begin_export(&self, query: HandQuery, viewer: Viewer, from: HandEnd) -> Export {
-        let (found, tables) = (VecDeque::new(), BTreeMap::new());
+        let found = VecDeque::new();
+        let tables = BTreeMap::new();
         Export {
             query,
             viewer,
@@ -222,7 +223,8 @@ impl Dealer {
             return Ok(ExportedHand { actors, ..history.into() });
         };
         let tables = &mut export.tables;
-        let (table, tip) = (history.hand.table, HandRecord::decode(&first.bytes)?.start.map(|start| start.table_tip));
+        let table = history.hand.table;
+        let tip = HandRecord::decode(&first.bytes)?.start.map(|start| start.table_tip);
         let at_deal = match tables.remove(&table).filter(|cached| Some(cached.tip) == tip) {
             Some(cached) => cached,
             None => self.load_table_at(table, tip.unwrap_or_default()).await?,
@@ -230,8 +232,9 @@ impl Dealer {
         if tables.len() >= MAX_CACHED_TABLES {
             tables.clear();
         }
-        let (table_name, seat_count, sitting_out) =
-            (Arc::clone(&at_deal.name), at_deal.seat_count, at_deal.sitting_out);
+        let table_name = Arc::clone(&at_deal.name);
+        let seat_count = at_deal.seat_count;
+        let sitting_out = at_deal.sitting_out;
         let level = at_deal.tournament.as_ref().zip(history.played.opening().level);
         let level = level.map(|(tournament, number)| tournament.display_level_number(number));
         tables.insert(table, at_deal);

@@ -83,7 +83,9 @@ impl Dealer {
         let next = page.last().map(|open| open.table);
         let mut hands = Vec::with_capacity(page.len());
         for open in page {
-            let (table, id, hand) = (open.table, open.hand, open.number);
+            let table = open.table;
+            let id = open.hand;
+            let hand = open.number;
             match self.state.load_hand_by_number(table, hand).await {
                 Ok(loaded) => {
                     let needs_key = loaded.as_borrowed().opening().settings.open_decks

@@ -103,7 +103,8 @@ impl Dealer {
             self.state.store.hands(query, after, limit).await?
         };
         let next = ids.last().copied().filter(|_| ids.len() >= limit as usize);
-        let (mut hands, mut damaged) = (Vec::with_capacity(ids.len()), Vec::new());
+        let mut hands = Vec::with_capacity(ids.len());
+        let mut damaged = Vec::new();
         let mut voids = BTreeMap::new();
         for ids in ids.chunks(BATCH) {
             let read = {

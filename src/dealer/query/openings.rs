@@ -86,7 +86,8 @@ impl Dealer {
             let _permit = self.state.permits.acquire_list().await?;
             (self.search_range(filter, before).await?, self.state.allows_quiet_openings().await?)
         };
-        let (mut openings, mut end) = (Vec::new(), cursors.end.min(before.unwrap_or(u64::MAX)));
+        let mut openings = Vec::new();
+        let mut end = cursors.end.min(before.unwrap_or(u64::MAX));
         let mut damaged = BTreeSet::new();
         for _ in 0..MAX_BATCHES {
             if end <= cursors.start {
@@ -144,7 +145,8 @@ impl Dealer {
 
     /// Appends all queued leaves to the log, so that an opening is listed as soon as it is committed.
     async fn append_queued(&self) -> Result<(), DealerError> {
-        let (log, (tries, pause)) = (self.log().log_store()?, APPEND_TRIES);
+        let log = self.log().log_store()?;
+        let (tries, pause) = APPEND_TRIES;
         for _ in 0..tries {
             if !log.state().await?.has_queued {
                 return Ok(());
@@ -167,7 +169,8 @@ impl Dealer {
 
     async fn scan_log_records(&self, indexes: Range<u64>) -> Result<Vec<ScannedRecord>, DealerError> {
         let log = self.log().log_store()?;
-        let (mut places, mut subjects) = (Vec::new(), Vec::new());
+        let mut places = Vec::new();
+        let mut subjects = Vec::new();
         for leaf in log.leaves(indexes).await? {
             if let Ok(Leaf { subject: subject @ Subject::Table { table, .. }, .. }) = Leaf::decode(&leaf.bytes) {
                 places.push((leaf.index, table));

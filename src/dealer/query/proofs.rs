@@ -41,7 +41,8 @@ impl Dealer {
     }
 
     async fn build_proofs(&self, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<CardProofs, DealerError> {
-        let (id, part) = (hand.log.id, delay::visible_part(&self.state, hand, viewer).await?);
+        let id = hand.log.id;
+        let part = delay::visible_part(&self.state, hand, viewer).await?;
         let released = part.map(|part| self.state.replay_hand(id, &part, Duration::ZERO)).transpose()?;
         let hand = released.as_ref().map_or(hand, LoadedHand::as_borrowed);
         let mut records = self.state.read_hand_records(id).await?.records;
@@ -84,7 +85,8 @@ impl Dealer {
     pub(crate) async fn hand_records(&self, hand: HandId, skip: u64, limit: u32) -> Result<RecordPage, DealerError> {
         let _permit = self.state.permits.acquire_list().await?;
         let stored = self.state.read_hand_records(hand).await?.records;
-        let (mut records, mut bytes) = (Vec::new(), 0);
+        let mut records = Vec::new();
+        let mut bytes = 0;
         for (index, record) in (0..).zip(stored).skip_while(|(index, _)| *index < skip) {
             bytes += record.bytes.len();
             if !records.is_empty() && (records.len() >= limit as usize || bytes > PAGE_BYTES) {

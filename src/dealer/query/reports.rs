@@ -93,7 +93,8 @@ impl Dealer {
     pub(crate) async fn suspicious_pairs(&self, query: &ReportQuery) -> WithCoverage<Verdict> {
         let _search_permit = self.state.permits.acquire_search().await?;
         let snapshot = self.report_snapshot(query).await?;
-        let (mut scan, mut detector) = (snapshot.scan(&query.currency, &query.period), Detector::default());
+        let mut scan = snapshot.scan(&query.currency, &query.period);
+        let mut detector = Detector::default();
         loop {
             // Acquiring a permit for each read lets other calls interleave, and stops the search if its caller has
             // gone.
@@ -138,7 +139,8 @@ impl Dealer {
     /// Finishes a snapshot and returns its coverage. The generation is omitted if the next page might be requested from
     /// an older dealer, which would reject a token that has one.
     pub(super) async fn finish_report(&self, snapshot: Snapshot<'_>) -> Result<Coverage, DealerError> {
-        let (coverage, is_known) = (snapshot.finish().await?, self.state.allows_report_generations().await?);
+        let coverage = snapshot.finish().await?;
+        let is_known = self.state.allows_report_generations().await?;
         Ok(Coverage { generation: coverage.generation.filter(|_| is_known), ..coverage })
     }
 

@@ -36,7 +36,8 @@ impl Dealer {
     ) -> Result<ChangePage, DealerError> {
         let _permit = self.state.permits.acquire_list().await?;
         let last = self.state.store.position(table, None).await?.ok_or(DealerError::TableUnknown(table))?.table.seq;
-        let (mut reader, mut page) = (TableReader::new(&*self.state.store), ChangePage::default());
+        let mut reader = TableReader::new(&*self.state.store);
+        let mut page = ChangePage::default();
         for number in (1..=from.unwrap_or(last).0.min(last.0)).rev().take(limit as usize) {
             let seq = Seq(number);
             page.next = (number > 1).then_some(Seq(number - 1));

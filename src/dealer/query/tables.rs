@@ -49,8 +49,10 @@ impl Dealer {
         limit: u32,
         now: Micros,
     ) -> Result<(Lobby, Vec<TableId>), DealerError> {
-        let (mut lobby, mut damaged) = (Lobby { tables: Vec::new(), next: before }, Vec::new());
-        let (mut left, mut skipped) = (limit, 0);
+        let mut lobby = Lobby { tables: Vec::new(), next: before };
+        let mut damaged = Vec::new();
+        let mut left = limit;
+        let mut skipped = 0;
         // The store already filters out other players' private tables using a column. Check again, because the record
         // is authoritative.
         let is_visible = |table: &TableState| filter.viewer.as_ref().is_none_or(|player| table.is_visible_to(player));

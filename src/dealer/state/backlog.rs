@@ -59,7 +59,8 @@ struct HandSummary {
 impl HandSummary {
     fn from_hand(hand: BorrowedHand<'_>) -> HandSummary {
         let opening = hand.opening();
-        let (delay_ms, dealt_in) = (opening.settings.spectator_delay_ms, opening.dealt_in.clone());
+        let delay_ms = opening.settings.spectator_delay_ms;
+        let dealt_in = opening.dealt_in.clone();
         HandSummary { number: hand.number(), last: (hand.log.tip.seq, hand.log.at), delay_ms, dealt_in }
     }
 
@@ -156,7 +157,8 @@ impl State {
         let Some(latest) = table.latest().filter(|_| !self.hides_nothing(table)) else { return Ok(None) };
         let slot = self.cache.slot(table.id);
         let mut backlog = lock_with_timeout(&slot.backlog).await?;
-        let (now, latest) = (self.now_for_comparison(), HandSummary::from_hand(latest));
+        let now = self.now_for_comparison();
+        let latest = HandSummary::from_hand(latest);
         backlog.update(self, table, now).await?;
         // The snapshot may be older than the backlog, so ignore any later hands.
         let earlier = backlog.hidden.partition_point(|hand| hand.number < latest.number);
@@ -184,7 +186,8 @@ impl State {
         }
         let slot = self.cache.slot(table.id);
         let mut backlog = lock_with_timeout(&slot.backlog).await?;
-        let (now, latest) = (self.now_for_comparison(), table.latest().map(HandSummary::from_hand));
+        let now = self.now_for_comparison();
+        let latest = table.latest().map(HandSummary::from_hand);
         // Update again, because the cache may have evicted the slot in the meantime.
         backlog.update(self, table, now).await?;
         let earlier = backlog.hidden.iter().chain(&latest).filter(|earlier| earlier.number < hand);

@@ -81,7 +81,8 @@ impl Slot {
     /// the other, neither is current. In that case this drops the snapshot and returns `false`.
     pub fn publish(&self, after: Arc<CachedTable>) -> bool {
         let mut snapshot = self.snapshot.lock();
-        let (ours, known) = (TablePlace::at_end_of(&after), snapshot.latest.as_deref().map(TablePlace::at_end_of));
+        let ours = TablePlace::at_end_of(&after);
+        let known = snapshot.latest.as_deref().map(TablePlace::at_end_of);
         let has_forked = known.is_some_and(|known| !known.covers(&ours) && !ours.covers(&known));
         if has_forked {
             (snapshot.latest, snapshot.generation) = (None, snapshot.generation + 1);
@@ -276,7 +277,8 @@ mod tests {
     /// A reader and a command load the table concurrently, and then the command's caller stops waiting.
     #[test]
     fn invalidate_drops_snapshot_and_rejects_earlier_loads() {
-        let (slot, by_command) = (Slot::default(), new_cached_table());
+        let slot = Slot::default();
+        let by_command = new_cached_table();
         let generation = slot.generation();
         slot.publish_loaded(Arc::clone(&by_command), generation);
         slot.publish_loaded(new_cached_table(), generation);

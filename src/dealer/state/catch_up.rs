@@ -33,8 +33,10 @@ impl State {
         if progress.position != (Position { hand: progress.position.hand, ..cached.position() }) {
             return None;
         }
-        let (table, latest) = (&cached.table, cached.latest.as_ref()?);
-        let (mut hand, mut log) = (table.hand().clone(), latest.log.clone());
+        let table = &cached.table;
+        let latest = cached.latest.as_ref()?;
+        let mut hand = table.hand().clone();
+        let mut log = latest.log.clone();
         for sealed in &progress.added.records {
             log.take(&mut hand, sealed).ok()?;
         }

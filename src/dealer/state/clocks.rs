@@ -22,7 +22,8 @@ impl ActiveClocks {
     /// once the table has recorded it.
     pub fn apply_uncopied_outage(&self, table: &mut TableState, now: Micros) {
         let Some(clock) = table.clock_key().and_then(|key| Some(self.0.lock().get(&key)?.clock)) else { return };
-        let (copy, stops) = (table.settings.stops(), clock.after_heartbeat(now).stops);
+        let copy = table.settings.stops();
+        let stops = clock.after_heartbeat(now).stops;
         if stops.version > copy.version && stops.pause_time.or(copy.pause_time).is_none() {
             table.settings = table.settings.with_stops(stops);
         }

@@ -87,7 +87,8 @@ impl State {
 
     /// Loads a hand's secret and its deck. Fails if the deck does not match the commitment in the hand's record.
     pub async fn load_deck(&self, hand: BorrowedHand<'_>) -> Result<(DeckSecret, SaltedDeck), DealerError> {
-        let (id, number) = (hand.log.id, hand.number());
+        let id = hand.log.id;
+        let number = hand.number();
         let Some(stored) = self.store.deck(id).await? else {
             return Err(match months::check_hand_month(&*self.store, id).await {
                 Err(StoreError::Corrupt(why)) => deck_unreadable_error(number, &why),

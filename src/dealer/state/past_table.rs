@@ -51,7 +51,8 @@ impl State {
         let hand = hand.unwrap_or_default();
         let seats = self.compute_past_stacks(current.id, tip.seq, &record.state, hands, &hand).await?;
         let table = Table::restore(record.state, TableChips { seats, rake: Chips::ZERO }, hands, hand);
-        let (changed_at, epoch) = (record.origin.at, current.epoch);
+        let changed_at = record.origin.at;
+        let epoch = current.epoch;
         Ok(CachedTable { tip, public_tip: tip, changed_at, epoch, latest, ..CachedTable::new(current.id, table) })
     }
 

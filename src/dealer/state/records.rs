@@ -49,7 +49,9 @@ impl State {
         until: Seq,
         wanted: impl Fn(Micros) -> bool,
     ) -> Result<(Tip, Vec<GameEvent>), DealerError> {
-        let (mut tip, mut read, mut events) = (after, after, Vec::new());
+        let mut tip = after;
+        let mut read = after;
+        let mut events = Vec::new();
         let mut before = None;
         // A page that has only quiet records does not advance the cursor, so read the next page too.
         while tip == after && read.seq < until {
@@ -91,7 +93,8 @@ impl State {
     pub async fn find_public_tip(&self, table: TableId, tip: Tip) -> Result<Tip, DealerError> {
         let is_quiet = |sealed: &Sealed| TableRecord::decode(&sealed.bytes).is_ok_and(|record| record.event.is_quiet());
         // Quiet records are rare, so the first page is short.
-        let (mut last, mut limit) = (tip.seq, 4);
+        let mut last = tip.seq;
+        let mut limit = 4;
         while last > Seq(0) {
             let after = Seq(last.0.saturating_sub(limit.into()));
             let page = self.store.table_records(table, after, limit).await?;

@@ -137,7 +137,8 @@ impl CachedTable {
 
     /// Returns the time bank charge for the player to act if they act at `now`, or `None` if there is no charge.
     pub fn time_bank_used(&self, now: Micros) -> Option<Event> {
-        let (seat, (began, time)) = (self.table.hand().waits_for()?, self.turn_time()?);
+        let seat = self.table.hand().waits_for()?;
+        let (began, time) = self.turn_time()?;
         // Do not charge an absent player for the time that the dealer takes to act for them.
         let until = if self.table.is_absent(seat) { now.min(self.changed_at) } else { now };
         let millis = time.bank_used_ms(until.0.saturating_sub(began.0));

@@ -94,7 +94,8 @@ mod tests {
 
     #[test]
     fn pruned_scripts_do_not_count_towards_limit() {
-        let (scripts, deck) = (Scripts::default(), Deck::starting_with(&[]).expect("a deck"));
+        let scripts = Scripts::default();
+        let deck = Deck::starting_with(&[]).expect("a deck");
         let script = Script { seats: SeatSet::EMPTY, deck };
         let accepts = |id, hand| scripts.set(&new_cached_table(id, 0, false), hand, script.clone()).is_ok();
         assert!((1..).take(MAX_SCRIPTS).all(|hand| accepts(1, hand)));

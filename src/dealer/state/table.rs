@@ -112,7 +112,8 @@ impl BorrowedHand<'_> {
     /// Returns the deadline for cuts, if the hand is waiting for any. The wait counts from the first record, so that a
     /// cut does not extend it. If the clock has since been set back, it counts from the latest record.
     pub fn cut_deadline(&self) -> Option<Micros> {
-        let (from, wait) = (self.log.began_at.min(self.log.at), i64::from(self.opening().cut_time_ms) * 1000);
+        let from = self.log.began_at.min(self.log.at);
+        let wait = i64::from(self.opening().cut_time_ms) * 1000;
         (self.due() == Due::Cuts).then(|| Micros(from.0.saturating_add(wait)))
     }
 
@@ -132,7 +133,9 @@ impl BorrowedHand<'_> {
 impl CachedTable {
     /// Creates a table that is not stored yet. It has no epoch, because it does not depend on any data from the store.
     pub fn new(id: TableId, table: Table) -> CachedTable {
-        let (tip, epoch, last_hand) = (Tip::default(), Epoch::default(), Hash::default());
+        let tip = Tip::default();
+        let epoch = Epoch::default();
+        let last_hand = Hash::default();
         CachedTable {
             id,
             table,

@@ -199,7 +199,9 @@ impl Timers {
 
     /// Sets the timer of a followed table whose position has advanced from `seen`.
     pub fn update_followed(&self, seen: TablePlace, current: &CachedTable) {
-        let (table, cursor, mut queue) = (current.id, TablePlace::at_end_of(current), self.queue.lock());
+        let table = current.id;
+        let cursor = TablePlace::at_end_of(current);
+        let mut queue = self.queue.lock();
         // This dealer committed a change in the meantime, and that commit set a more recent timer.
         if queue.followed.get(&table) != Some(&seen) {
             return;

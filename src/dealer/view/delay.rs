@@ -58,7 +58,8 @@ pub(crate) fn released_records(
 ) -> Result<Vec<Sealed>, DealerError> {
     let first = records.first().ok_or(DealerError::HandUnknown(id))?;
     let (played, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::from_hand_error(id, &why))?;
-    let (now, delay_ms) = (state.now_for_comparison(), played.hand.opening().settings.spectator_delay_ms);
+    let now = state.now_for_comparison();
+    let delay_ms = played.hand.opening().settings.spectator_delay_ms;
     let is_released = |sealed: &&Sealed| {
         let record = HandRecord::decode(&sealed.bytes);
         sealed.seq <= last && record.is_ok_and(|record| remaining_delay(now, record.origin.at, delay_ms) == 0)
@@ -79,7 +80,8 @@ pub(crate) async fn released_part(
     if hidden.hand < hand.number() {
         return Ok(Some(Vec::new()));
     }
-    let (id, last) = (hand.log.id, hand.log.tip.seq);
+    let id = hand.log.id;
+    let last = hand.log.tip.seq;
     let records = released_records(state, id, state.store.hand(id).await?.records, last)?;
     Ok(Some(records).filter(|records| records.last().is_none_or(|record| record.seq < last)))
 }

@@ -37,7 +37,8 @@ impl HandEvidence {
         check_viewer(state, id, &records, viewer).await?;
         let loaded = state.replay_hand(id, &records, Duration::ZERO)?;
         let hand = loaded.as_borrowed();
-        let (table, number) = (hand.table, hand.number());
+        let table = hand.table;
+        let number = hand.number();
         let subject = Subject::Hand { table, number, hand: id };
         if hand.is_open() {
             // If the hand is in the log, reload it before reporting a mismatch, because it may have just ended.
@@ -106,7 +107,8 @@ struct HiddenCards {
 }
 
 async fn hidden_cards(state: &State, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<HiddenCards, DealerError> {
-    let (mut clear, mut sealed) = (Vec::new(), Vec::new());
+    let mut clear = Vec::new();
+    let mut sealed = Vec::new();
     for (seat, player) in hand.players() {
         match hand.sight(viewer, seat) {
             Sight::Clear => clear.extend(player.down()),

@@ -115,7 +115,10 @@ impl HandAnswer {
     /// Builds a placeholder for a hand before its first record, with only the hand ID, table ID and hand number set.
     pub(crate) fn unopened(hand: BorrowedHand<'_>) -> HandAnswer {
         let view = View { number: hand.number(), ..View::of(&Hand::default(), &Viewer::Public, None) };
-        let (id, table, tip, began_at) = (hand.log.id, hand.table, Tip::default(), Micros::default());
+        let id = hand.log.id;
+        let table = hand.table;
+        let tip = Tip::default();
+        let began_at = Micros::default();
         HandAnswer {
             id,
             table,
@@ -133,7 +136,8 @@ impl HandAnswer {
 
 impl TableAnswer {
     pub(super) fn from_cached(state: &State, cached: &CachedTable, hand: Option<HandAnswer>) -> TableAnswer {
-        let (table, now) = (&cached.table, state.now());
+        let table = &cached.table;
+        let now = state.now();
         let mut shown = table.state().clone();
         state.clocks.apply_uncopied_outage(&mut shown, now);
         let level = shown.settings.tournament.as_ref().map(|tournament| tournament.level_at(now));

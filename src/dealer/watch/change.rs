@@ -92,11 +92,13 @@ impl Change {
 
     /// Returns the time until the whole change is released to spectators.
     pub(super) fn time_left(&self, state: &State) -> Duration {
-        let (hand, delay_ms) = (self.hand(), self.delay_ms());
+        let hand = self.hand();
+        let delay_ms = self.delay_ms();
         if delay_ms == 0 {
             return Duration::ZERO;
         }
-        let (now, times) = (state.now_for_comparison(), self.events.iter().map(|event| event.at));
+        let now = state.now_for_comparison();
+        let times = self.events.iter().map(|event| event.at);
         let left = times.chain(hand.map(|hand| hand.log.at)).map(|at| remaining_delay(now, at, delay_ms)).max();
         Duration::from_micros(left.unwrap_or(0).unsigned_abs())
     }
@@ -158,7 +160,8 @@ impl Change {
 
 /// Decodes the events of a commit. `table` and `hand` are the states before the commit.
 fn decode_events(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<Vec<GameEvent>, DealerError> {
-    let (mut events, mut latest) = (Vec::new(), None);
+    let mut events = Vec::new();
+    let mut latest = None;
     for (stream, sealed) in commit.records() {
         match stream {
             Stream::Hand(_) => {

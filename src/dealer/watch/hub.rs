@@ -88,7 +88,8 @@ impl Hub {
     pub(super) fn subscribe(&self, table: TableId, now: TablePlace) -> broadcast::Receiver<Arc<Change>> {
         let new = || {
             let sender = broadcast::Sender::new(CAPACITY);
-            let (cursor, caught_up) = (Mutex::new(now), Mutex::new(now.table.seq));
+            let cursor = Mutex::new(now);
+            let caught_up = Mutex::new(now.table.seq);
             Arc::new(Channel { sender, cursor, caught_up, catching_up: tokio::sync::Mutex::default() })
         };
         let mut channels = self.channels.lock();
@@ -145,7 +146,8 @@ mod tests {
 
     #[test]
     fn closing_channel_notifies_watcher() {
-        let (hub, table) = (Hub::default(), TableId([1; 16]));
+        let hub = Hub::default();
+        let table = TableId([1; 16]);
         let mut watcher = hub.subscribe(table, TablePlace::default());
         assert!(matches!(watcher.try_recv(), Err(TryRecvError::Empty)));
         hub.close(table);

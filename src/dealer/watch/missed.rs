@@ -19,7 +19,8 @@ pub(super) async fn next_change(
     from: TablePlace,
     goal: &Arc<CachedTable>,
 ) -> Result<Option<Change>, DealerError> {
-    let (table, end) = (goal.id, TablePlace::at_public_end_of(goal));
+    let table = goal.id;
+    let end = TablePlace::at_public_end_of(goal);
     if from == end {
         return Ok(None);
     }
@@ -46,7 +47,8 @@ pub(super) async fn next_change(
     let until = after.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
     let (tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
     let earlier = (Some(hand) != end.hand).then_some(tail.hand);
-    let (to, events) = (TablePlace { table: tip, ..to }, merge_by_time(tail.events, table_events));
+    let to = TablePlace { table: tip, ..to };
+    let events = merge_by_time(tail.events, table_events);
     Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, events)))
 }
 
@@ -55,10 +57,14 @@ pub(super) async fn next_change(
 /// A change read from the store can span a whole hand. Without a split, spectators would see nothing until its last
 /// record is released.
 pub(super) async fn split_released(state: &State, whole: &Change) -> Result<Option<[Change; 2]>, DealerError> {
-    let (from, table, delay_ms) = (whole.from, &whole.table, whole.delay_ms());
+    let from = whole.from;
+    let table = &whole.table;
+    let delay_ms = whole.delay_ms();
     let is_released = |at| remaining_delay(state.now_for_comparison(), at, delay_ms) == 0;
     let (tip, table_events) = state.read_table_events(table.id, from.table, whole.to.table.seq, is_released).await?;
-    let (mut split, mut hand, mut hand_events) = (TablePlace { table: tip, ..from }, None, Vec::new());
+    let mut split = TablePlace { table: tip, ..from };
+    let mut hand = None;
+    let mut hand_events = Vec::new();
     if let Some(id) = whole.to.hand {
         let after = if from.hand == Some(id) { from.hand_tip } else { Tip::default() };
         let released = delay::released_records(state, id, state.store.hand(id).await?.records, whole.to.hand_tip.seq)?;
@@ -79,7 +85,8 @@ pub(super) async fn split_released(state: &State, whole: &Change) -> Result<Opti
 /// Merges a hand's events with its table's events by timestamp, preserving the order within each list.
 fn merge_by_time(hand: Vec<GameEvent>, table: Vec<GameEvent>) -> Vec<GameEvent> {
     let mut all = Vec::with_capacity(hand.len() + table.len());
-    let (mut hand, mut table) = (hand.into_iter().peekable(), table.into_iter().peekable());
+    let mut hand = hand.into_iter().peekable();
+    let mut table = table.into_iter().peekable();
     while let (Some(first), Some(second)) = (hand.peek(), table.peek()) {
         let next = if first.at <= second.at { hand.next() } else { table.next() };
         all.extend(next);

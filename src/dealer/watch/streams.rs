@@ -101,8 +101,9 @@ impl Dealer {
             let _permit = self.state.permits.acquire_read().await?;
             self.state.load_hand(hand).await?
         };
-        let (table, number, tip) =
-            (loaded.as_borrowed().table, loaded.as_borrowed().number(), loaded.as_borrowed().log.tip);
+        let table = loaded.as_borrowed().table;
+        let number = loaded.as_borrowed().number();
+        let tip = loaded.as_borrowed().log.tip;
         let (mut follower, now) =
             Follower::start(&self.state, &self.hub, table, Some(loaded.as_borrowed()), viewer).await?;
         let now = follower.check_access(now).await?;

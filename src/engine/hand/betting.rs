@@ -134,7 +134,8 @@ impl Hand {
         if self.rules().bring_in_may_fold {
             legal.add_without_chips(Action::Fold);
         }
-        let (bring_in, small_bet) = (self.stakes().bring_in(), self.stakes().small_bet());
+        let bring_in = self.stakes().bring_in();
+        let small_bet = self.stakes().small_bet();
         legal.add(Action::BringIn, bring_in.min(all_in_total), all_in_total <= bring_in);
         if all_in_total > bring_in {
             legal.add(Action::Complete, small_bet.min(all_in_total), all_in_total <= small_bet);

@@ -42,8 +42,10 @@ impl Hand {
         else {
             return None;
         };
-        let (due, clock) = (self.due(), self.opening().settings.clock);
-        let (name, left) = (event.name(), self.bank_left_ms(*seat));
+        let due = self.due();
+        let clock = self.opening().settings.clock;
+        let name = event.name();
+        let left = self.bank_left_ms(*seat);
         // A time-out is not a missed turn if the table has no clock, because only departing players time out there.
         // From revision 2, neither is a time-out at showdown: not showing a losing hand is no sign of absence.
         let is_missed = clock.is_on() && (due != Due::Choice(*seat) || self.opening().rules_revision < 2);

@@ -159,7 +159,8 @@ impl HandDraft<'_> {
     }
 
     fn emit_settlement(&mut self) -> Result<(), Refused> {
-        let (stacks, rake) = (self.hand.stacks(), self.hand.rake_taken());
+        let stacks = self.hand.stacks();
+        let rake = self.hand.rake_taken();
         Ok(self.emit(Event::HandSettled { stacks, rake })?)
     }
 

@@ -53,7 +53,8 @@ impl Table {
     /// Returns the time allowed for the current turn, which started at `began`. Returns `None` if the table has no
     /// clock or no player has to act.
     pub fn turn_time(&self, began: Micros) -> Option<TurnTime> {
-        let (seat, clock) = (self.hand.waits_for()?, self.hand.opening().settings.clock);
+        let seat = self.hand.waits_for()?;
+        let clock = self.hand.opening().settings.clock;
         let micros = |millis: u32| i64::from(millis) * 1000;
         let reconnects = |seat: Seat| {
             self.state.seats[seat]

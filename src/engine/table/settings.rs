@@ -98,7 +98,8 @@ impl TableSettings {
 impl From<Settings> for TableSettings {
     /// Creates the settings of an eight-seat cash table without buy-in limits.
     fn from(hand: Settings) -> TableSettings {
-        let (display_name, min_buy_in) = (Arc::from(""), Chips::ONE);
+        let display_name = Arc::from("");
+        let min_buy_in = Chips::ONE;
         TableSettings {
             display_name,
             seat_count: Seat::LAST.number(),

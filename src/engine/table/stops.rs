@@ -96,8 +96,8 @@ impl TournamentClock {
     /// Increments the version, and adds `stopped_micros` microseconds of stopped time. That time is rounded down to
     /// milliseconds, so that the clock never returns to an earlier level.
     fn next_version(self, pause_time: Option<Micros>, stopped_micros: i64) -> TournamentClock {
-        let (version, paused_ms) =
-            (self.stops.version.saturating_add(1), self.stops.paused_ms.saturating_add(stopped_micros / 1000));
+        let version = self.stops.version.saturating_add(1);
+        let paused_ms = self.stops.paused_ms.saturating_add(stopped_micros / 1000);
         TournamentClock { stops: Stops { version, pause_time, paused_ms }, ..self }
     }
 }

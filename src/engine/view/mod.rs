@@ -121,8 +121,8 @@ impl View {
         };
         let seat_view = |dealt: &DealtIn, player: &Player| {
             let seat = dealt.seat;
-            let (board, down) =
-                (player.board().collect::<Vec<_>>(), visible_down_cards(hand, seat, player, viewer, deck));
+            let board = player.board().collect::<Vec<_>>();
+            let down = visible_down_cards(hand, seat, player, viewer, deck);
             SeatView {
                 seat,
                 player: dealt.player.clone(),

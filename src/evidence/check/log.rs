@@ -28,7 +28,8 @@ pub(crate) struct LogPosition {
 impl EvidenceFile {
     /// Runs check 1, and returns the keys that signed the checkpoint, as `NAME+ID`. Checks nothing if `keys` is empty.
     pub(crate) fn signers(&self, keys: &[Verifier]) -> Result<Vec<String>, Failure> {
-        let (checkpoint, mut signers) = (self.ended.checkpoint(), Vec::new());
+        let checkpoint = self.ended.checkpoint();
+        let mut signers = Vec::new();
         for key in keys {
             match checkpoint.verify([key]) {
                 Ok(_) if !signers.contains(&key.label()) => signers.push(key.label()),
@@ -44,7 +45,8 @@ impl EvidenceFile {
 }
 
 pub(super) fn check_inclusion(file: &EvidenceFile, keys: &[Verifier]) -> Result<LogPosition, Failure> {
-    let (checkpoint, signers) = (file.ended.checkpoint(), file.signers(keys)?);
+    let checkpoint = file.ended.checkpoint();
+    let signers = file.signers(keys)?;
     let origin = checkpoint.origin().to_owned();
     let (table, number) =
         file.records.first().and_then(|first| read_table_and_hand_number(first)).ok_or(Failure::NotInLog)?;

@@ -18,7 +18,9 @@ pub(crate) enum Warning {
 
 /// Runs check 12, and returns the warnings for the hand. The records must already have passed the check of the play.
 pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Failure> {
-    let (mut hand, mut moved_at, mut warnings) = (Hand::default(), None, Vec::new());
+    let mut hand = Hand::default();
+    let mut moved_at = None;
+    let mut warnings = Vec::new();
     let mut timeline = Timeline::default();
     for (seq, record) in (1..).map(Seq).zip(records) {
         check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;

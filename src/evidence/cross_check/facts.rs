@@ -48,7 +48,9 @@ pub(super) enum FactValue {
 /// Returns all facts about a hand. The most informative come first, because only the first contradiction is reported.
 pub(super) fn extract(checked: &CheckedHand, log: LogId) -> Vec<(Topic, FactValue)> {
     let CheckedHand { id, logged, start, hand, .. } = checked;
-    let (table, opening, number) = (start.table, hand.opening(), hand.number());
+    let table = start.table;
+    let opening = hand.opening();
+    let number = hand.number();
     let at = (table, start.table_tip.seq.0);
     let mut facts = vec![
         (Topic::Hand(*id), FactValue::LastRecord(logged.last_hash)),

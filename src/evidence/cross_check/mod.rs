@@ -60,7 +60,8 @@ impl<F: Copy> CrossCheck<F> {
                 None => new_facts.push((topic, (value, file))),
             }
         }
-        let (table, number) = (checked.start.table, checked.hand.number());
+        let table = checked.start.table;
+        let number = checked.hand.number();
         let places = [(None, checked.start.table_tip.seq.0), (Some(log), checked.logged.index)];
         for (log, place) in places {
             let hands = |from, to| self.order.range((table, log, from)..=(table, log, to)).map(|(_, hand)| hand);

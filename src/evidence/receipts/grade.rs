@@ -62,7 +62,8 @@ impl Receipts {
 
     /// Grades the user's cut. The hand must have been checked with these receipts.
     pub fn grade(&self, checked: &CheckedHand) -> Grade {
-        let (hand, own) = (&checked.hand, self.own_seats(checked));
+        let hand = &checked.hand;
+        let own = self.own_seats(checked);
         let sent = || self.for_hand(checked.id).iter().filter_map(|receipt| Some((receipt.seat, receipt.pledge()?)));
         let missing = hand.missing_cuts();
         let faults = [
@@ -83,7 +84,9 @@ impl Receipts {
     /// house could undo a deal that it dislikes by voiding the hand, timing the player out, or showing the player
     /// different down cards.
     pub fn cause(&self, checked: &CheckedHand) -> Option<Cause> {
-        let (hand, own, grade) = (&checked.hand, self.own_seats(checked), self.grade(checked));
+        let hand = &checked.hand;
+        let own = self.own_seats(checked);
+        let grade = self.grade(checked);
         let timed_out = [false, true].map(|away| checked.timed_out_seats(away));
         let causes = [
             (hand.outcome() != Some(&Outcome::Settled), Cause::Voided),

@@ -36,7 +36,8 @@ impl Tally {
     }
 
     pub fn add_proved(&mut self, checked: &CheckedHand, receipts: &Receipts) {
-        let (at, unproved) = ((checked.start.table, checked.hand.number()), receipts.unproved_seats(checked));
+        let at = (checked.start.table, checked.hand.number());
+        let unproved = receipts.unproved_seats(checked);
         let files = self.0.entry(checked.id).or_default();
         let proved = files.proved.get_or_insert(ProvedHand { at, cause: receipts.cause(checked), unproved });
         proved.unproved = proved.unproved.iter().filter(|seat| unproved.contains(*seat)).collect();

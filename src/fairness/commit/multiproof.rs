@@ -25,7 +25,8 @@ impl Multiproof {
     pub fn verify(&self, of: HandRef, root: Root) -> Result<(), ProofError> {
         let positions: Vec<u8> = self.cards.iter().map(|shown| shown.position).collect();
         let known = known_leaves(&positions)?;
-        let (needed, found) = (proof_nodes(known).len(), self.nodes.len());
+        let needed = proof_nodes(known).len();
+        let found = self.nodes.len();
         if found < needed {
             return Err(ProofError::MissingNodes { needed, found });
         }

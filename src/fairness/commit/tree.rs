@@ -50,7 +50,8 @@ pub(super) const fn leaves_below(node: usize) -> u64 {
 /// Returns, from left to right, the fewest nodes that are needed to compute the root from the `known` leaves. These are
 /// the nodes that have no known leaf below them, but whose sibling does.
 pub(super) fn proof_nodes(known: u64) -> Vec<usize> {
-    let (mut found, mut below) = (Vec::new(), vec![1]);
+    let mut found = Vec::new();
+    let mut below = vec![1];
     while let Some(node) = below.pop() {
         if leaves_below(node) & known == 0 {
             found.push(node);

@@ -188,7 +188,8 @@ impl Callers {
             (false, None) => return Err(NotAuthenticated::NoCredentials),
         };
         // Subscribe before verifying, so that a change in between is not missed.
-        let (changes, now) = (auth.changes.subscribe(), auth.world.now());
+        let changes = auth.changes.subscribe();
+        let now = auth.world.now();
         let accepted = auth.verify_cached(credential)?;
         auth.revocations.read().check(&accepted.verified)?;
         let caller = Arc::clone(&accepted.verified.caller);
@@ -248,9 +249,11 @@ impl Callers {
 
 impl AuthMode {
     fn required(world: World, tokens: Option<TokenConfig>, text: Vec<u8>, keys: TokenKeys) -> AuthMode {
-        let (callers, forged) = (LruCache::new(CALLER_CACHE_SIZE), LruCache::new(FORGED_CACHE_SIZE));
+        let callers = LruCache::new(CALLER_CACHE_SIZE);
+        let forged = LruCache::new(FORGED_CACHE_SIZE);
         let state = Mutex::new(KeyCache { last_read: Ok(text), keys: Arc::new(keys), callers, forged });
-        let (revocations, changes) = (RwLock::default(), watch::Sender::new(()));
+        let revocations = RwLock::default();
+        let changes = watch::Sender::new(());
         AuthMode::Required(Arc::new(Authenticator { world, tokens, state, revocations, changes }))
     }
 }

@@ -52,7 +52,8 @@ impl AccessError {
             AccessError::NotAllowed { needed, caller } => {
                 let names =
                     |roles: &[Role], and: &str| roles.iter().map(|role| role.name()).collect::<Vec<_>>().join(and);
-                let (any_of, roles) = (names(needed, " or "), names(&caller.roles, " and "));
+                let any_of = names(needed, " or ");
+                let roles = names(&caller.roles, " and ");
                 status::access::role_missing(
                     needed,
                     format!("this method needs the role {any_of}, and yours is {roles}"),
@@ -166,9 +167,11 @@ mod tests {
     #[tokio::test]
     async fn forged_token_counts_against_read_rate() {
         let folder = tempfile::tempdir().expect("a folder");
-        let (path, key) = (folder.path().join("keys.json"), SigningKey::new(&Zeroizing::new([1; 32])).expect("a key"));
+        let path = folder.path().join("keys.json");
+        let key = SigningKey::new(&Zeroizing::new([1; 32])).expect("a key");
         std::fs::write(&path, serde_json::json!({ "keys": [key.public()] }).to_string()).expect("written");
-        let (rules, world) = (TokenRules { audience: "razz-dealer".to_owned(), issuer: None }, World::system());
+        let rules = TokenRules { audience: "razz-dealer".to_owned(), issuer: None };
+        let world = World::system();
         let now = Micros(world.now());
         let caller = Caller::new("lobby", vec![Role::Platform], Some(Micros(now.0 + 60_000_000))).expect("a caller");
         let token = key.issue(&caller, &rules, now).expect("a token");

@@ -15,7 +15,8 @@ const NOT_CHECKED_BY_OLD_SERVICE: &str =
 
 /// Lists what the audit checked in addition to the records.
 pub fn describe_checked(coverage: &pb::ReconcileCoverage) -> Vec<String> {
-    let (leaves, covered) = (pluralise(coverage.leaf_count, "leaf"), coverage.covered_leaf_count);
+    let leaves = pluralise(coverage.leaf_count, "leaf");
+    let covered = coverage.covered_leaf_count;
     let checkpoints = pluralise(coverage.checkpoint_count, "checkpoint");
     let in_reports = coverage.report_leaf_count.unwrap_or(0);
     applicable_lines([

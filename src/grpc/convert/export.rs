@@ -181,7 +181,8 @@ pub fn decode_export_token(filter: Option<&pb::HandFilter>, token: &str) -> Opti
     let after = HandEnd { number: number(16)?, hand: hand(24)? };
     let partial = PartialHand { sent: number(40)?.try_into().ok()?, length: number(48)?.try_into().ok()? };
     let skipped = SkippedHands { count: number(56)?, first: hand(64)? };
-    let (partial, skipped) = ((partial.sent > 0).then_some(partial), (skipped.count > 0).then_some(skipped));
+    let partial = (partial.sent > 0).then_some(partial);
+    let skipped = (skipped.count > 0).then_some(skipped);
     bytes.starts_with(&filter_hash(filter)).then_some(ExportCursor { after, partial, skipped })
 }
 

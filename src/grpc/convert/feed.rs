@@ -171,7 +171,8 @@ fn unreadable_entry(subject: Option<Subject>, fault: Fault) -> pb::UnreadableEnt
             pb::UnreadableEntry { table_id: table.to_string(), number: saturating_i32(seq.0), ..entry }
         }
         Some(Subject::Wallet { player, seq }) => {
-            let (player_id, currency) = (player.owner().to_string(), player.currency().to_string());
+            let player_id = player.owner().to_string();
+            let currency = player.currency().to_string();
             pb::UnreadableEntry { player_id, currency, number: saturating_i32(seq.0), ..entry }
         }
         None => entry,

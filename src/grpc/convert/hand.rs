@@ -17,7 +17,8 @@ pub fn hand(answer: &HandAnswer) -> pb::Hand {
     let view = &answer.view;
     if view.seats.is_empty() {
         // The spectator delay still hides the whole hand, so return only its identifiers.
-        let (hand_id, table_id) = (answer.id.to_string(), answer.table.to_string());
+        let hand_id = answer.id.to_string();
+        let table_id = answer.table.to_string();
         return pb::Hand { hand_id, table_id, hand_number: saturating_i32(view.number), ..pb::Hand::default() };
     }
     let (status, void_reason) = hand_status(&view.status);

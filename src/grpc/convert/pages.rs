@@ -51,7 +51,8 @@ pub fn parse_lobby_filter(request: &pb::ListTablesRequest) -> Result<LobbyFilter
         parse_optional(&request.as_player, |text| player_id("as_player", text)),
     )
         .all()?;
-    let (free_seat, closed) = (request.has_free_seat, request.include_closed);
+    let free_seat = request.has_free_seat;
+    let closed = request.include_closed;
     Ok(LobbyFilter { free_seat, min_small_bet, max_small_bet, player, closed, currencies, viewer })
 }
 
@@ -82,7 +83,8 @@ pub(super) fn parse_timestamp(field: &str, time: &prost_types::Timestamp) -> Res
 pub fn decode_lobby_token(token: &str) -> Result<Option<Place>, BadRequest> {
     let read = |token: &str| {
         let bytes = decode_token::<24>(token, 't')?;
-        let (mut at, mut table) = ([0; 8], [0; 16]);
+        let mut at = [0; 8];
+        let mut table = [0; 16];
         at.copy_from_slice(&bytes[..8]);
         table.copy_from_slice(&bytes[8..]);
         Ok((Micros(i64::from_be_bytes(at)), TableId(table)))

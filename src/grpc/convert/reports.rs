@@ -134,7 +134,8 @@ pub fn results_response(query: &ReportQuery, named: &NamedResults, counted: Cove
         hand_count: totals.played.hands,
         rake: saturating_i64(totals.played.rake),
     };
-    let (rows, total) = (&named.results.rows, named.results.total);
+    let rows = &named.results.rows;
+    let total = named.results.total;
     pb::ListResultsResponse {
         results: rows[query.range(rows.len())].iter().map(row).collect(),
         next_page_token: encode_page_token(query.next_page(rows.len(), counted)),

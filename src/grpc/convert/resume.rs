@@ -44,7 +44,8 @@ pub(super) fn decode_log_cursor(token: &str) -> Option<Head> {
 /// Decodes the resume token of a table's stream. Returns `None` if the token is empty.
 pub fn decode_table_cursor(token: &str, table: TableId) -> Result<Option<TablePlace>, DealerError> {
     decode_resume_token(token, table.0, |rest| {
-        let (table, hands) = (take_tip(rest)?, take_number(rest)?);
+        let table = take_tip(rest)?;
+        let hands = take_number(rest)?;
         let hand = take_bytes(rest)?;
         Some(TablePlace { table, hands, hand: (hand != [0; 16]).then_some(HandId(hand)), hand_tip: take_tip(rest)? })
     })

@@ -47,17 +47,21 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
         currency("settings.currency", &given.currency),
     );
     let (names, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) = read.all()?;
-    let ((display_name, guests), (return_window_ms, sit_out_limit_ms), (stakes, tournament)) = (names, limits, game);
+    let (display_name, guests) = names;
+    let (return_window_ms, sit_out_limit_ms) = limits;
+    let (stakes, tournament) = game;
     let TimeSettings { clock, deal_after: deal_after_ms, spectator_delay: spectator_delay_ms, cut: cut_time_ms } =
         times;
-    let (min_buy_in, max_buy_in) = (min.max(Chips::ONE), Some(max).filter(|max| !max.is_zero()));
+    let min_buy_in = min.max(Chips::ONE);
+    let max_buy_in = Some(max).filter(|max| !max.is_zero());
     if max_buy_in.is_some_and(|max| max < min_buy_in) {
         return Err(invalid_field(
             "settings.max_buy_in",
             format!("at least min_buy_in, {min_buy_in}, or no value for no limit"),
         ));
     }
-    let (rules, open_decks) = (HouseRules { rake, ..rules }, given.open_decks);
+    let rules = HouseRules { rake, ..rules };
+    let open_decks = given.open_decks;
     Ok(TableSettings {
         display_name: display_name.into(),
         seat_count,
@@ -93,7 +97,8 @@ fn parse_table_name(name: &str) -> Result<&str, BadRequest> {
 }
 
 fn parse_guests(given: &pb::Guests) -> Result<Arc<[PlayerId]>, BadRequest> {
-    let (mut guests, max) = (Vec::new(), TableSettings::MAX_GUESTS);
+    let mut guests = Vec::new();
+    let max = TableSettings::MAX_GUESTS;
     for (index, id) in given.player_ids.iter().enumerate() {
         let field = format!("settings.guests.player_ids[{index}]");
         let guest = player_id(&field, id)?;

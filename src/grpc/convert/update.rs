@@ -84,7 +84,8 @@ fn preserve_heads_up_cap(new: Option<&mut pb::HouseRules>, current: &HouseRules)
 fn replace_setting(current: &mut pb::TableSettings, new: &pb::TableSettings, path: &str) -> bool {
     match path.split_once('.') {
         Some(("stakes", field)) => {
-            let (current, new) = (current.stakes.get_or_insert_default(), new.stakes.unwrap_or_default());
+            let current = current.stakes.get_or_insert_default();
+            let new = new.stakes.unwrap_or_default();
             match field {
                 "small_bet" => current.small_bet = new.small_bet,
                 "ante" => current.ante = new.ante,
@@ -96,8 +97,8 @@ fn replace_setting(current: &mut pb::TableSettings, new: &pb::TableSettings, pat
             return replace_rule(current.rules.get_or_insert_default(), &new.rules.unwrap_or_default(), field);
         }
         Some(("tournament", field)) => {
-            let (current, new) =
-                (current.tournament.get_or_insert_default(), new.tournament.clone().unwrap_or_default());
+            let current = current.tournament.get_or_insert_default();
+            let new = new.tournament.clone().unwrap_or_default();
             match field {
                 "start_time" => current.start_time = new.start_time,
                 "levels" => current.levels = new.levels,

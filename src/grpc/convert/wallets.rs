@@ -61,8 +61,8 @@ pub enum TransferList {
 }
 
 pub fn parse_transfer_list(request: &pb::ListTransfersRequest) -> Result<TransferList, BadRequest> {
-    let (query, currency) =
-        (parse_transfer_query(request), parse_currencies("", &request.currency, request.all_currencies));
+    let query = parse_transfer_query(request);
+    let currency = parse_currencies("", &request.currency, request.all_currencies);
     if request.all_currencies
         && let Ok(TransferQuery { of: TransfersOf::Wallet { player, table: None }, from, until, oldest_first }) = query
     {
@@ -91,7 +91,8 @@ fn decode_transfer_cursor(token: &str) -> Result<TransferCursor, BadRequest> {
     decode_variable_token(token, 'y', |bytes| {
         let (&at, rest) = bytes.split_first_chunk()?;
         let (&seq, key) = rest.split_first_chunk()?;
-        let (stored_at, seq) = (Micros(i64::from_be_bytes(at)), Seq(u64::from_be_bytes(seq)));
+        let stored_at = Micros(i64::from_be_bytes(at));
+        let seq = Seq(u64::from_be_bytes(seq));
         Some(TransferCursor { stored_at, wallet: decode_wallet_key(key)?, seq })
     })
 }

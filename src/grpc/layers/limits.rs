@@ -208,7 +208,9 @@ mod tests {
     fn call_and_stream_limits_apply_per_caller() {
         let low = Allowance { rate: 0, calls: 2, streams: 1 };
         let callers = callers(low, Allowance { calls: 3, ..low });
-        let (ann, bob, platform) = (caller("ann", true), caller("bob", true), caller("ann", false));
+        let ann = caller("ann", true);
+        let bob = caller("bob", true);
+        let platform = caller("ann", false);
         let home = |last: u16| Some(IpAddr::from([0x2001, 0xdb8, 0, 7, 0, 0, 0, last]));
         let other = Some(IpAddr::from(Ipv4Addr::LOCALHOST));
         let rows = [(Some(&ann), None, 2), (Some(&bob), None, 2), (Some(&platform), None, 3), (None, other, 3)];
@@ -248,7 +250,8 @@ mod tests {
     fn rate_limit_allows_burst_from_idle_caller() {
         let slow = Allowance { rate: 1, calls: 100, streams: 100 };
         let callers = callers(slow, Allowance { rate: 0, ..slow });
-        let (ann, platform) = (caller("ann", true), caller("platform", false));
+        let ann = caller("ann", true);
+        let platform = caller("platform", false);
         assert!((0..2).all(|_| callers.begin(Some(&ann), None, false).is_ok()));
         let exceeded = callers.begin(Some(&ann), None, false).err().expect("too fast");
         assert!(

@@ -132,7 +132,8 @@ impl Group {
     /// Picks the connection to evict so that `newcomer` can have one more. It is always its owner's newest connection.
     fn pick_victim(&self, newcomer: &Owner) -> Option<Id> {
         let own = self.by_owner.get(newcomer).map_or(0, BTreeSet::len);
-        let (players, others) = (self.player_owned, self.owned - self.player_owned);
+        let players = self.player_owned;
+        let others = self.owned - self.player_owned;
         let can_evict = |owner: &Owner, count: usize| match (newcomer.is_player(), owner.is_player()) {
             (false, true) if others < players => true,
             (true, false) if others <= players + 1 => false,
@@ -295,7 +296,9 @@ mod tests {
 
     #[test]
     fn new_connection_at_limit_evicts_fairly_or_is_rejected() {
-        let (total, address, player) = (Limit::Total(6), Limit::Address(4), Limit::Player(3));
+        let total = Limit::Total(6);
+        let address = Limit::Address(4);
+        let player = Limit::Player(3);
         let rows = [
             ("a1 a1", "a1", Ok(None)),
             ("a1 a2 a3", "a4", Ok(Some((1, player)))),

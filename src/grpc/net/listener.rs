@@ -135,7 +135,8 @@ impl Acceptor {
 
     /// Accepts connections for as long as the service runs.
     async fn run(&mut self, listener: &TcpListener) {
-        let (mut log_timer, mut every_second) = (interval(LOG_INTERVAL), interval(Duration::from_secs(1)));
+        let mut log_timer = interval(LOG_INTERVAL);
+        let mut every_second = interval(Duration::from_secs(1));
         every_second.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let accepted = tokio::select! {
@@ -171,7 +172,9 @@ impl Acceptor {
     fn accept(&mut self, socket: TcpStream, address: IpAddr) {
         while self.connections.try_join_next().is_some() {}
         let ticket = Arc::new(self.tickets.issue(address));
-        let (shared, mut stopped, age) = (Arc::clone(&self.shared), self.stopped.clone(), self.next_max_age());
+        let shared = Arc::clone(&self.shared);
+        let mut stopped = self.stopped.clone();
+        let age = self.next_max_age();
         self.connections.spawn(async move {
             let end = async {
                 tokio::select! {

@@ -66,7 +66,8 @@ async fn set_readiness(reporter: &HealthReporter, status: ServingStatus) {
 
 /// Polls the database and updates the health of the services. Assumes that the database is healthy at the start.
 async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: Option<&dyn Writable>) {
-    let (mut failures, mut logged) = (0_u32, None);
+    let mut failures = 0_u32;
+    let mut logged = None;
     loop {
         sleep(INTERVAL).await;
         let Err((problem, error)) = check_database(dealer, writable).await else {

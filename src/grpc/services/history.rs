@@ -27,7 +27,8 @@ impl HistoryService for HistoryApi {
             convert::page_size(request.page_size),
         )
             .all()?;
-        let (query, sees_actors) = (&query, requester.can_see_actors());
+        let query = &query;
+        let sees_actors = requester.can_see_actors();
         size_limited_page(size, |size| async move {
             let (page, damaged, voids) = self.0.hand_page(query, after, size).await?;
             let summary = |listed: &ListedHand| pb::HandSummary {

@@ -89,7 +89,8 @@ type ResponseStream = Pin<Box<dyn Stream<Item = Result<pb::WatchLogResponse, Sta
 
 async fn watch_log(dealer: &Arc<Dealer>, request: Request<pb::WatchLogRequest>) -> Result<ResponseStream, Status> {
     let (requester, request) = access::authorise(request)?;
-    let (is_auditor, sees_actors) = (requester.caller.is(Role::Auditor), requester.can_see_actors());
+    let is_auditor = requester.caller.is(Role::Auditor);
+    let sees_actors = requester.can_see_actors();
     let start = convert::feed_start(&request).ok_or_else(status::invalid_feed_token)?;
     let watch = Arc::clone(dealer).watch_log(start).await?;
     Ok(Box::pin(try_unfold(watch, move |watch| async move {

@@ -30,8 +30,8 @@ impl StaffApi {
         let (context, player, reason, case_id) =
             (context, convert::seated_player(player), staff::parse_reason(kind, reason), staff::parse_case_id(case_id))
                 .all()?;
-        let (dealer, request) =
-            (Arc::clone(&self.dealer), context.staff_request(kind, player.as_str(), &reason, case_id));
+        let dealer = Arc::clone(&self.dealer);
+        let request = context.staff_request(kind, player.as_str(), &reason, case_id);
         let (record, open) =
             to_the_end(async move { dealer.change_suspension(&player, &request, allow_no_wallet).await }).await?;
         Ok((staff::record(record), staff::open_cases(open)))
@@ -46,7 +46,8 @@ impl StaffApi {
     ) -> Result<pb::StaffRecord, Status> {
         let (context, name, reason) =
             (context, staff::parse_caller_name(name), staff::parse_reason(kind, reason)).all()?;
-        let (dealer, request) = (Arc::clone(&self.dealer), context.staff_request(kind, &name, &reason, ""));
+        let dealer = Arc::clone(&self.dealer);
+        let request = context.staff_request(kind, &name, &reason, "");
         let record = to_the_end(async move { dealer.change_revocation(&request).await }).await?;
         // Apply the change on this dealer immediately. Other dealers see it at their next poll.
         self.revocations.catch_up().await.map_err(DealerError::after_commit)?;
@@ -61,8 +62,8 @@ impl StaffApi {
         context: Result<RequestContext, BadRequest>,
     ) -> Result<(pb::Table, pb::StaffRecord), Status> {
         let (context, table, reason) = (context, convert::table_id(table), staff::parse_reason(kind, reason)).all()?;
-        let (dealer, request) =
-            (Arc::clone(&self.dealer), context.staff_request(kind, &table.to_string(), &reason, ""));
+        let dealer = Arc::clone(&self.dealer);
+        let request = context.staff_request(kind, &table.to_string(), &reason, "");
         let (table, record) =
             to_the_end(Box::pin(async move { dealer.pause_or_resume(table, &request).await })).await?;
         Ok((convert::table(&table), staff::record(record)))

@@ -97,7 +97,8 @@ impl TableService for TableApi {
             convert::page_size(request.page_size),
         )
             .all()?;
-        let (filter, now) = (&filter, self.0.time());
+        let filter = &filter;
+        let now = self.0.time();
         size_limited_page(size, |size| async move {
             let (lobby, damaged) = self.0.lobby_page(filter, before, size, now).await?;
             Ok(pb::ListTablesResponse {
@@ -166,7 +167,8 @@ impl TableService for TableApi {
             Some(TableEvent::SeatTaken { seat, .. }) => i32::from(seat.number()),
             _ => 0,
         };
-        let (table, wallet) = (Some(convert::table(&taken.table)), self.wallet_for_table(&player, &taken).await?);
+        let table = Some(convert::table(&taken.table));
+        let wallet = self.wallet_for_table(&player, &taken).await?;
         Ok(Response::new(pb::TakeSeatResponse { table, wallet, seat }))
     }
 
@@ -179,7 +181,8 @@ impl TableService for TableApi {
             .all()?;
         let added = self.run_command(table, TableCommand::AddChips { player: player.clone(), chips }, context).await;
         let added = added.map_err(|error| rejection::add_chips_status(error, chips))?;
-        let (table, wallet) = (Some(convert::table(&added.table)), self.wallet_for_table(&player, &added).await?);
+        let table = Some(convert::table(&added.table));
+        let wallet = self.wallet_for_table(&player, &added).await?;
         Ok(Response::new(pb::AddChipsResponse { table, wallet }))
     }
 
@@ -200,7 +203,8 @@ impl TableService for TableApi {
             Some(TableEvent::SeatLeft { chips, .. }) => chips.units(),
             _ => 0,
         };
-        let (table, wallet) = (Some(convert::table(&left.table)), self.wallet_for_table(&player, &left).await?);
+        let table = Some(convert::table(&left.table));
+        let wallet = self.wallet_for_table(&player, &left).await?;
         Ok(Response::new(pb::LeaveSeatResponse { table, wallet, amount }))
     }
 

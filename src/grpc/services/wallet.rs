@@ -152,7 +152,8 @@ impl WalletService for WalletApi {
 
 /// Returns the error for an unreadable transfer. Its metadata has the page token that continues the list.
 fn damaged_transfer_status(transfer: &StoredTransfer, why: &str, next_page_token: String) -> Status {
-    let (wallet, seq) = (transfer.transfer.wallet(), transfer.stored.record.seq.0);
+    let wallet = transfer.transfer.wallet();
+    let seq = transfer.stored.record.seq.0;
     let cause = Status::from(DealerError::Corrupt(format!("transfer {seq} of the wallet {wallet}: {why}")));
     let details =
         ErrorDetails::with_error_info("RECORD_DAMAGED", DOMAIN, [("nextPageToken".to_owned(), next_page_token)]);

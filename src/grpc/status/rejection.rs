@@ -78,7 +78,8 @@ pub(in crate::grpc) fn add_chips_status(error: DealerError, amount: Chips) -> St
     else {
         return error.into();
     };
-    let (held, room) = (chips.less(amount), max.less(chips.less(amount)));
+    let held = chips.less(amount);
+    let room = max.less(chips.less(amount));
     let advice = if room.is_zero() { "nothing can be added now".to_owned() } else { format!("add at most {room}") };
     rejection_parts(&why, None).with_metadata("maxAmount", &room).into_status(format!(
         "the maximum stack at this table is {max}, and this player already has {held}: {advice}. \

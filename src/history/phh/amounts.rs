@@ -32,7 +32,8 @@ impl Decimal {
         if whole.is_empty() && fraction.is_empty() {
             return None;
         }
-        let (mut digits, mut zeros) = (0_i128, 0_u32);
+        let mut digits = 0_i128;
+        let mut zeros = 0_u32;
         // Trailing zeros go into the exponent, so `20.0` needs no decimal place.
         for letter in whole.chars().chain(fraction.chars()) {
             let digit = letter.to_digit(10)?;

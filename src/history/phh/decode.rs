@@ -110,7 +110,8 @@ mod tests {
         for text in [plain.to_owned(), format!("{BYTE_ORDER_MARK}{plain}")] {
             let utf16 = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
             for bytes in [text.clone().into_bytes(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
-                let (mut decoder, mut read) = (Decoder::new(OneByteReader(&bytes)), String::new());
+                let mut decoder = Decoder::new(OneByteReader(&bytes));
+                let mut read = String::new();
                 while decoder.read_into(&mut read).expect("bytes in memory") {}
                 assert_eq!(read, plain);
             }

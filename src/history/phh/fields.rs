@@ -215,7 +215,8 @@ impl<'a> Fields<'a> {
         let mut full = antes.iter().enumerate().filter(is_full);
         let Some((first, &ante)) = full.next() else { return Ok(highest) };
         let Some((second, &other)) = full.find(|(_, other)| **other != ante) else { return Ok(ante) };
-        let (ante, other) = (self.unit.format(ante), self.unit.format(other));
+        let ante = self.unit.format(ante);
+        let other = self.unit.format(other);
         let found = format!("{ante} for p{} and {other} for p{}", first + 1, second + 1);
         Err(field.error(field.line, found, "the same ante for every player (R6)"))
     }

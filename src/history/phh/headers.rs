@@ -71,7 +71,9 @@ impl HeaderScanner<'_> {
     /// Reads the next line, and returns the offset of its first token.
     fn read_line(&mut self) -> Result<Option<usize>, Limit> {
         self.line.clear();
-        let (mut start, mut parts, mut brackets) = (0, 1, 0_usize);
+        let mut start = 0;
+        let mut parts = 1;
+        let mut brackets = 0_usize;
         for token in self.tokens.by_ref().filter(|token| token.kind() != Whitespace) {
             self.count += 1;
             self.keys += usize::from(matches!(token.kind(), Equals | Dot));

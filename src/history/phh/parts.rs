@@ -39,7 +39,8 @@ pub struct Parts<R> {
 
 impl<R: Read> Parts<R> {
     pub fn new(input: R) -> Parts<R> {
-        let (decoder, window) = (Decoder::new(input), String::new());
+        let decoder = Decoder::new(input);
+        let window = String::new();
         Parts { decoder, window, start: 0, line: 1, has_more_input: true, is_first: true, is_done: false }
     }
 
@@ -116,7 +117,8 @@ impl<R: Read> Parts<R> {
     }
 
     fn read_part(&mut self) -> io::Result<Part> {
-        let (line, is_first) = (self.line, self.is_first);
+        let line = self.line;
+        let is_first = self.is_first;
         let limit = match self.buffer_next_part()? {
             Ok(length) => {
                 let text = self.rest()[..length].to_owned();

@@ -32,7 +32,8 @@ const ODD_CHIP: &ValueNames<OddChip> = &[(OddChip::LowestSeat, "lowest_seat"), (
 
 /// Writes the rules and the rake of a hand.
 pub fn write(hand: &Hand) -> String {
-    let (rules, usual) = (hand.rules(), hand.rules().preset.rules());
+    let rules = hand.rules();
+    let usual = hand.rules().preset.rules();
     let mut lines = vec![format!("_rules = '{}'", rules.preset.name())];
     let mut add = |name: &str, value: String, usual: String| {
         if value != usual {

@@ -28,9 +28,13 @@ pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<St
     let players = ended.players();
     let antes = players.clone().map(|_| stakes.ante().units());
     let began = to_utc(ended.began_at);
-    let (year, month, day, time) = (began.year(), began.month(), began.day(), began.strftime("%H:%M:%S"));
+    let year = began.year();
+    let month = began.month();
+    let day = began.day();
+    let time = began.strftime("%H:%M:%S");
     let (actions, show_order) = ActionWriter::write_all(ended);
-    let (ids, names) = (format_array(players.clone().map(|(_, player)| player.as_str())), display_names(ended));
+    let ids = format_array(players.clone().map(|(_, player)| player.as_str()));
+    let names = display_names(ended);
     let mut text = format!(
         "variant = 'FR'\n\
          ante_trimming_status = true\n\
@@ -127,7 +131,8 @@ impl ActionWriter {
         // (R41).
         let mut show_order = Vec::new();
         for (seat, is_shown) in std::mem::take(&mut actions.shows) {
-            let (player, held) = (player_name(&ended.hand, seat), std::mem::take(&mut actions.held[seat]));
+            let player = player_name(&ended.hand, seat);
+            let held = std::mem::take(&mut actions.held[seat]);
             let wins = ended.hand.awards().iter().flat_map(|award| &award.shares).any(|share| share.0 == seat);
             actions.write_line(&match (is_shown, wins) {
                 (true, _) => format!("{player} sm {held}"),

@@ -9,9 +9,11 @@ use crate::history::times::to_new_york_time;
 
 /// Writes both header lines. The currency goes at the end, where trackers ignore it.
 pub(super) fn write(ended: &EndedHand, seat_count: u8, level: Option<u32>) -> String {
-    let (opening, stakes) = (ended.hand.opening(), ended.hand.stakes());
+    let opening = ended.hand.opening();
+    let stakes = ended.hand.stakes();
     let bets = format!("{}/{}", format_amount(ended, stakes.small_bet()), format_amount(ended, stakes.big_bet()));
-    let (currency, table) = (&opening.currency, names::table_name(ended));
+    let currency = &opening.currency;
+    let table = names::table_name(ended);
     let (game, table) = match level {
         Some(level) => {
             let number = tournament_number(currency);
@@ -44,7 +46,8 @@ fn tournament_number(currency: &Currency) -> u64 {
 fn roman_numeral(number: u32) -> String {
     const NUMERALS: [(u32, &str); 9] =
         [(100, "C"), (90, "XC"), (50, "L"), (40, "XL"), (10, "X"), (9, "IX"), (5, "V"), (4, "IV"), (1, "I")];
-    let (mut text, mut rest) = (String::new(), number);
+    let mut text = String::new();
+    let mut rest = number;
     for (value, numeral) in NUMERALS {
         text.extend((0..rest / value).map(|_| numeral));
         rest %= value;

@@ -56,7 +56,8 @@ pub(crate) fn write_at_table(
 /// two million.
 pub fn hand_number(hand: HandId) -> u64 {
     let id = u128::from_be_bytes(hand.0);
-    let (millis, random) = (id >> 80, id & 0x1f_ffff);
+    let millis = id >> 80;
+    let random = id & 0x1f_ffff;
     u64::try_from((millis << 21 | random) & u128::from(u64::MAX >> 1)).unwrap_or_default()
 }
 
@@ -230,7 +231,8 @@ impl<'a> HandWriter<'a> {
 
     fn write_action(&mut self, seat: Seat, player: &str, action: Action, [chips, to]: [Chips; 2], all_in: bool) {
         let raised_by = format_amount(self.ended, to.less(self.highest));
-        let (chips_in, total) = (format_amount(self.ended, chips), format_amount(self.ended, to));
+        let chips_in = format_amount(self.ended, chips);
+        let total = format_amount(self.ended, to);
         let words = match action {
             Action::Fold => {
                 self.outcomes[seat].folded_on = self.street;

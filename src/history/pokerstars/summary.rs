@@ -9,7 +9,8 @@ use crate::history::EndedHand;
 /// Writes the summary section: the pot, the rake and each player's outcome.
 pub fn write(ended: &EndedHand, names: &PerSeat<String>, outcomes: &PerSeat<PlayerOutcome>) -> String {
     let hand = &ended.hand;
-    let (pot, rake) = (format_amount(ended, hand.total_pot()), format_amount(ended, hand.rake_taken()));
+    let pot = format_amount(ended, hand.total_pot());
+    let rake = format_amount(ended, hand.rake_taken());
     let mut text = format!("*** SUMMARY ***\nTotal pot {pot}{} | Rake {rake}\n", format_pots(ended));
     // Writing to a string cannot fail.
     if let Some(card) = hand.common() {

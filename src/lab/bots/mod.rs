@@ -140,7 +140,8 @@ impl TableBots {
 
     async fn leave_table(&mut self) -> Result<(), Failed> {
         for player in self.players {
-            let (table_id, request_id) = (self.plan.table_id.clone(), self.client.next_request_id());
+            let table_id = self.plan.table_id.clone();
+            let request_id = self.client.next_request_id();
             let player_id = (*player).to_owned();
             let leave = pb::LeaveSeatRequest {
                 table_id,
@@ -172,7 +173,8 @@ impl TableBots {
     }
 
     async fn execute_step(&mut self, step: Step, table: &pb::Table) -> Result<(), Failed> {
-        let (table_id, request_id) = (self.plan.table_id.clone(), self.client.next_request_id());
+        let table_id = self.plan.table_id.clone();
+        let request_id = self.client.next_request_id();
         let buy_in = self.plan.buy_in.unwrap_or_else(|| default_buy_in(table));
         let currency = table.settings.as_ref().map_or("", |settings| &settings.currency);
         let request = match step {
@@ -215,7 +217,9 @@ impl TableBots {
         let is_turn = |hand: &&pb::Hand| hand.turn.as_ref().is_some_and(|turn| turn.player_id == player);
         let Some(view) = response.hand.as_ref().filter(is_turn).and_then(view_of) else { return Ok(response) };
         let Some((_, action)) = self.strategy.choose(&view) else { return Ok(response) };
-        let (action, expected_seq, request_id) = (action.code(), response.seq, self.client.next_request_id());
+        let action = action.code();
+        let expected_seq = response.seq;
+        let request_id = self.client.next_request_id();
         let as_player = String::new();
         let act = pb::ActRequest { hand_id, player_id, action, expected_seq, request_id, as_player };
         self.client.send(&Request::Act(act)).await

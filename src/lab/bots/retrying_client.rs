@@ -66,7 +66,8 @@ impl RetryingClient {
             };
             match (failed.reason.as_str(), failed.number("balance"), failed.number("min")) {
                 ("BALANCE_TOO_LOW", Some(balance), _) if balance < amount => {
-                    let (player_id, request_id) = (player.to_owned(), self.next_request_id());
+                    let player_id = player.to_owned();
+                    let request_id = self.next_request_id();
                     let deposit = pb::DepositRequest {
                         player_id,
                         amount: amount - balance,

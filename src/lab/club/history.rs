@@ -56,7 +56,8 @@ const SESSIONS: [(i64, ClubTable, u64, &[&str]); 12] = [
 pub(crate) async fn generate_history(store: Arc<dyn Store>, world: &World, key: SealingKey) -> Result<()> {
     let script = |table: TableId, hand| Some(players::deck(SEED + u64::from(table.0[0]), hand));
     let dealer = Arc::new(Dealer::new(store, world.clone(), key, Decks::Scripted(Arc::new(script))));
-    let (client, end) = (LocalClient { dealer, world: world.clone() }, world.now());
+    let client = LocalClient { dealer, world: world.clone() };
+    let end = world.now();
     let mut generator = HistoryGenerator { client, end, random: ChaCha8Rng::seed_from_u64(SEED) };
     world.set_clock(Some(end - 72 * HOUR));
     generator.create_tables_and_wallets().await?;

@@ -62,7 +62,9 @@ impl Club {
     pub async fn play(self, client: Client, seed: u64) -> Result<()> {
         let _cutters =
             spawn_bot_cutters(&client, CUT_TABLE.id, CUT_TABLE.regulars.iter().copied().map(player_id).collect());
-        let (mut known, mut tables, mut random) = (BTreeSet::new(), JoinSet::new(), ChaCha8Rng::seed_from_u64(seed));
+        let mut known = BTreeSet::new();
+        let mut tables = JoinSet::new();
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
         loop {
             for row in self.0.dealer.store().tables(None, MAX_TABLES).await? {
                 if known.insert(row.key) {

@@ -26,7 +26,8 @@ impl LocalClient {
     fn request_context(&self) -> Result<RequestContext> {
         let request_id =
             RequestId::new(&hex::encode(self.world.random::<12>()?)).context("the generated request ID is invalid")?;
-        let (actor, caller) = ("platform".to_owned(), "demo".to_owned());
+        let actor = "platform".to_owned();
+        let caller = "demo".to_owned();
         Ok(RequestContext { request_id, actor, caller, trace: String::new(), hand: None })
     }
 
@@ -60,7 +61,8 @@ impl LocalClient {
     /// Seats a bot with a buy-in of `bets` small bets, clamped to the table's limits.
     pub async fn seat_bot(&self, table: TableId, name: &str, bets: i64) -> Result<()> {
         let settings = self.get_table(table, &Viewer::Public).await?.state.settings;
-        let (player, chips) = (player_id(name), clamped_buy_in(&settings, bets));
+        let player = player_id(name);
+        let chips = clamped_buy_in(&settings, bets);
         self.fund_wallet(player.wallet_key(&settings.currency), chips).await?;
         let name = PlayerName::new(name).context("the bot's name is invalid")?;
         self.change_table(table, TableCommand::TakeSeatAs { seat: None, player, chips, name }).await
@@ -74,7 +76,8 @@ impl LocalClient {
             else {
                 continue;
             };
-            let (player, stack) = (bot.player.clone(), table.chips[seat]);
+            let player = bot.player.clone();
+            let stack = table.chips[seat];
             let chips = clamped_buy_in(settings, BUY_IN_BETS).less(stack);
             let is_short = stack.count_of(settings.hand.stakes.small_bet()) < SHORT_STACK_BETS && !chips.is_zero();
             if is_short && settings.tournament.is_none() {
@@ -104,6 +107,7 @@ pub(super) fn bot_to_act(view: &View) -> Option<(Bot, &SeatView)> {
 
 /// Builds an action request that the dealer rejects if the hand has changed since it was read.
 pub(super) fn action_request(hand: &HandAnswer, seat: &SeatView, action: Action) -> TableRequest {
-    let (player, expected_seq) = (seat.player.clone(), Some(hand.tip.seq.0));
+    let player = seat.player.clone();
+    let expected_seq = Some(hand.tip.seq.0);
     TableRequest::Act { hand: hand.view.number, player, action, expected_seq }
 }

@@ -108,7 +108,8 @@ fn stakes(small_bet: i64) -> Stakes {
 
 impl ClubTable {
     pub fn cash_settings(&self) -> TableSettings {
-        let (bet, mut rules) = (self.small_bet, Preset::Pokerstars.rules());
+        let bet = self.small_bet;
+        let mut rules = Preset::Pokerstars.rules();
         let rake = Rake::new(chips(bet / 20), chips(bet), [Some(chips(bet / 2)); 7], true);
         rules.rake = Some(rake.expect("a valid rake"));
         TableSettings {

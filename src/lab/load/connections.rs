@@ -48,7 +48,8 @@ impl Connections {
     /// If there is no response for a minute.
     pub async fn send(&mut self, request: &Request, metrics: &Metrics) -> anyhow::Result<Result<Done, Failed>> {
         let start = self.clock.now();
-        let (mut last, mut pause) = (None, FIRST_PAUSE);
+        let mut last = None;
+        let mut pause = FIRST_PAUSE;
         loop {
             let index = self.choose_connection(last);
             let failed = match request.send(&mut self.clients[index], CALL_TIMEOUT).await {

@@ -22,7 +22,8 @@ impl CpuTime {
         let own_id = std::process::id().to_string();
         let own_name = read_task_name(Path::new("/proc/self"))?;
         for process in fs::read_dir("/proc").ok()?.flatten() {
-            let (path, id) = (process.path(), process.file_name());
+            let path = process.path();
+            let id = process.file_name();
             // Skip non-numeric entries, because `self` and `thread-self` would count this process again.
             if !id.as_encoded_bytes().iter().all(u8::is_ascii_digit) {
                 continue;

@@ -221,7 +221,8 @@ impl Driver {
         if let Some(request) = self.queue.pop_front() {
             return request;
         }
-        let (table_id, request_id) = (self.table_id.clone(), self.next_request_id());
+        let table_id = self.table_id.clone();
+        let request_id = self.next_request_id();
         match &self.hand {
             Some((hand, view)) if view.status == Status::PlayedOut => {
                 Request::Settle(pb::SettleRequest { hand_id: hand.hand_id.clone(), request_id })
@@ -267,13 +268,15 @@ impl Driver {
             rake: Some(pb::Rake { none: true, ..pb::Rake::default() }),
             ..pb::TableSettings::default()
         };
-        let (table_id, request_id) = (self.table_id.clone(), self.next_request_id());
+        let table_id = self.table_id.clone();
+        let request_id = self.next_request_id();
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         self.queue.push_back(Request::CreateTable(create));
         for seat in 1..=PLAYERS {
             self.queue_deposit(seat);
-            let (table_id, player_id, request_id) =
-                (self.table_id.clone(), self.player_id(seat), self.next_request_id());
+            let table_id = self.table_id.clone();
+            let player_id = self.player_id(seat);
+            let request_id = self.next_request_id();
             let sit = pb::TakeSeatRequest {
                 table_id,
                 player_id,
@@ -289,7 +292,9 @@ impl Driver {
     /// Queues the requests that bring a new buy-in to a seat.
     fn queue_top_up(&mut self, seat: i32) {
         self.queue_deposit(seat);
-        let (table_id, player_id, request_id) = (self.table_id.clone(), self.player_id(seat), self.next_request_id());
+        let table_id = self.table_id.clone();
+        let player_id = self.player_id(seat);
+        let request_id = self.next_request_id();
         self.queue.push_back(Request::AddChips(pb::AddChipsRequest {
             table_id,
             player_id,
@@ -299,7 +304,8 @@ impl Driver {
     }
 
     fn queue_deposit(&mut self, seat: i32) {
-        let (player_id, request_id) = (self.player_id(seat), self.next_request_id());
+        let player_id = self.player_id(seat);
+        let request_id = self.next_request_id();
         self.queue.push_back(Request::Deposit(pb::DepositRequest {
             player_id,
             amount: BUY_IN,

@@ -72,7 +72,9 @@ impl EchoService {
         let end = start + micros;
         let mut tasks = JoinSet::new();
         for mut connections in Connections::for_callers(callers, &[self.addr.into()], 0, &self.clock) {
-            let (metrics, request, clock) = (Arc::clone(&self.metrics), self.request.clone(), self.clock.clone());
+            let metrics = Arc::clone(&self.metrics);
+            let request = self.request.clone();
+            let clock = self.clock.clone();
             tasks.spawn(async move {
                 loop {
                     let sent = clock.now();

@@ -132,9 +132,12 @@ impl Players {
     /// # Errors
     /// If the services do not respond for a minute.
     pub async fn measure(&mut self) -> anyhow::Result<Report> {
-        let (plan, run, mut tables) = (&self.plan, &self.run, mem::take(&mut self.tables));
+        let plan = &self.plan;
+        let run = &self.run;
+        let mut tables = mem::take(&mut self.tables);
         let seconds = if let Length::Seconds(seconds) = plan.length { Some(seconds) } else { None };
-        let (clock, drivers) = (&run.clock, plan.tables);
+        let clock = &run.clock;
+        let drivers = plan.tables;
         let mut echoes = Vec::new();
         if plan.echo || plan.scratch.is_some() {
             let responses = sample_responses(&mut tables).await?;
@@ -154,7 +157,8 @@ impl Players {
             echo.measure(drivers, micros.unwrap_or(SECOND) / 4).await?;
         }
         run.metrics.start_measurement();
-        let (start, cpu) = (clock.now(), CpuTime::now());
+        let start = clock.now();
+        let cpu = CpuTime::now();
         let goal = match plan.length {
             Length::Seconds(seconds) => StopCondition::Time(start + i64::from(seconds) * SECOND),
             Length::Hands(hands) => StopCondition::Hands(hands),

@@ -74,7 +74,8 @@ mod tests {
 
     #[test]
     fn action_rate_holds_at_start_and_after_resuming() {
-        let (start, later) = (World::scripted(0, 0, 0), World::scripted(3600 * SECOND, 0, 0));
+        let start = World::scripted(0, 0, 0);
+        let later = World::scripted(3600 * SECOND, 0, 0);
         let new = |table| Pace::new(Duration::from_secs(10), Dice::new(1, table), start.clone());
         let mut tables: Vec<Pace> = (0..10_000).map(new).collect();
         for clock in [start, later] {

@@ -182,8 +182,10 @@ impl Report {
             lines.push(format!("CPU per command: {service:.0} us service, {database:.0} us database"));
         }
         for echo in &self.echoes {
-            let (calls, ratio) = (per_second(echo.calls.len(), echo.micros), self.ratio_to_echo(echo));
-            let (name, bytes) = (if echo.commits { "commits:" } else { "echo:   " }, echo.response_bytes);
+            let calls = per_second(echo.calls.len(), echo.micros);
+            let ratio = self.ratio_to_echo(echo);
+            let name = if echo.commits { "commits:" } else { "echo:   " };
+            let bytes = echo.response_bytes;
             lines.push(format!("{name} {}", latency_text(&echo.calls)));
             lines.push(format!("         {calls:.0} calls/s, responses of {bytes} bytes; acts/calls {ratio:.3}"));
         }

@@ -63,8 +63,10 @@ impl WatchReport {
 
     /// Formats the report as text, without a trailing newline.
     pub fn text(&self) -> String {
-        let (updates, delays) = (self.delays.len(), latency_text(&self.delays));
-        let (retries, errors) = (reasons_text(&self.retries), reasons_text(&self.errors));
+        let updates = self.delays.len();
+        let delays = latency_text(&self.delays);
+        let retries = reasons_text(&self.retries);
+        let errors = reasons_text(&self.errors);
         format!(
             "{updates} updates, {} of {} watchers were receiving them at the end\n\
              delay:   {delays}, including the commit\nretries: {retries}\nerrors:  {errors}",
@@ -152,7 +154,8 @@ async fn record_updates(
     clock: World,
 ) {
     while let Some(update) = stream.recv().await {
-        let (now, mut report) = (clock.now(), report.lock());
+        let now = clock.now();
+        let mut report = report.lock();
         if update.is_err() {
             report.active.remove(&number);
         }
@@ -174,7 +177,8 @@ async fn record_updates(
 async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
     let address = plan.addresses.first().context("the watchers need an address")?;
     let mut client = Client::lazy(address.clone());
-    let (mut most, mut attempts) = (0, 0);
+    let mut most = 0;
+    let mut attempts = 0;
     while attempts < MAX_ATTEMPTS {
         let tables = newest_tables(&mut client, plan.tables).await.with_context(|| format!("service {address}"))?;
         if tables.len() == plan.tables {

@@ -80,7 +80,8 @@ impl Service {
         self.tables += 1;
         let id = Uuid::from_u128(u128::from(self.tables));
         *self.deck.lock() = Some(hand.deck.clone());
-        let (client, store) = (&mut self.client, self.embedded.store());
+        let client = &mut self.client;
+        let store = self.embedded.store();
         let mut table = Table { client, store, id: id.to_string(), hand: pb::Hand::default(), requests: 0 };
         let settings = pb::TableSettings {
             stakes: Some(pb::Stakes { small_bet: hand.small_bet, ante: Some(hand.ante), bring_in: hand.bring_in }),
@@ -90,13 +91,15 @@ impl Service {
             settle_after: Some(prost_types::Duration { seconds: 3600, nanos: 0 }),
             ..pb::TableSettings::default()
         };
-        let (table_id, request_id) = (table.id.clone(), table.next_request_id());
+        let table_id = table.id.clone();
+        let request_id = table.next_request_id();
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         table.client.tables.create_table(create).await?;
         for (number, player) in (1..).zip(&hand.players) {
             table.seat_player(&format!("table-{}-p{number}", self.tables), player.seat, player.stack).await?;
         }
-        let (table_id, request_id) = (table.id.clone(), table.next_request_id());
+        let table_id = table.id.clone();
+        let request_id = table.next_request_id();
         let deal = pb::DealRequest { table_id, hand_number: 1, request_id, during_pause: false };
         let hand = table.client.dealer.deal(deal).await?.into_inner().hand;
         let view = table.update_hand(hand)?;
@@ -117,11 +120,14 @@ impl Table<'_> {
     }
 
     async fn seat_player(&mut self, name: &str, seat: Seat, chips: i64) -> Result<(), CallError> {
-        let (player_id, request_id) = (name.to_owned(), self.next_request_id());
+        let player_id = name.to_owned();
+        let request_id = self.next_request_id();
         let deposit =
             pb::DepositRequest { player_id: player_id.clone(), amount: chips, request_id, ..Default::default() };
         self.client.wallets.deposit(deposit).await?;
-        let (table_id, seat, request_id) = (self.id.clone(), i32::from(seat.number()), self.next_request_id());
+        let table_id = self.id.clone();
+        let seat = i32::from(seat.number());
+        let request_id = self.next_request_id();
         let sit = pb::TakeSeatRequest {
             table_id,
             player_id,
@@ -156,7 +162,8 @@ impl Table<'_> {
 
     /// Settles the hand.
     pub async fn settle(&mut self) -> Result<View, CallError> {
-        let (hand_id, request_id) = (self.hand.hand_id.clone(), self.next_request_id());
+        let hand_id = self.hand.hand_id.clone();
+        let request_id = self.next_request_id();
         let settle = pb::SettleRequest { hand_id, request_id };
         let hand = self.client.dealer.settle(settle).await?.into_inner().hand;
         self.update_hand(hand)

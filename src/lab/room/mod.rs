@@ -83,7 +83,8 @@ impl Plan {
     /// # Panics
     /// If the room has too few players or hands for its pairs.
     pub fn play(&self) -> impl Iterator<Item = (Hand, Vec<Event>)> {
-        let (sessions, shared) = (self.hands.div_ceil(SESSION_HANDS), self.shared_hands / SESSION_HANDS);
+        let sessions = self.hands.div_ceil(SESSION_HANDS);
+        let shared = self.shared_hands / SESSION_HANDS;
         assert!(self.players >= 3.max(2 * self.pairs.len()), "too few players");
         assert!(sessions >= shared * self.pairs.len(), "too few hands");
         let mut random = ChaCha8Rng::seed_from_u64(self.seed);

@@ -67,7 +67,8 @@ impl Newcomer {
     /// # Panics
     /// If a table cannot have this number of seats or these amounts.
     pub fn play(&self, seed: u64) -> Vec<(Hand, Vec<Event>)> {
-        let (mut random, mut hands) = (ChaCha8Rng::seed_from_u64(seed), Vec::new());
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
+        let mut hands = Vec::new();
         for (table, &small_bet) in self.tables.iter().enumerate() {
             let guests = (0..self.seats).map(|seat| self.create_player(table, seat, &mut random)).collect();
             let mut session = Session::new(guests, small_bet, self.cheating, ChaCha8Rng::from_rng(&mut random));

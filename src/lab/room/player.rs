@@ -27,7 +27,8 @@ impl Turn {
             boards[other.seat] = Some(other.board.iter().copied().collect());
         }
         let cards = own.board.iter().chain(&own.down).copied().chain(view.common).collect();
-        let (pot, small_bet) = (view.total_pot, view.stakes.small_bet());
+        let pot = view.total_pot;
+        let small_bet = view.stakes.small_bet();
         Some(Turn { legal: view.legal, street: view.street, cards, boards, pot, wager: own.wager, small_bet })
     }
 
@@ -38,7 +39,9 @@ impl Turn {
         let own = legal.seat?;
         let opponent = |seat| hand.player(seat).filter(|player| seat != own && !player.folded);
         let boards = PerSeat::from_fn(|seat| opponent(seat).map(|player| player.board().collect()));
-        let (pot, wager, small_bet) = (hand.total_pot(), hand.player(own)?.wager, hand.stakes().small_bet());
+        let pot = hand.total_pot();
+        let wager = hand.player(own)?.wager;
+        let small_bet = hand.stakes().small_bet();
         Some(Turn { legal, street: hand.street(), cards, boards, pot, wager, small_bet })
     }
 
@@ -162,7 +165,8 @@ impl Cheat {
         if turn.boards[partner].is_none() {
             return honest;
         }
-        let (alone, late) = (turn.opponent_boards().count() == 1, turn.street > Street::Third);
+        let alone = turn.opponent_boards().count() == 1;
+        let late = turn.street > Street::Third;
         // On third street, the partner signals three different cards up to a ten.
         let follows = late || alone || (cards.ranks() & 0x3ff).count_ones() == 3;
         let is_ahead = turn.street >= Street::Sixth && Low::of(turn.cards) < Low::of(cards);

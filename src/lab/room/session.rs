@@ -96,7 +96,8 @@ impl Session {
             return Some(Command::TimeOut);
         }
         let guest = |seat: Seat| &self.players[usize::from(seat.number() - 1)];
-        let (turn, live) = (Turn::from_hand(hand, player_cards(hand, deck, seat))?, hand.live());
+        let turn = Turn::from_hand(hand, player_cards(hand, deck, seat))?;
+        let live = hand.live();
         let opponents = || live.iter().filter(|&other| other != seat);
         let mut style = guest(seat).style;
         if live.len() == 2 {
@@ -128,7 +129,8 @@ impl Iterator for Session {
         order.shuffle(&mut self.random);
         let deck = order.try_into().ok().and_then(Deck::new).expect("a shuffled deck has each card once");
         let cheats = self.random.random::<f64>() < self.cheating;
-        let (mut hand, mut events) = (Hand::default(), Vec::with_capacity(80));
+        let mut hand = Hand::default();
+        let mut events = Vec::with_capacity(80);
         let mut next = Some(Command::Deal(Arc::new(self.open_hand())));
         while let Some(command) = next {
             for event in decide(&hand, &deck, &command).expect("players choose legal actions") {

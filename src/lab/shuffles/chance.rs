@@ -103,7 +103,8 @@ fn upper_continued_fraction(shape: f64, from: f64) -> f64 {
 /// Computes the logarithm of the gamma function for a positive number. Uses Stirling's series after shifting the
 /// argument to at least 15, where the series is accurate enough.
 fn ln_gamma(number: f64) -> f64 {
-    let (mut high, mut product) = (number, 1.0);
+    let mut high = number;
+    let mut product = 1.0;
     while high < 15.0 {
         product *= high;
         high += 1.0;

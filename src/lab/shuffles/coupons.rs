@@ -18,7 +18,9 @@ const DEVIATION: f64 = 64.5;
 
 fn count(counts: &mut [u64], block: &[Cards]) {
     let wanted = guaranteed_event_count(block.len(), MEAN, DEVIATION);
-    let (mut found, mut hands, mut seen) = (0, 0, 0u64);
+    let mut found = 0;
+    let mut hands = 0;
+    let mut seen = 0u64;
     for cards in block {
         if found == wanted {
             break;
@@ -56,7 +58,8 @@ fn length_probabilities() -> Vec<f64> {
 }
 
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
-    let (mut observed, mut expected) = (vec![0], vec![0.0]);
+    let mut observed = vec![0];
+    let mut expected = vec![0.0];
     let mut total = 0.0;
     for (&count, probability) in counts.iter().zip(length_probabilities()) {
         if total * f64::from(GROUPS) >= to_float(expected.len() as u64) {

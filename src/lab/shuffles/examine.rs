@@ -44,7 +44,8 @@ pub fn examine<E: Send>(
 ) -> Result<Report, E> {
     let next_block = AtomicU64::new(0);
     let work = || {
-        let (mut counts, mut block) = (Counts::new(), Vec::new());
+        let mut counts = Counts::new();
+        let mut block = Vec::new();
         loop {
             let start = next_block.fetch_add(BLOCK, Ordering::Relaxed);
             if start >= shuffles {

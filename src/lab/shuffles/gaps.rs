@@ -17,7 +17,8 @@ const DEVIATION: f64 = 3.465;
 
 fn count(counts: &mut [u64], block: &[Cards]) {
     let wanted = guaranteed_event_count(block.len(), MEAN, DEVIATION);
-    let (mut found, mut gap) = (0, 0);
+    let mut found = 0;
+    let mut gap = 0;
     for cards in block {
         if found == wanted {
             break;

@@ -63,7 +63,8 @@ fn draw_heat_map(to: &mut String, report: &Report) -> std::fmt::Result {
 
 /// Draws the scale below the map, in steps of half a standard deviation.
 fn draw_legend(to: &mut String) -> std::fmt::Result {
-    let (width, y) = (30, TOP + MAP + 25);
+    let width = 30;
+    let y = TOP + MAP + 25;
     for (at, halves) in (-2 * SCALE..=2 * SCALE).enumerate() {
         let x = LEFT + at * width;
         let fill = cell_colour(f64::from(halves) / 2.0);

@@ -25,8 +25,10 @@ fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     let mut statistic = 0.0;
     for low in 0..52 {
         for high in low + 1..52 {
-            let (rising, falling) = (to_float(counts[cell_index(low, high)]), to_float(counts[cell_index(high, low)]));
-            let (mean, half) = (f64::midpoint(rising, falling) - expected, (rising - falling) / 2.0);
+            let rising = to_float(counts[cell_index(low, high)]);
+            let falling = to_float(counts[cell_index(high, low)]);
+            let mean = f64::midpoint(rising, falling) - expected;
+            let half = (rising - falling) / 2.0;
             statistic += 2.0 * (mean * mean + half * half * 50.0 / 52.0) / expected;
         }
     }

@@ -49,7 +49,8 @@ impl Report {
         // Exclude the `Law::Never` tests, whose p-value is nearly always 1 instead of uniformly distributed.
         let values: Vec<f64> =
             outcomes.iter().filter(|outcome| outcome.law != Law::Never).map(|outcome| outcome.p).collect();
-        let (count, distance) = (values.len() as u64, distance(values));
+        let count = values.len() as u64;
+        let distance = distance(values);
         let kolmogorov_smirnov = KolmogorovSmirnov { count, distance, p: distance_tail(distance, count) };
         Report { shuffles, outcomes, positions, kolmogorov_smirnov }
     }
@@ -88,7 +89,8 @@ impl Report {
 
     /// Formats the verdict, the failed tests, and the limits that were applied.
     fn verdict_text(&self, seeds: &str) -> String {
-        let (shuffles, tests) = (self.shuffles, self.outcomes.len());
+        let shuffles = self.shuffles;
+        let tests = self.outcomes.len();
         let verdict = if self.passes() { "PASSED: the shuffle looks fair" } else { "FAILED: the shuffle is not fair" };
         let mut lines = vec![format!("{verdict}. {shuffles} shuffles, seeds {seeds}.")];
         for finding in self.findings() {

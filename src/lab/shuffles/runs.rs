@@ -42,7 +42,8 @@ fn sort_key(cards: &Cards) -> u64 {
 /// lengths independent.
 fn count_run_lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
     let wanted = guaranteed_event_count(rises.len() + 1, MEAN, DEVIATION);
-    let (mut found, mut length) = (0, 1);
+    let mut found = 0;
+    let mut length = 1;
     let mut steps = rises.iter();
     while let (Some(&rises), true) = (steps.next(), found < wanted) {
         if rises == rising {
@@ -68,7 +69,9 @@ fn outcomes(counts: &[u64]) -> Vec<Outcome> {
         .map(|(one, next)| 1.0 / one - 1.0 / next)
         .collect();
     expected.push(1.0 / 720.0);
-    let (turns, blocks, hands) = (to_float(counts[TURNS]), to_float(counts[TURNS + 1]), to_float(counts[TURNS + 2]));
+    let turns = to_float(counts[TURNS]);
+    let blocks = to_float(counts[TURNS + 1]);
+    let hands = to_float(counts[TURNS + 2]);
     let mean = 2.0 * (hands - 2.0 * blocks) / 3.0;
     let deviation = ((16.0 * hands - 29.0 * blocks) / 90.0).sqrt();
     vec![

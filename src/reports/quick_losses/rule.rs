@@ -141,7 +141,8 @@ fn find_receivers(windows: &[Window], lost: i128) -> Option<(Vec<usize>, f64)> {
         add_payments(&mut paid, &window.paid);
     }
     paid.sort_by_key(|(_, chips)| Reverse(*chips));
-    let (mut receivers, mut received) = (Vec::new(), 0);
+    let mut receivers = Vec::new();
+    let mut received = 0;
     for (opponent, chips) in paid.into_iter().take(MAX_RECEIVERS) {
         receivers.push(opponent);
         received += i128::from(chips);

@@ -25,7 +25,8 @@ pub(super) fn tail_probability(hits: usize, odds: &[f64], variance: f64) -> f64 
 fn binomial_tail(hits: usize, trials: usize, chance: f64) -> f64 {
     let chance = chance.clamp(1e-12, 1.0 - 1e-12);
     // Compute the terms as logarithms, because the first ones can underflow a float.
-    let (mut term, mut sum) = (to_float(trials) * chance.ln(), 0.0);
+    let mut term = to_float(trials) * chance.ln();
+    let mut sum = 0.0;
     for count in (hits..=trials).rev() {
         sum += term.exp();
         term += (to_float(count) / to_float(trials - count + 1) * (1.0 - chance) / chance).ln();

@@ -23,7 +23,8 @@ pub fn encode_actions(hand: &Hand, events: &[Event]) -> Vec<u8> {
     for (index, (seat, _)) in (0..).zip(hand.players()) {
         indexes[seat] = index;
     }
-    let (mut conduct, mut was_dealing) = (Vec::with_capacity(64), false);
+    let mut conduct = Vec::with_capacity(64);
+    let mut was_dealing = false;
     for event in events {
         let is_dealing = matches!(event, Event::CardDealt { .. } | Event::CommonCardDealt { .. });
         if is_dealing && !was_dealing && !conduct.is_empty() {

@@ -143,8 +143,8 @@ impl Detector {
                 // Apply the Bonferroni correction, which is valid even though the tests depend on each other.
                 let chance = comparison.chance * tests;
                 if chance <= MAX_REPORTED_CHANCE {
-                    let (test, known) =
-                        (PairTest { signal, side, min_magnitude }, found.entry(spots[0].pair()).or_default());
+                    let test = PairTest { signal, side, min_magnitude };
+                    let known = found.entry(spots[0].pair()).or_default();
                     // If both players appear to dump chips, the result at the higher stakes decides who is reported as
                     // the loser.
                     known.retain(|(old, _)| {

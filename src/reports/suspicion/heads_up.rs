@@ -66,7 +66,8 @@ impl HeadsUpSpot {
 
     /// Encodes how the spot began for one side: the street, the table size, and which player had the better board.
     pub fn situation(&self, side: usize) -> u8 {
-        let (own, other) = (self.sides[side].low_cards, self.sides[1 - side].low_cards);
+        let own = self.sides[side].low_cards;
+        let other = self.sides[1 - side].low_cards;
         (self.street as u8 * 3 + self.table_size) * 3 + u8::from(own >= other) + u8::from(own > other)
     }
 }
@@ -83,8 +84,11 @@ fn last_two_players(conduct: &[u8], players: usize) -> Option<[usize; 2]> {
 
 /// Records the actions of the last two players in `sides`. Returns [`HeadsUpSpot::street`] if they had a heads-up spot.
 fn record_actions(conduct: &[u8], mut live: usize, two: [usize; 2], sides: &mut [Side; 2]) -> Option<Street> {
-    let (mut street, mut began_alone, mut first) = (Street::Third, false, None);
-    let (mut ranks, mut low_cards) = ([0_u8; 2], [0_u8; 2]);
+    let mut street = Street::Third;
+    let mut began_alone = false;
+    let mut first = None;
+    let mut ranks = [0_u8; 2];
+    let mut low_cards = [0_u8; 2];
     for (index, code) in conduct::decode_actions(conduct) {
         match (code, two.iter().position(|&one| one == index)) {
             (STREET, _) => (street, began_alone) = (street.next()?, live == 2),
@@ -99,7 +103,8 @@ fn record_actions(conduct: &[u8], mut live: usize, two: [usize; 2], sides: &mut 
                     [sides[0].low_cards, sides[1].low_cards] = low_cards;
                     first = began_alone.then_some(street);
                 }
-                let (side, is_behind) = (&mut sides[own], low_cards[own] < low_cards[1 - own]);
+                let side = &mut sides[own];
+                let is_behind = low_cards[own] < low_cards[1 - own];
                 side.chases = side.chases.saturating_add(u8::from(is_behind && matches!(code, CALL | RAISE)));
                 side.bet |= began_alone && matches!(code, BET | RAISE);
                 side.raised |= live == 2 && code == RAISE;

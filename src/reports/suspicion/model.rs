@@ -123,7 +123,8 @@ impl<'a> Model<'a> {
     /// Compares one side of a pair with both players' play against others. Returns `None` if the pair is clearly
     /// ordinary.
     pub fn compare(&self, spots: &[HeadsUpSpot], side: usize) -> Option<Comparison> {
-        let (pair, own) = (spots[0].pair(), || side_trials(self.signal, spots, side));
+        let pair = spots[0].pair();
+        let own = || side_trials(self.signal, spots, side);
         let mut fit = NewtonSums::default();
         own().for_each(|trial| fit.add(Trial { weight: 1.0, ..trial }, self.odds(trial)));
         // Skip clearly ordinary pairs, only to save time. A pair with a large share of a player's spots has pulled the
@@ -151,7 +152,8 @@ impl<'a> Model<'a> {
         let side = |spots: &[HeadsUpSpot]| usize::from((spots[0].sides[1].player == player) == (role == PLAYER));
         let others: Vec<Trial> = others.flat_map(|spots| side_trials(self.signal, spots, side(spots))).collect();
         let old = self.factors[role][player as usize];
-        let (mut ratio, mut fit) = (1.0, NewtonSums::default());
+        let mut ratio = 1.0;
+        let mut fit = NewtonSums::default();
         for _ in 0..NEWTON_ROUNDS {
             fit = NewtonSums::default();
             for &trial in &others {

@@ -46,7 +46,8 @@ impl FraudSignal {
 
     /// Whether this side shows the signal in a heads-up spot. Returns `None` if the signal does not apply to the spot.
     pub fn is_present(self, spot: &HeadsUpSpot, side: usize) -> Option<bool> {
-        let (own, other) = (spot.sides[side], spot.sides[1 - side]);
+        let own = spot.sides[side];
+        let other = spot.sides[1 - side];
         match self {
             FraudSignal::Loss => Some(own.folded || own.lost > other.lost),
             FraudSignal::BigLoss => Some(own.lost >= BIG_LOSS),

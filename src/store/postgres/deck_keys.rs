@@ -25,7 +25,8 @@ fn decks(after: Option<HandId>, limit: u32) -> TypedQuery<DeckRow> {
 }
 
 fn decode_deck((hand, table, number, key_id, sealed, in_use): DeckRow) -> Result<StoredDeck, StoreError> {
-    let (hand, table) = (HandId(hand.into_bytes()), TableId(table.into_bytes()));
+    let hand = HandId(hand.into_bytes());
+    let table = TableId(table.into_bytes());
     Ok(StoredDeck { hand, table, number: from_i32(number)?, in_use, deck: SealedDeck { key_id, sealed } })
 }
 

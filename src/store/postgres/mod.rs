@@ -92,8 +92,10 @@ impl PostgresStore {
     pub async fn open(settings: PostgresSettings) -> Result<PostgresStore, StoreError> {
         let servers = Arc::new(Servers::new(settings)?);
         servers.find_primary().await?;
-        let (pool, writers) = (Arc::new(Pool::new(Arc::clone(&servers))), Writers::start(&servers));
-        let (clock, notifier) = (Clock::default(), Arc::default());
+        let pool = Arc::new(Pool::new(Arc::clone(&servers)));
+        let writers = Writers::start(&servers);
+        let clock = Clock::default();
+        let notifier = Arc::default();
         let mut store =
             PostgresStore { shares: PoolShares::new(&pool), pool, writers, clock, notifier, tasks: Vec::new() };
         let monitor = |index| tokio::spawn(Arc::clone(&servers).monitor(index)).abort_handle();

@@ -160,7 +160,8 @@ impl Store for PostgresStore {
 
     async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {
         let mut borrowed = self.pool.borrow_checked().await.map_err(Failure::into_read_error)?;
-        let (session, limit) = (&mut borrowed.session, self.pool.servers.settings.statement_timeout);
+        let session = &mut borrowed.session;
+        let limit = self.pool.servers.settings.statement_timeout;
         let confirmed = self.pool.servers.with_timeout(session.server, limit, confirm_commits(&mut session.conn)).await;
         self.pool.give_back(borrowed, &confirmed);
         match confirmed {
@@ -266,7 +267,8 @@ impl AuditReads for PostgresStore {
     async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError> {
         let mut strays = Vec::new();
         for (what, missing, sql) in audit::HAND_ORPHAN_CHECKS {
-            let (mut after, mut found) = (Uuid::nil(), 0);
+            let mut after = Uuid::nil();
+            let mut found = 0;
             loop {
                 let page = self.shares.lists.read(|| audit::orphans_query(sql, after)).await?;
                 let Some((last, _)) = page.last() else { break };

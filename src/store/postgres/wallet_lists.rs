@@ -52,7 +52,9 @@ fn owner_transfers_query(
     let timestamp = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
     // Prefer the time stored in the cursor's row, because a page token cannot represent every damaged timestamp.
     let stored = format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OWNER_CONDITION}");
-    let (from, until, cursor) = (timestamp(2), timestamp(3), format!("coalesce(({stored}), {})", timestamp(4)));
+    let from = timestamp(2);
+    let until = timestamp(3);
+    let cursor = format!("coalesce(({stored}), {})", timestamp(4));
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
     let sql = format!(
         "SELECT page.*, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint AS at \

@@ -35,7 +35,8 @@ thread_local! {
 pub(super) async fn with_warning<T>(
     work: impl Future<Output = Result<T, sqlx::Error>>,
 ) -> Result<(T, Option<String>), sqlx::Error> {
-    let (mut work, mut warning) = (pin!(work), None);
+    let mut work = pin!(work);
+    let mut warning = None;
     let output = poll_fn(|context| {
         let polled = dispatcher::with_default(&DISPATCHERS[0], || work.as_mut().poll(context));
         warning = LAST_WARNING.take().or(warning.take());

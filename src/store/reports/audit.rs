@@ -87,7 +87,8 @@ type HandColumns = (String, i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
 type SeatColumns = (String, String, i64, i64, Vec<u8>, i64, i64, i64);
 
 pub(in crate::store) fn decode_sums(rows: Vec<SumColumns>) -> (u64, Vec<StoredSum>) {
-    let (mut size, mut sums) = (0, Vec::new());
+    let mut size = 0;
+    let mut sums = Vec::new();
     for (currency, kind, is_day, start, name, rake, hands) in rows {
         let sum = Sum { rake: rake.into(), hands };
         match currency {
@@ -121,7 +122,8 @@ impl From<SumKey> for SumId {
 impl StoredHand {
     /// Returns the row that a dealer would store for this hand.
     pub fn from_report_row(currency: &Currency, row: &HandRow) -> StoredHand {
-        let ((index, at, table, seq), currency) = (stamp_columns(row.stamp), currency.as_str().to_owned());
+        let (index, at, table, seq) = stamp_columns(row.stamp);
+        let currency = currency.as_str().to_owned();
         StoredHand::new((
             currency,
             index,
@@ -154,7 +156,8 @@ impl StoredHand {
 impl StoredSeat {
     /// Returns the row that a dealer would store for this seat change.
     pub fn from_report_row(currency: &Currency, player: &PlayerId, row: &SeatRow) -> StoredSeat {
-        let ((index, at, table, seq), currency) = (stamp_columns(row.stamp), currency.as_str().to_owned());
+        let (index, at, table, seq) = stamp_columns(row.stamp);
+        let currency = currency.as_str().to_owned();
         StoredSeat::new((currency, player.as_str().to_owned(), index, at, table, seq, row.change as i64, row.chips))
     }
 

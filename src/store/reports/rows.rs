@@ -80,7 +80,8 @@ fn combine_split_sum(quotients: i64, remainders: i64) -> i128 {
 }
 
 fn decode_stamp(index: i64, at: i64, table: Vec<u8>, seq: i64) -> Result<Stamp, StoreError> {
-    let (index, table_seq) = (index.unsigned_abs(), Seq(seq.unsigned_abs()));
+    let index = index.unsigned_abs();
+    let table_seq = Seq(seq.unsigned_abs());
     Ok(Stamp { index, at: Micros(at), table: TableId(decode_id(table)?), table_seq })
 }
 

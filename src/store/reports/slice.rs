@@ -127,7 +127,8 @@ impl Slice {
 
     /// Returns the player, kind and chip amount of each seat change.
     pub(crate) fn seats(&self) -> Result<Vec<(&str, SeatChange, i64)>, StoreError> {
-        let (players, changes) = (split_values(self.players.as_deref()), parse_pairs(self.changes.as_deref())?);
+        let players = split_values(self.players.as_deref());
+        let changes = parse_pairs(self.changes.as_deref())?;
         if players.clone().count() != changes.len() {
             return Err(damaged_row_error());
         }

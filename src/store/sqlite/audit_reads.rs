@@ -73,7 +73,8 @@ async fn hands_of(
     let query = query_as(sql).bind(table).bind(to_integer(after)).bind(last);
     let results: Vec<ResultRow> = query.fetch_all(&mut *snapshot).await.map_err(store_error)?;
     snapshot.rollback().await.map_err(store_error)?;
-    let (mut records, mut results) = (records.into_iter().peekable(), results.into_iter().peekable());
+    let mut records = records.into_iter().peekable();
+    let mut results = results.into_iter().peekable();
     let audited = |(id, number)| {
         let records = std::iter::from_fn(|| records.next_if(|row| row.0 == number)).map(decode_record).collect();
         let results = std::iter::from_fn(|| results.next_if(|row| row.0 == number)).map(decode_result);

@@ -18,7 +18,9 @@ pub(super) async fn write_hand_commits(
     commits: &[&Commit],
     at: Option<Micros>,
 ) -> Result<Vec<CommitResult>, StoreError> {
-    let (mut records, mut deals, mut ends) = (Vec::new(), Vec::new(), Vec::new());
+    let mut records = Vec::new();
+    let mut deals = Vec::new();
+    let mut ends = Vec::new();
     for commit in commits {
         match commit {
             Commit::Act(act) => records.push((act.hand, &act.record)),

@@ -112,7 +112,8 @@ impl SqliteStore {
     }
 
     async fn from_connection(connection: Connection) -> Result<SqliteStore, StoreError> {
-        let (mut lists, mut slow_reads) = (Mutex::new(connection.new_reader()), Mutex::new(connection.new_reader()));
+        let mut lists = Mutex::new(connection.new_reader());
+        let mut slow_reads = Mutex::new(connection.new_reader());
         lists.get_mut().get().await?;
         // Connect now, because a temporary database is deleted as soon as it has been opened.
         slow_reads.get_mut().get().await?;

@@ -83,7 +83,8 @@ pub(super) async fn find_orphans(store: &SqliteStore, limit: u32) -> Result<Vec<
 }
 
 async fn find_orphaned_hands(store: &SqliteStore, sql: &'static str, limit: u32) -> Result<Vec<HandId>, StoreError> {
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     loop {
         let next: Option<(HandId,)> = store.read_slow(query_as(SELECT_STEP_END).bind(after)).await?.pop();
         let next = next.map(|(hand,)| hand);

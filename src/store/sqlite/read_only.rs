@@ -76,7 +76,8 @@ fn detect_state(path: &Path) -> DatabaseState {
 /// Returns the connect options for the database's current state. If a `FileStats` is also returned, SQLite takes no
 /// locks and ignores the write-ahead log, so a read is valid only if the files are still unchanged afterwards.
 pub(super) fn connect_options(usual: &SqliteConnectOptions) -> (SqliteConnectOptions, Option<Box<FileStats>>) {
-    let (path, options) = (usual.get_filename(), usual.clone());
+    let path = usual.get_filename();
+    let options = usual.clone();
     match (detect_state(path), path.to_str()) {
         (DatabaseState::Stopped(stats), _) => (options.read_only(true).immutable(true), Some(stats)),
         // With `readonly_shm`, SQLite builds the log's index in memory. It still takes locks, and notices if a dealer
@@ -109,7 +110,8 @@ pub(super) async fn check_no_hidden_writer(path: &Path) -> Result<(), StoreError
 }
 
 fn is_locked(path: &Path) -> io::Result<bool> {
-    let (mut file, mut header) = (File::open(path)?, [0; WRITE_VERSION_OFFSET + 1]);
+    let mut file = File::open(path)?;
+    let mut header = [0; WRITE_VERSION_OFFSET + 1];
     file.read_exact(&mut header)?;
     // With a write-ahead log, even a writer holds only a shared lock.
     let wanted = if header[WRITE_VERSION_OFFSET] == 2 { FlockType::WriteLock } else { FlockType::ReadLock };
@@ -131,7 +133,8 @@ impl PrivateCopy {
         };
         let private = fs::Permissions::from_mode(0o700);
         let folder = tempfile::Builder::new().prefix("razz-dealer-").permissions(private).tempdir();
-        let (copy, stats) = (PrivateCopy(folder.map_err(failed)?), FileStats::capture(path));
+        let copy = PrivateCopy(folder.map_err(failed)?);
+        let stats = FileStats::capture(path);
         let (from, to) = (path.to_owned(), copy.path());
         // Copy on a blocking thread, so that a signal can still cancel this future and delete the folder.
         let copied = tokio::task::spawn_blocking(move || copy_files(&from, &to)).await;

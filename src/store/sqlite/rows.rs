@@ -84,7 +84,8 @@ impl FromRow<'_, SqliteRow> for SealedDeck {
 
 /// Decodes the latest hand from a table's row.
 fn decode_latest_hand(row: &SqliteRow) -> DecodeResult<Option<LatestHand>> {
-    let (hand, is_open) = (row.try_get::<Option<_>, _>("hand")?, row.try_get("hand_open")?);
+    let hand = row.try_get::<Option<_>, _>("hand")?;
+    let is_open = row.try_get("hand_open")?;
     Ok(hand.map(|id| LatestHand { id, is_open }))
 }
 
@@ -130,7 +131,8 @@ impl FromRow<'_, SqliteRow> for Row<(Micros, TableId), ListedTable> {
 impl FromRow<'_, SqliteRow> for StoredTable {
     fn from_row(row: &SqliteRow) -> DecodeResult<StoredTable> {
         let (previous, record) = decode_last_record(row)?;
-        let (mut players, mut chips) = (PerSeat::<Option<PlayerId>>::default(), TableChips::default());
+        let mut players = PerSeat::<Option<PlayerId>>::default();
+        let mut chips = TableChips::default();
         for seat in Seat::all() {
             players[seat] = row.try_get(&*format!("player{seat}"))?;
             chips.seats[seat] = row.try_get(&*format!("chips{seat}"))?;

@@ -68,7 +68,8 @@ pub(super) async fn write_transfer(
     at: Option<Micros>,
 ) -> Result<(), StoreError> {
     let wallet = new.transfer.wallet();
-    let (player, kind) = (wallet.as_str(), &new.transfer.kind);
+    let player = wallet.as_str();
+    let kind = &new.transfer.kind;
     let (table, table_seq): (Option<TableId>, Option<Seq>) = kind.table().unzip();
     if table.is_none() {
         let sql = "SELECT EXISTS ( \

@@ -82,9 +82,12 @@ pub(super) fn decode_hand(
     if stored.is_empty() {
         return Err(Fault::Missing.into());
     }
-    let (mut stored, mut records, mut tip) = (stored.iter(), Vec::new(), Tip::default());
+    let mut stored = stored.iter();
+    let mut records = Vec::new();
+    let mut tip = Tip::default();
     while tip.hash != last {
-        let (seq, bytes) = (tip.seq.next(), &stored.next().ok_or(Fault::Changed)?.bytes);
+        let seq = tip.seq.next();
+        let bytes = &stored.next().ok_or(Fault::Changed)?.bytes;
         tip = Tip { seq, hash: chain(tip.hash, &Stream::Hand(id), seq, bytes) };
         records.push((tip, bytes));
     }

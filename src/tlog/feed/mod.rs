@@ -142,7 +142,8 @@ impl Feed {
             return Ok(());
         }
         let end = head.size.min((first + 1).next_multiple_of(TILE));
-        let (leaves, mut tree) = (self.log.leaves(first..end).await?, self.tree.clone());
+        let leaves = self.log.leaves(first..end).await?;
+        let mut tree = self.tree.clone();
         for leaf in &leaves {
             tree.push(leaf);
         }

@@ -43,7 +43,8 @@ pub(crate) async fn read_contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Resu
 
 /// Reads the records of these subjects. Returns `None` if a row is too damaged for the store to return.
 async fn read_rows(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Rows>, StoreError> {
-    let (mut hands, mut others) = (Vec::new(), Vec::new());
+    let mut hands = Vec::new();
+    let mut others = Vec::new();
     for subject in subjects {
         match subject {
             Subject::Hand { hand, .. } => hands.push(*hand),

@@ -74,8 +74,10 @@ fn parse_cents(text: &str) -> i64 {
 
 /// Computes each player's net gain, the total pot and the rake from the text, as a tracker would.
 fn compute_totals(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
-    let (mut gains, mut bets) = (BTreeMap::<String, i64>::new(), BTreeMap::<String, i64>::new());
-    let (mut pot, mut rake) = (0, 0);
+    let mut gains = BTreeMap::<String, i64>::new();
+    let mut bets = BTreeMap::<String, i64>::new();
+    let mut pot = 0;
+    let mut rake = 0;
     for line in text.lines() {
         let words: Vec<&str> = line.split(' ').collect();
         let player = words[0].trim_end_matches(':').to_owned();

@@ -7,7 +7,8 @@ use super::super::laws::Game;
 /// Plays up to three hands, and checks the engine's invariants.
 pub fn commands(data: &[u8]) {
     let mut dice = Dice::scripted(data);
-    let (decks, thorough) = (dice.below(1 << 16), dice.chance(10));
+    let decks = dice.below(1 << 16);
+    let thorough = dice.chance(10);
     let mut game = Game::with_dice(dice, decks);
     for _ in 0..3 {
         if game.play_hand(thorough).is_none() {

@@ -9,7 +9,8 @@ impl Runner {
     /// Checks that an open hand leaves the table's chips unchanged, and that a finished hand pays each player what the
     /// view shows.
     pub(super) fn check_chips_move_only_at_end(&self, before: &TableChips) -> Result<(), String> {
-        let (hand, after) = (self.hand(), self.table.chips());
+        let hand = self.hand();
+        let after = self.table.chips();
         if hand.is_open() {
             return if after == before { Ok(()) } else { Err(format!("{before:?} became {after:?}")) };
         }
@@ -22,7 +23,8 @@ impl Runner {
     }
 
     pub(super) fn check_chips_conserved(&self) -> Result<(), String> {
-        let (hand, chips) = (self.hand(), self.table.chips());
+        let hand = self.hand();
+        let chips = self.table.chips();
         let in_front: Chips = Seat::all().map(|seat| self.table.chips_in_front(seat)).sum();
         let put_in: Chips = hand.players().map(|(_, player)| player.put_in).sum();
         let counted = in_front + if hand.is_open() { put_in } else { Chips::ZERO } + self.raked;

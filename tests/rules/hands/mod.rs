@@ -100,7 +100,8 @@ fn play_all_scripts() -> Vec<(Script, Vec<ScriptRun>)> {
 fn all_hand_scripts_pass() {
     let scripts = load_scripts();
     let problems: Vec<String> = scripts.iter().filter_map(|script| script.play().err()).collect();
-    let (wrong, all) = (problems.len(), scripts.len());
+    let wrong = problems.len();
+    let all = scripts.len();
     assert!(problems.is_empty(), "{wrong} of {all} scripts fail:\n{}", problems.join("\n"));
 }
 

@@ -320,7 +320,8 @@ impl Runner {
 
     /// Verifies that the script has checked either all awards of the hand or none.
     fn verify_awards_checked(&self) -> Result<(), String> {
-        let (named, all) = (self.awards_checked, self.hand().awards().len());
+        let named = self.awards_checked;
+        let all = self.hand().awards().len();
         if named == 0 || named == all { Ok(()) } else { Err(format!("{named} of {all} awards are named")) }
     }
 

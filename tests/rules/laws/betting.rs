@@ -115,7 +115,8 @@ impl Reference {
             Offer { action, to: Chips::new(to).expect("an amount"), all_in: to == everything }
         };
         let free = |action: Action| Offer { action, to: Chips::ZERO, all_in: false };
-        let (bring_in, small_bet) = (units(self.stakes.bring_in()), units(self.stakes.small_bet()));
+        let bring_in = units(self.stakes.bring_in());
+        let small_bet = units(self.stakes.small_bet());
         let mut offers = Vec::new();
         if self.street == 3 && self.acts.iter().all(|act| act.action == Action::Fold) {
             if self.rules.bring_in_may_fold {

@@ -19,7 +19,8 @@ pub fn maybe_enable_cuts(table: Table, game_index: u64) -> Table {
     if game_index % 9 != 2 {
         return table;
     }
-    let (mut state, mut chips) = (table.state().clone(), *table.chips());
+    let mut state = table.state().clone();
+    let mut chips = *table.chips();
     (state.settings.cut_time_ms, state.settings.seat_count) = (CUT_TIME_MS, Cut::MAX_SEATS);
     (state.seats[Seat::LAST], chips.seats[Seat::LAST]) = (None, Chips::ZERO);
     Table::restore(state, chips, 0, Hand::default())
@@ -66,7 +67,8 @@ impl Game {
                 3..10 => table_commands::send_random_command(self, play),
                 10..20 => self.send_command(play, &Command::EndCut { positions }, VecDeque::from([deck_cut])),
                 _ => {
-                    let (seat, cut) = (self.dice.pick(&awaited).expect("somebody"), Cut(self.random_bytes()));
+                    let seat = self.dice.pick(&awaited).expect("somebody");
+                    let cut = Cut(self.random_bytes());
                     let next_pledge = self.dice.chance(70).then(|| Pledge::new(self.random_bytes()));
                     self.pledges[seat].clone_from(&next_pledge);
                     let mut expected = VecDeque::from([Event::CutMade { seat, cut, next_pledge: next_pledge.clone() }]);
@@ -79,7 +81,8 @@ impl Game {
 }
 
 fn assert_only_cuts_accepted(hand: &Hand, play: &HandRun, awaited: &[Seat], positions: &Positions) {
-    let (number, try_command) = (hand.number(), |command| decide(hand, &play.deck, &command));
+    let number = hand.number();
+    let try_command = |command| decide(hand, &play.deck, &command);
     assert_eq!(hand.legal().seat, None);
     assert_eq!(try_command(Command::TimeOut), Err(Rejection::NoTurnYet { hand: number }.into()));
     assert_eq!(try_command(Command::Settle), Err(Rejection::StillCutting { hand: number }.into()));

@@ -59,7 +59,8 @@ fn viewers(hand: &Hand) -> Vec<Viewer> {
 /// Asserts that the history shows each viewer exactly the cards that they may currently see.
 fn assert_no_hidden_card_leaks(hand: &Hand, deck: &Deck, history: &[GameEvent]) {
     for viewer in viewers(hand) {
-        let (known, visible) = (KnownCards::of(hand, &viewer, Some(deck)), hand.visible(&viewer));
+        let known = KnownCards::of(hand, &viewer, Some(deck));
+        let visible = hand.visible(&viewer);
         let may_see = |position: &u8| visible.contains(position);
         let hidden: Vec<String> =
             (0..52).filter(|at| !may_see(at)).map(|at| deck.card(at).expect("a card").to_string()).collect();
@@ -78,7 +79,9 @@ fn assert_no_hidden_card_leaks(hand: &Hand, deck: &Deck, history: &[GameEvent]) 
 
 /// Builds the history one command at a time, as it is built from records, and checks it against the hand.
 pub fn assert_history_matches_hand(play: &HandRun) {
-    let (mut hand, mut totals, mut history) = (Hand::default(), HistoryTotals::default(), Vec::new());
+    let mut hand = Hand::default();
+    let mut totals = HistoryTotals::default();
+    let mut history = Vec::new();
     let ends = play.commands.iter().skip(1).map(|(_, begins)| *begins).chain([play.log.len()]);
     let mut begins = 0;
     for end in ends {

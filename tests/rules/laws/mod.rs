@@ -48,7 +48,8 @@ const THOROUGH_INTERVAL: u64 = 10;
 #[test]
 fn engine_invariants_hold_over_random_hands() {
     let wanted = support::sample::size("RAZZ_LAW_HANDS", 200, FULL_RUN_HANDS);
-    let (next_game, hands) = (AtomicU64::new(0), AtomicU64::new(0));
+    let next_game = AtomicU64::new(0);
+    let hands = AtomicU64::new(0);
     let work = || {
         let mut tally = Tally::default();
         while hands.load(Ordering::Relaxed) < wanted {

@@ -56,7 +56,8 @@ fn r3_eight_player_hands_never_repeat_a_card() {
 /// positions.
 fn assert_no_card_dealt_twice(deal: &Command, number: u64) {
     let deck = players::deck(3, number);
-    let (mut places, mut cards) = (0u64, CardSet::EMPTY);
+    let mut places = 0u64;
+    let mut cards = CardSet::EMPTY;
     let mut place = |position: u8| {
         assert_eq!(places & 1 << position, 0, "place {position} comes twice in hand {number}");
         places |= 1 << position;
@@ -92,7 +93,8 @@ fn assert_no_card_dealt_twice(deal: &Command, number: u64) {
 fn play_with_bots(bots: &mut Bots, deck: &Deck) -> (u32, Vec<Event>) {
     let mut hand = Hand::default();
     let mut command = Command::Deal(opening(6, 2000, Preset::Pokerstars));
-    let (mut acts, mut log) = (0, Vec::new());
+    let mut acts = 0;
+    let mut log = Vec::new();
     loop {
         for event in decide(&hand, deck, &command).expect("what the players do is legal") {
             hand.apply(&event).expect("what was decided");
@@ -109,8 +111,12 @@ fn play_with_bots(bots: &mut Bots, deck: &Deck) -> (u32, Vec<Event>) {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn seeded_bots_are_deterministic_and_use_varied_actions() {
-    let (mut bots, mut twins) = (Bots::new(7), Bots::new(7));
-    let (mut acts, mut shown, mut raises, mut folds) = (0, 0, 0, 0);
+    let mut bots = Bots::new(7);
+    let mut twins = Bots::new(7);
+    let mut acts = 0;
+    let mut shown = 0;
+    let mut raises = 0;
+    let mut folds = 0;
     for number in 0..500 {
         let deck = players::deck(7, number);
         let (more, log) = play_with_bots(&mut bots, &deck);

@@ -126,7 +126,8 @@ impl Game {
     /// Checks that after a hand, the dealer frees exactly the seats of players who were eliminated (R44) or moved
     /// (R45).
     pub(super) fn free_seats(&mut self, play: &HandRun) {
-        let (hand, is_tournament) = (self.table.hand().number(), self.tournament().is_some());
+        let hand = self.table.hand().number();
+        let is_tournament = self.tournament().is_some();
         for seat in Seat::all() {
             let Some(occupant) = self.table.state().seats[seat].clone() else { continue };
             let cause = if is_tournament && self.expected_chips[seat] == 0 {

@@ -74,7 +74,8 @@ fn commitments_match_test_vectors() {
     let vectors = vectors();
     let hands = array_field(&vectors, "hands");
     for hand in hands {
-        let (name, committed) = (str_field(hand, "name"), deck_from_vector(hand));
+        let name = str_field(hand, "name");
+        let committed = deck_from_vector(hand);
         let order = committed.deck.order().map(|card| card.to_string());
         assert_eq!(json!(order.to_vec()), hand["order"], "{name}");
         assert_eq!(hex(committed.key.bytes()), str_field(hand, "salts_key"), "{name}");
@@ -112,7 +113,8 @@ fn generated_proofs_match_test_vectors() {
 
 #[test]
 fn proof_vectors_get_expected_verdicts_and_cover_spec() {
-    let (vectors, mut seen) = (vectors(), BTreeSet::new());
+    let vectors = vectors();
+    let mut seen = BTreeSet::new();
     for vector in array_field(&vectors, "proofs") {
         assert_eq!(proof_verdict(&vector["proof"]), str_field(vector, "expect"), "{}", vector["name"]);
         seen.insert(str_field(vector, "expect"));
@@ -198,8 +200,10 @@ fn proof_for_invalid_positions_cannot_be_created() {
 fn leaves_differ_across_hands_and_salts() {
     let deck = order(&Seed::new([1; 32]));
     let other_hand = HandRef([8; 16]);
-    let (key, other_key) = (SaltsKey::new([1; 32]), SaltsKey::new([2; 32]));
-    let (mut seen, mut salts) = (BTreeSet::new(), BTreeSet::new());
+    let key = SaltsKey::new([1; 32]);
+    let other_key = SaltsKey::new([2; 32]);
+    let mut seen = BTreeSet::new();
+    let mut salts = BTreeSet::new();
     for (hand_ref, key) in [(HAND_REF, &key), (other_hand, &key), (HAND_REF, &other_key)] {
         let commitment = Commitment::new(hand_ref, &deck, key);
         seen.extend(commitment.leaves()[..52].to_vec());

@@ -29,7 +29,8 @@ pub struct CommittedDeck {
 
 impl CommittedDeck {
     pub fn from_seed(hand_ref: HandRef, seed: Seed) -> CommittedDeck {
-        let (deck, key) = (order(&seed), SaltsKey::of(&seed));
+        let deck = order(&seed);
+        let key = SaltsKey::of(&seed);
         let commitment = Commitment::new(hand_ref, &deck, &key);
         CommittedDeck { hand_ref, deck, key, seed: Some(seed), commitment }
     }

@@ -68,7 +68,8 @@ fn random_hand(rng: &mut ChaCha20Rng, scripted: bool) -> CommittedDeck {
 fn python_verifier_agrees_on_random_decks() {
     let seed = World::system().random::<32>().expect("entropy");
     let mut rng = ChaCha20Rng::from_seed(seed);
-    let (mut tried, mut reasons) = (Vec::new(), BTreeSet::new());
+    let mut tried = Vec::new();
+    let mut reasons = BTreeSet::new();
     for number in 0..30 {
         let hand = random_hand(&mut rng, number % 5 == 0);
         let position = u8::try_from(random_below(&mut rng, 52)).expect("small");
@@ -141,7 +142,8 @@ fn both_verifiers_give_same_exit_code_and_verdict() {
         assert_eq!(exit_code, Some(code), "{output}");
         assert!(output.contains(expected), "{expected:?} is not in: {output}");
     };
-    let (card, root) = (hand.card_proof(4), hand.commitment.root().to_string());
+    let card = hand.card_proof(4);
+    let root = hand.commitment.root().to_string();
     assert_result(&card.to_string(), &[], 0, &format!("position 4: {}", str_field(&card, "card")));
     assert_result(
         &hand.hand_proof(&[1, 4, 51]).to_string(),

@@ -58,7 +58,8 @@ fn mutate_string(rng: &mut ChaCha20Rng, text: &str) -> String {
 }
 
 fn mutate_array(rng: &mut ChaCha20Rng, list: &mut Vec<Value>) {
-    let (one, two) = (random_below(rng, list.len()), random_below(rng, list.len()));
+    let one = random_below(rng, list.len());
+    let two = random_below(rng, list.len());
     match random_below(rng, 3) {
         0 => drop(list.remove(one)),
         1 => list.insert(one, list[two].clone()),

@@ -44,7 +44,9 @@ fn find_losses(steps: &[Step]) -> Vec<QuickLoss> {
 /// Finds the quick losses in numbered steps. A step's number is used as its timestamp and as every byte of its hand
 /// IDs.
 fn find_losses_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<QuickLoss> {
-    let (mut finder, mut table, mut small_bet) = (QuickLossFinder::default(), TableId([0; 16]), 10);
+    let mut finder = QuickLossFinder::default();
+    let mut table = TableId([0; 16]);
+    let mut small_bet = 10;
     for (index, step) in steps {
         let at = Micros(index.into());
         match step {

@@ -18,7 +18,8 @@ pub const fn newcomer(manner: NewcomerStrategy, seats: usize) -> Newcomer {
 /// Finds the quick losses in `hands`. All players take their seats before each hand numbered 1. A stack that grows
 /// between two hands counts as another buy-in.
 pub fn examine(hands: impl IntoIterator<Item = (Hand, Vec<Event>)>) -> Vec<QuickLoss> {
-    let (mut finder, mut stacks) = (QuickLossFinder::default(), BTreeMap::new());
+    let mut finder = QuickLossFinder::default();
+    let mut stacks = BTreeMap::new();
     // No player sits at two tables at once, so all tables can share one ID.
     let table = TableId([0; 16]);
     for (at, (hand, events)) in (0..).map(Micros).zip(hands) {

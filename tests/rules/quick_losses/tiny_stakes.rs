@@ -19,7 +19,8 @@ fn high_stakes_session(random: &mut ChaCha8Rng) -> Vec<(i64, Step)> {
     let stakes = pick(&[[HIGH_STAKES; 2], [HIGH_STAKES, 2 * HIGH_STAKES], [HIGH_STAKES, 10 * HIGH_STAKES]], random);
     let mut steps = vec![(HIGH_STAKES, Sit(HIGH_STAKES * random.random_range(100..250)))];
     for _ in 0..random.random_range(15..45) {
-        let (small_bet, to) = (pick(&stakes, random), pick(&["b", "b", "b", "b", "c", "d", "e"], random));
+        let small_bet = pick(&stakes, random);
+        let to = pick(&["b", "b", "b", "b", "c", "d", "e"], random);
         let step = match random.random_range(0..30) {
             0 => Sit(100 * HIGH_STAKES),
             1 => Add(20 * HIGH_STAKES),
@@ -33,9 +34,12 @@ fn high_stakes_session(random: &mut ChaCha8Rng) -> Vec<(i64, Step)> {
 
 /// Generates wins or losses at tiny stakes, either at the same table or at another table with any buy-in.
 fn tiny_stakes_steps(random: &mut ChaCha8Rng) -> [Step; 4] {
-    let (table, small_bet) = (random.random_range(0..3), pick(&[2, 20, HIGH_STAKES / 10 - 1], random));
-    let (hands, to) = (pick(&[0, 1, 3, 20, 150], random), pick(&["b", "stranger"], random));
-    let (play, chips) = (Lose(hands, small_bet * random.random_range(-5..=5), to), pick(&[50, 5_000_000], random));
+    let table = random.random_range(0..3);
+    let small_bet = pick(&[2, 20, HIGH_STAKES / 10 - 1], random);
+    let hands = pick(&[0, 1, 3, 20, 150], random);
+    let to = pick(&["b", "stranger"], random);
+    let play = Lose(hands, small_bet * random.random_range(-5..=5), to);
+    let chips = pick(&[50, 5_000_000], random);
     let first = if table == 0 { play } else { pick(&[Sit(chips), Sit(chips), Add(chips), Leave], random) };
     [Table(table), Stakes(small_bet), first, play]
 }
@@ -46,7 +50,8 @@ fn tiny_stakes_do_not_affect_large_loss_verdict() {
     let mut listed = 0;
     for seed in 0..300 {
         let random = &mut ChaCha8Rng::seed_from_u64(seed);
-        let (mut alone, mut mixed) = (Vec::new(), Vec::new());
+        let mut alone = Vec::new();
+        let mut mixed = Vec::new();
         for (number, (small_bet, step)) in (1..).zip(high_stakes_session(random)) {
             while random.random_bool(0.25) {
                 mixed.extend(tiny_stakes_steps(random).map(|tiny| (number - 1, tiny)));

@@ -28,7 +28,9 @@ fn golden_records_keep_their_bytes_and_hashes() {
 
 #[test]
 fn chain_hash_depends_on_every_input() {
-    let (previous, seq, bytes) = (Hash([7; 32]), Seq(300), golden::action().encode());
+    let previous = Hash([7; 32]);
+    let seq = Seq(300);
+    let bytes = golden::action().encode();
     // The three IDs have the same bytes, so only the kind of stream differs.
     let hand = Stream::Hand(HandId([b'x'; 16]));
     let streams =

@@ -40,7 +40,8 @@ fn with_clocks() -> [Record; 3] {
 }
 
 fn with_guests() -> [Record; 4] {
-    let (player_id, chips) = (player("alice"), chips(9));
+    let player_id = player("alice");
+    let chips = chips(9);
     [
         edited_table(|record| record.state.settings.self_service = true),
         edited_table(|record| record.state.settings.guests = Some([].into())),
@@ -98,7 +99,8 @@ pub fn format_4_records() -> Vec<Record> {
         edited_table(|record| record.state.closing = true),
         edited_table(|record| {
             record.state.seats[seat(1)].as_mut().expect("a player").name = Some(player_name());
-            let (player, name) = (player("alice"), Some(player_name()));
+            let player = player("alice");
+            let name = Some(player_name());
             record.event = TableEvent::SeatTaken { seat: seat(1), player, chips: chips(9), name, sitting_out: false };
         }),
         edited_occupant(|occupant| occupant.name = Some(player_name())),

@@ -109,7 +109,8 @@ fn every_event_kind_round_trips_through_encoding() {
         .chain(cut::format_5_records())
     {
         assert_eq!(record.decode_same_kind(&record.encode()).as_ref(), Ok(&record));
-        let (names, written) = (event_names(&record), encoded_kinds(&record));
+        let names = event_names(&record);
+        let written = encoded_kinds(&record);
         assert_eq!(names.len(), written.len());
         for (name, kind) in names.into_iter().zip(written) {
             // Check the encoded name too. A round trip would not notice two events that are swapped in both the encoder
@@ -130,7 +131,8 @@ fn record_bytes_do_not_depend_on_down_cards() {
     let bytes = [deck, Deck::new(order).expect("each card once")].map(|deck| {
         let mut life = TableHistory::new(random_table_settings(&mut Dice(1)));
         for number in [2, 6] {
-            let (seat, player) = (Some(seat(number)), player(&number.to_string()));
+            let seat = Some(seat(number));
+            let player = player(&number.to_string());
             life.apply_command(&TableCommand::TakeSeat { seat, player, chips: chips(50) });
         }
         life.deal(&deck, DeckOrigin::Scripted);
@@ -171,13 +173,15 @@ fn mutated_records_are_rejected_or_round_trip() {
         .chain(wallet_records())
         .chain(golden_records())
         .chain([Record::Hand(scripted)]);
-    let (dice, mut read) = (&mut Dice(7), [0; 3]);
+    let dice = &mut Dice(7);
+    let mut read = [0; 3];
     for record in records.chain(cut::format_5_records()) {
         let bytes = record.encode();
         for _ in 0..300 {
             let mut changed = bytes.clone();
             for _ in 0..=dice.below(3) {
-                let (at, byte) = (dice.below(changed.len()), dice.roll().to_le_bytes()[0]);
+                let at = dice.below(changed.len());
+                let byte = dice.roll().to_le_bytes()[0];
                 match dice.below(4) {
                     0 => changed[at] ^= 1 << (byte % 8),
                     1 => changed[at] = byte,

@@ -99,7 +99,8 @@ fn origin(request_id: &str) -> Origin {
 impl TableHistory {
     /// Creates a table and writes its first record.
     pub fn new(settings: TableSettings) -> TableHistory {
-        let (table, tip) = (Table::new(settings, TIMESTAMP), Tip::default());
+        let table = Table::new(settings, TIMESTAMP);
+        let tip = Tip::default();
         let mut history =
             TableHistory { table, records: Vec::new(), hands: Vec::new(), tip, last_hand: Hash::default() };
         history.record_table_event(TableEvent::TableCreated);
@@ -114,7 +115,8 @@ impl TableHistory {
         let stay_in = dice.below(3) == 0;
         for number in Seat::all() {
             let stack = if stay_in { 1000 } else { 1 + dice.below(120) };
-            let (player, chips) = (player(&format!("p-{number}")), chips(i64::try_from(stack).expect("small")));
+            let player = player(&format!("p-{number}"));
+            let chips = chips(i64::try_from(stack).expect("small"));
             history.apply_command(&TableCommand::TakeSeat { seat: Some(number), player: player.clone(), chips });
             let card_key = (dice.below(4) == 0).then(|| CardKey::new([number.number(); 32]));
             history.apply_command(&TableCommand::SetCardKey { player: player.clone(), card_key });
@@ -248,7 +250,8 @@ pub fn seal_stream(stream: &Stream, records: impl IntoIterator<Item = Vec<u8>>) 
 
 /// Returns the records of a wallet with one transfer of every kind.
 pub fn wallet_history() -> Vec<WalletRecord> {
-    let (table, seat) = (TABLE, seat(8));
+    let table = TABLE;
+    let seat = seat(8);
     let kinds = [
         (TransferKind::Deposit, Chips::MAX),
         (TransferKind::BuyIn { table, seq: Seq(3), seat }, chips(200)),

@@ -29,7 +29,8 @@ const POSITION_TEST: &str = "position by card";
 #[ignore = "needs an optimised build: tests/run"]
 fn naive_swap_shuffle_is_rejected() {
     let naive = |hand| {
-        let (mut cards, mut dice) = (unshuffled(), Dice::new(1, hand));
+        let mut cards = unshuffled();
+        let mut dice = Dice::new(1, hand);
         for place in 0..52 {
             cards.swap(place, usize::try_from(dice.below(52)).expect("small"));
         }
@@ -43,7 +44,8 @@ fn naive_swap_shuffle_is_rejected() {
 #[ignore = "needs an optimised build: tests/run"]
 fn shuffle_with_modulo_bias_is_rejected() {
     let modulo = |hand| {
-        let (mut cards, mut dice) = (unshuffled(), Dice::new(2, hand));
+        let mut cards = unshuffled();
+        let mut dice = Dice::new(2, hand);
         for place in (1..52u64).rev() {
             let other = dice.below(256) % (place + 1);
             cards.swap(usize::try_from(place).expect("small"), usize::try_from(other).expect("small"));
@@ -70,7 +72,8 @@ fn shuffle_with_fixed_last_card_is_rejected() {
 #[ignore = "needs an optimised build: tests/run"]
 fn off_by_one_fisher_yates_is_rejected() {
     let sattolo = |hand| {
-        let (mut cards, mut dice) = (unshuffled(), Dice::new(4, hand));
+        let mut cards = unshuffled();
+        let mut dice = Dice::new(4, hand);
         for place in (1..52u64).rev() {
             let other = usize::try_from(dice.below(place)).expect("small");
             cards.swap(usize::try_from(place).expect("small"), other);
@@ -121,7 +124,8 @@ fn shuffle_that_separates_pairs_is_rejected() {
 #[ignore = "needs an optimised build: tests/run"]
 fn shuffle_that_sorts_adjacent_cards_is_rejected() {
     let ordered = |hand| {
-        let (mut cards, mut dice) = (fair_shuffle(8, hand), Dice::new(9, hand));
+        let mut cards = fair_shuffle(8, hand);
+        let mut dice = Dice::new(9, hand);
         let at = usize::try_from(dice.below(51)).expect("small");
         cards[at..at + 2].sort_unstable();
         cards

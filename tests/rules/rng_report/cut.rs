@@ -14,7 +14,8 @@ const HANDS: u64 = 100_000;
 fn sorted_deck_passes_only_with_honest_cutter() {
     let seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
     // The antes put all seats all-in, so the last cut deals 49 cards.
-    let (mut waiting, honest) = (CutHand::open(&seats, 1, true), seats[3]);
+    let mut waiting = CutHand::open(&seats, 1, true);
+    let honest = seats[3];
     for &seat in seats.iter().filter(|&&seat| seat != honest) {
         waiting.cut(seat, Cut([seat.number(); 32]));
     }

@@ -58,7 +58,8 @@ fn real_shuffle_passes_all_statistical_tests() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn report_shuffles_each_hand_exactly_once() {
-    let (calls, counted) = (std::sync::Mutex::new(vec![0u8; 150_001]), std::sync::atomic::AtomicU64::new(0));
+    let calls = std::sync::Mutex::new(vec![0u8; 150_001]);
+    let counted = std::sync::atomic::AtomicU64::new(0);
     let deal = |hand: u64| {
         calls.lock().expect("whole")[usize::try_from(hand).expect("small")] += 1;
         Ok::<_, Infallible>(unshuffled())

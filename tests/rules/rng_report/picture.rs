@@ -8,7 +8,9 @@ use super::{run_report, unshuffled};
 /// Returns the names of all XML elements in `text`. Checks that they are closed in the right order and that attributes
 /// are quoted.
 fn xml_element_names(text: &str) -> Vec<String> {
-    let (mut open, mut all, mut rest) = (Vec::new(), Vec::new(), text);
+    let mut open = Vec::new();
+    let mut all = Vec::new();
+    let mut rest = text;
     while let Some((before, tag)) = rest.split_once('<') {
         assert!(!before.contains(['>', '&']) && (!open.is_empty() || before.trim().is_empty()), "{before}");
         let (tag, after) = tag.split_once('>').expect("every tag ends");
@@ -57,7 +59,8 @@ fn svg_is_well_formed_and_highlights_fixed_card() {
         let line = picture.lines().find(|line| line.starts_with(&place)).expect("a cell");
         line.split('"').rev().nth(1).expect("a colour").to_owned()
     };
-    let (red, blue) = ("#b2182b", "#2166ac");
+    let red = "#b2182b";
+    let blue = "#2166ac";
     assert_eq!(cell(51, 51), red, "always there");
     assert!((0..51).all(|card| cell(51, card) == blue) && (0..51).all(|position| cell(position, 51) == blue));
     assert!((0..51).any(|card| ![red, blue].contains(&cell(0, card).as_str())), "the other counts vary by chance");

@@ -28,7 +28,8 @@ fn statistics_of_rotated_decks_match_formulas() {
     // Each card is followed by the same card in every hand. So 52 pairs have all the counts, in one order only, and
     // 1274 pairs have none.
     let even = hands / 51.0;
-    let (all, none) = ((hands / 2.0 - even).powi(2) + (hands / 2.0).powi(2) * 50.0 / 52.0, even.powi(2));
+    let all = (hands / 2.0 - even).powi(2) + (hands / 2.0).powi(2) * 50.0 / 52.0;
+    let none = even.powi(2);
     assert_close(statistic(&report, "adjacent pairs"), 2.0 * (52.0 * all + 1274.0 * none) / even);
     // No card is at the same position in two consecutive hands.
     let expected = [1.0, 1.0, 2.0, 6.0, 24.0, 120.0].map(|ways| (-1.0f64).exp() / ways * (hands - 1.0));
@@ -42,7 +43,8 @@ fn statistics_of_rotated_decks_match_formulas() {
     assert_close(statistic(&report, "number of runs"), (turns - 2.0 * (hands - 2.0) / 3.0) / deviation);
     // Five adjacent cards are in ascending order, unless they wrap from the king of spades to the ace of clubs. In that
     // case they fall once, after 1, 2, 3 or 4 cards.
-    let (fives, wrapped) = (hands * 10.0, hands * 10.0 / 52.0);
+    let fives = hands * 10.0;
+    let wrapped = hands * 10.0 / 52.0;
     let even = fives / 120.0;
     let square = (fives - 4.0 * wrapped - even).powi(2) + 4.0 * (wrapped - even).powi(2) + 115.0 * even.powi(2);
     assert_close(statistic(&report, "permutations of five"), square / even);

@@ -44,7 +44,8 @@ fn suspicion_includes_statistics_and_example_hands() {
         assert_eq!((pair.lost, pair.won), (total(&pair.player, &pair.other), total(&pair.other, &pair.player)));
         assert!(pair.lost >= pair.won);
 
-        let (suspicion, ids) = (&pair.suspicions[0], [0, 1].map(player_id));
+        let suspicion = &pair.suspicions[0];
+        let ids = [0, 1].map(player_id);
         assert_eq!((suspicion.kind, suspicion.examples.len()), (kind, 5));
         let numbers = format!("of {} heads-up pots ({:.0}%)", suspicion.hands, 100.0 * suspicion.value);
         assert!(suspicion.text.contains(&numbers) && suspicion.value > suspicion.usual, "{suspicion:?}");
@@ -63,8 +64,8 @@ fn suspicion_includes_statistics_and_example_hands() {
 fn tiny_stakes_do_not_hide_chip_dumping() {
     let at = |plan: Plan, small_bet| facts(&plan).filter(|hand| hand.small_bet == small_bet).collect::<Vec<_>>();
     let dump = at(club_with_pair(Relationship::DumpByFolding), 1000);
-    let (honest, cheap) =
-        (at(club_with_pair(Relationship::Friends), 20), at(club_with_pair(Relationship::DumpByFolding), 20));
+    let honest = at(club_with_pair(Relationship::Friends), 20);
+    let cheap = at(club_with_pair(Relationship::DumpByFolding), 20);
     let swapped = |one: usize, other: usize| {
         let [one, other] = [one, other].map(player_id);
         cheap.iter().cloned().map(move |mut hand| {

@@ -98,7 +98,8 @@ impl Refusal {
     /// Asserts that the call failed with this error, and returns the status.
     pub fn check(&self, name: &str, result: CallResult) -> Status {
         let status = result.expect_err(name);
-        let (message, documented) = (status.message(), DocumentedError::for_reason(self.reason));
+        let message = status.message();
+        let documented = DocumentedError::for_reason(self.reason);
         assert_eq!(reason(&status), self.reason, "{name}: {status}");
         assert!(documented.has_code(status.code()), "{name}: {:?} is not {documented:?}", status.code());
         assert!(rpc_documents_reason(name, self.reason), "the comment of {name} does not name {}", self.reason);

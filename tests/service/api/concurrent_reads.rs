@@ -152,7 +152,8 @@ async fn lobby_skips_damaged_table_and_lists_the_rest(db: &TestDb) {
     // Read through a second dealer, which has none of the tables in its cache.
     let reader = TestDealer::with_store(Arc::clone(&faulty) as Arc<dyn Store>, sealing_key(1), Decks::OsEntropy);
     for size in 1..=5 {
-        let (mut next, mut listed) = (None, Vec::new());
+        let mut next = None;
+        let mut listed = Vec::new();
         loop {
             let page = reader.dealer.lobby(&LobbyFilter::default(), next, size).await.expect("a page");
             listed.extend(page.tables.iter().map(|(table, _)| table.0[0]));

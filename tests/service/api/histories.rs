@@ -9,7 +9,8 @@ use super::calls::{invalid_field, read, refusal};
 use super::money::enable_rake;
 
 async fn get_history(s: &mut TestServer, hand_id: &str, as_player: &str) -> pb::GetHandHistoryResponse {
-    let (hand_id, as_player) = (hand_id.to_owned(), as_player.to_owned());
+    let hand_id = hand_id.to_owned();
+    let as_player = as_player.to_owned();
     let request = pb::GetHandHistoryRequest { hand_id, as_player };
     s.client.histories.get_hand_history(request).await.expect("a history").into_inner()
 }
@@ -71,7 +72,8 @@ async fn history_matches_hand_for_every_viewer() {
 
 /// Lists all hands that match `filter`, fetching `page_size` hands per page.
 async fn list_all_hands(s: &mut TestServer, filter: &pb::HandFilter, page_size: i32) -> Vec<pb::HandSummary> {
-    let (mut page_token, mut all) = (String::new(), Vec::new());
+    let mut page_token = String::new();
+    let mut all = Vec::new();
     loop {
         let list = pb::ListHandsRequest { filter: Some(filter.clone()), page_size, page_token };
         let page = s.client.histories.list_hands(list).await.expect("a page").into_inner();
@@ -97,7 +99,9 @@ fn assert_summary_matches_hand(summary: &pb::HandSummary, hand: &pb::Hand) {
     };
     assert_eq!((summary.total_pot, summary.result.as_str(), summary.rake), (pot, result, hand.rake));
     let sum = |amount: fn(&pb::HandSummaryPlayer) -> i64| summary.players.iter().map(amount).sum::<i64>();
-    let (paid_in, won, rake) = (sum(|entry| entry.paid_in), sum(|entry| entry.won), sum(|entry| entry.rake));
+    let paid_in = sum(|entry| entry.paid_in);
+    let won = sum(|entry| entry.won);
+    let rake = sum(|entry| entry.rake);
     assert_eq!(rake, summary.rake);
     match summary.status() {
         pb::HandStatus::Voided => assert_eq!((paid_in, won, rake), (0, 0, 0)),

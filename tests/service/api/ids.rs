@@ -156,7 +156,8 @@ async fn invalid_player_ids_are_rejected() {
 async fn invalid_list_filters_and_paging_fields_are_rejected() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let of = |player_id: &str, table_id: &str| {
-        let (player_id, table_id) = (player_id.to_owned(), table_id.to_owned());
+        let player_id = player_id.to_owned();
+        let table_id = table_id.to_owned();
         pb::ListTransfersRequest { player_id, table_id, ..Default::default() }
     };
     let mut rows = vec![
@@ -165,7 +166,8 @@ async fn invalid_list_filters_and_paging_fields_are_rejected() {
     ];
     let tokens = ["x", "t", "zz", &"t0".repeat(20), &format!("t{}", "0g".repeat(24)), &format!("x{}", "é".repeat(8))];
     // Each list has its own page token format, and must reject the other list's tokens.
-    let (of_transfers, of_tables) = (format!("x{}", "0".repeat(16)), format!("t{}", "0".repeat(48)));
+    let of_transfers = format!("x{}", "0".repeat(16));
+    let of_tables = format!("t{}", "0".repeat(48));
     for token in tokens.into_iter().chain([of_tables.as_str()]) {
         let list = pb::ListTransfersRequest { page_token: token.to_owned(), ..of("x", "") };
         rows.push((read!(wallets.list_transfers(list)), invalid_field("page_token", "next_page_token")));

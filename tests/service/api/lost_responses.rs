@@ -38,7 +38,8 @@ async fn check_retries_after_lost_responses(store: Arc<dyn Store>) {
     let mut s = TestServer::with_store(Arc::clone(&faulty) as Arc<dyn Store>).await;
     let mut done = CallLog { lossy_store: Some(faulty), ..CallLog::default() };
     send_all_commands(&mut s, &mut done).await;
-    let (mut twin, mut expected) = (TestServer::start().await, CallLog::default());
+    let mut twin = TestServer::start().await;
+    let mut expected = CallLog::default();
     send_all_commands(&mut twin, &mut expected).await;
     assert_eq!(done.all.len(), expected.all.len());
     for (done, expected) in done.all.iter().zip(&expected.all) {
@@ -80,7 +81,8 @@ async fn check_action_survives_caller_disconnect(store: Arc<dyn Store>) {
     s.seat_three(pb::RulesPreset::Pokerstars, false).await;
     let dealt = s.deal().await;
     let act = s.choose_action(&dealt).expect("an act");
-    let (call, id) = (change!(dealer.act(act)), fresh_id());
+    let call = change!(dealer.act(act));
+    let id = fresh_id();
     faulty.fail_next_commit();
     tokio::select! {
         response = call.send(&s, &id) => panic!("{response:?}"),

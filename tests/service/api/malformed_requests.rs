@@ -113,7 +113,8 @@ pub fn unreadable_request_cases(channel: &Channel) -> Vec<(Call, Refusal)> {
     let row = |path: &'static str, bytes: Vec<u8>, refusal| {
         let channel = channel.clone();
         let answer = move |_, _| {
-            let (channel, bytes) = (channel.clone(), bytes.clone());
+            let channel = channel.clone();
+            let bytes = bytes.clone();
             Box::pin(async move { send_raw(&channel, path, bytes).await.map(|answer| format!("{answer:?}")) })
                 as CallFuture
         };

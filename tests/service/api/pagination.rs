@@ -23,7 +23,8 @@ async fn list_tables_returns_each_table_once_for_any_page_size() {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     for page_size in [0, 1, 2, 3, 7, 8, 1000] {
-        let (mut page_token, mut ids) = (String::new(), Vec::new());
+        let mut page_token = String::new();
+        let mut ids = Vec::new();
         loop {
             let list = pb::ListTablesRequest { page_size, page_token, ..Default::default() };
             let page = s.client.tables.list_tables(list).await.expect("a page").into_inner();
@@ -75,13 +76,15 @@ async fn list_tables_applies_each_filter() {
 }
 
 fn transfers_request(player_id: &str, table_id: &str) -> pb::ListTransfersRequest {
-    let (player_id, table_id) = (player_id.to_owned(), table_id.to_owned());
+    let player_id = player_id.to_owned();
+    let table_id = table_id.to_owned();
     pb::ListTransfersRequest { player_id, table_id, oldest_first: true, ..Default::default() }
 }
 
 /// Lists all transfers that match `list`, fetching `page_size` transfers per page.
 async fn list_all_transfers(s: &mut TestServer, list: pb::ListTransfersRequest, page_size: i32) -> Vec<pb::Transfer> {
-    let (mut page_token, mut all) = (String::new(), Vec::new());
+    let mut page_token = String::new();
+    let mut all = Vec::new();
     loop {
         let list = pb::ListTransfersRequest { page_size, page_token, ..list.clone() };
         let page = s.client.wallets.list_transfers(list).await.expect("a page").into_inner();
@@ -156,8 +159,8 @@ async fn listed_transfers_add_up_to_wallet_balances() {
     let last = at_table.last().expect("a transfer");
     assert_eq!((last.r#type(), last.seat, &last.request_id), (pb::TransferType::CashOut, 2, &leave.request_id));
     // Unless `oldest_first` is set, the newest transfers are listed first.
-    let (far, newest_first) =
-        (Some(prost_types::Timestamp { seconds: 4_000_000_000, nanos: 0 }), at_table.iter().rev());
+    let far = Some(prost_types::Timestamp { seconds: 4_000_000_000, nanos: 0 });
+    let newest_first = at_table.iter().rev();
     let before = pb::ListTransfersRequest { end_time: far, oldest_first: false, ..transfers_request("", TABLE) };
     assert_eq!(list_all_transfers(&mut s, before, 2).await, newest_first.cloned().collect::<Vec<_>>());
     let after = pb::ListTransfersRequest { start_time: far, ..transfers_request("", TABLE) };

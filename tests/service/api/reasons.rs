@@ -81,7 +81,9 @@ fn cases_before_first_hand(used_request_id: String) -> ErrorCases {
 /// Returns calls that are rejected while `hand` waits for a player to act.
 fn cases_during_hand(hand: &pb::Hand) -> ErrorCases {
     let turn = hand.turn.as_ref().expect("a turn").seat;
-    let (id, next, open) = (&hand.hand_id, turn % 3 + 1, || refusal!("HAND_IN_PROGRESS" { "handId": &hand.hand_id }));
+    let id = &hand.hand_id;
+    let next = turn % 3 + 1;
+    let open = || refusal!("HAND_IN_PROGRESS" { "handId": &hand.hand_id });
     let late = pb::ActRequest { expected_seq: hand.seq + 1, ..act(hand, turn, Action::BringIn) };
     vec![
         (change!(dealer.deal(deal(1))), refusal!("HAND_ALREADY_DEALT" { "handId": id })),

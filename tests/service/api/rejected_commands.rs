@@ -116,7 +116,8 @@ async fn wallet_and_table_hold_exactly_the_chip_limit(db: &TestDb) {
         (change!(wallets.deposit(deposit(1, LIMIT - 299))), limit()),
     ];
     check_all(&mut s, rows).await;
-    let (filling, id) = (change!(wallets.deposit(deposit(1, LIMIT - 300))), fresh_id());
+    let filling = change!(wallets.deposit(deposit(1, LIMIT - 300)));
+    let id = fresh_id();
     filling.send(&s, &id).await.expect("deposited");
     s.deposit(4, LIMIT).await;
     let rows = vec![
@@ -130,13 +131,15 @@ async fn wallet_and_table_hold_exactly_the_chip_limit(db: &TestDb) {
     check_all(&mut s, rows).await;
     filling.send(&s, &id).await.expect("a repeat brings no chips");
     s.client.tables.take_seat(take_seat(4, LIMIT - 601)).await.expect("a seat");
-    let (filling, id) = (change!(tables.add_chips(add_chips(4, 1))), fresh_id());
+    let filling = change!(tables.add_chips(add_chips(4, 1)));
+    let id = fresh_id();
     filling.send(&s, &id).await.expect("added");
     check_all(&mut s, vec![(change!(tables.add_chips(add_chips(4, 1))), limit())]).await;
     filling.send(&s, &id).await.expect("a repeat brings no chips");
     // A late retry of `LeaveSeat` succeeds without effect, although the player is seated again and their wallet is
     // full.
-    let (left, id) = (change!(tables.leave_seat(leave_seat(3))), fresh_id());
+    let left = change!(tables.leave_seat(leave_seat(3)));
+    let id = fresh_id();
     left.send(&s, &id).await.expect("left");
     s.client.tables.take_seat(take_seat(3, 200)).await.expect("a seat");
     s.deposit(3, LIMIT - 300).await;

@@ -8,9 +8,12 @@ use support::test_server::TestServer;
 #[tokio::test]
 async fn retry_changes_nothing_and_returns_current_state() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let (mut dealer, mut tables, mut wallets) =
-        (s.client.dealer.clone(), s.client.tables.clone(), s.client.wallets.clone());
-    let (add, deposit, deal) = (add_chips(1, 7), deposit(1, 9), deal(1));
+    let mut dealer = s.client.dealer.clone();
+    let mut tables = s.client.tables.clone();
+    let mut wallets = s.client.wallets.clone();
+    let add = add_chips(1, 7);
+    let deposit = deposit(1, 9);
+    let deal = deal(1);
     tables.add_chips(add.clone()).await.expect("added");
     wallets.deposit(deposit.clone()).await.expect("deposited");
     let dealt = dealer.deal(deal.clone()).await.expect("dealt").into_inner();
@@ -40,7 +43,8 @@ async fn concurrent_copies_of_action_apply_once_with_equal_responses() {
     let dealt = s.deal().await;
     let act = s.choose_action(&dealt).expect("an act");
     let copies = (0..50).map(|_| {
-        let (mut dealer, act) = (s.client.dealer.clone(), act.clone());
+        let mut dealer = s.client.dealer.clone();
+        let act = act.clone();
         tokio::spawn(async move { dealer.act(act).await.expect("done once").into_inner() })
     });
     let copies: Vec<_> = copies.collect();
@@ -102,7 +106,8 @@ async fn list_transfers_is_identical_for_any_page_size() {
     s.play_out(hand).await;
     let mut listings = Vec::new();
     for page_size in [1, 3, 1000] {
-        let (mut page_token, mut seen) = (String::new(), Vec::new());
+        let mut page_token = String::new();
+        let mut seen = Vec::new();
         loop {
             let list =
                 pb::ListTransfersRequest { table_id: TABLE.to_owned(), page_size, page_token, ..Default::default() };
@@ -127,7 +132,9 @@ async fn list_transfers_is_identical_for_any_page_size() {
 #[tokio::test]
 async fn late_retry_of_no_op_does_not_undo_later_changes() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let (out, again, back) = (sit_out(1), sit_out(1), sit_in(1));
+    let out = sit_out(1);
+    let again = sit_out(1);
+    let back = sit_in(1);
     let mut tables = s.client.tables.clone();
     tables.sit_out(out).await.expect("out");
     tables.sit_out(again.clone()).await.expect("out already");

@@ -186,7 +186,8 @@ async fn lobby_filters_tournaments_by_current_level(db: &TestDb) {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn lobby_pages_with_long_schedules_are_limited_in_bytes() {
-    let (mut server, mut settings) = (TestServer::start().await, tournament_settings());
+    let mut server = TestServer::start().await;
+    let mut settings = tournament_settings();
     let stakes = Some(pb::Stakes { small_bet: 4 << 30, ante: Some(1 << 30), bring_in: 2 << 30 });
     tournament_mut(&mut settings).levels = vec![pb::Level { stakes, duration: ONE_HOUR }; 200];
     for id in 1..=1_000 {

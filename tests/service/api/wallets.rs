@@ -91,8 +91,9 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
         ("player-1", "*", &["player-1//70", "player-1/cup/300"]),
     ];
     for (player_id, name, expected) in wallets {
-        let ((currency, all_currencies), player_id, mut found) =
-            (currency_filter(name), player_id.to_owned(), Vec::new());
+        let (currency, all_currencies) = currency_filter(name);
+        let player_id = player_id.to_owned();
+        let mut found = Vec::new();
         let mut list =
             pb::ListWalletsRequest { player_id, currency, all_currencies, page_size: 1, ..Default::default() };
         while found.is_empty() || !list.page_token.is_empty() {
@@ -102,7 +103,9 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
         }
         assert_eq!(found.concat().into_iter().map(Some).map(describe_wallet).collect::<Vec<_>>(), expected, "{list:?}");
     }
-    let (cash, cup, seat) = ("player-1//70", "player-1/cup/500", "player-1/cup/-200");
+    let cash = "player-1//70";
+    let cup = "player-1/cup/500";
+    let seat = "player-1/cup/-200";
     let transfers: [(&str, &str, &str, &[&str]); 9] = [
         ("player-1", "", "", &[cash]),
         ("player-1", "", "cup", &[cup, seat]),
@@ -115,8 +118,10 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
         ("", TABLE, "play", &[]),
     ];
     for (player_id, table_id, name, expected) in transfers {
-        let ((currency, all_currencies), mut found) = (currency_filter(name), Vec::new());
-        let (player_id, table_id) = (player_id.to_owned(), table_id.to_owned());
+        let (currency, all_currencies) = currency_filter(name);
+        let mut found = Vec::new();
+        let player_id = player_id.to_owned();
+        let table_id = table_id.to_owned();
         let first = pb::ListTransfersRequest { oldest_first: true, page_size: 1, ..Default::default() };
         let mut list = pb::ListTransfersRequest { player_id, table_id, currency, all_currencies, ..first };
         while found.is_empty() || !list.page_token.is_empty() {
@@ -134,7 +139,8 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
 #[tokio::test]
 async fn request_id_is_per_wallet_and_retry_must_match_reference() {
     let mut s = TestServer::start().await;
-    let (request_id, reference) = ("payment-1".to_owned(), "Rückzahlung für Hand 7");
+    let request_id = "payment-1".to_owned();
+    let reference = "Rückzahlung für Hand 7";
     let refund = pb::DepositRequest { request_id, ..deposit_with_reference(reference) };
     for currency in ["", "", "cup", "cup"] {
         let again = pb::DepositRequest { currency: currency.to_owned(), ..refund.clone() };
@@ -156,7 +162,8 @@ async fn request_id_is_per_wallet_and_retry_must_match_reference() {
 async fn wallet_calls_reject_invalid_fields() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let transfers = || pb::ListTransfersRequest { player_id: player(1), ..Default::default() };
-    let (wallets, mut rows) = (pb::ListWalletsRequest::default, Vec::new());
+    let wallets = pb::ListWalletsRequest::default;
+    let mut rows = Vec::new();
     for name in ["USD", "a cup", " ", "é", &"z".repeat(41)] {
         let currency = || name.to_owned();
         let calls = [
@@ -175,7 +182,8 @@ async fn wallet_calls_reject_invalid_fields() {
         ));
     }
     for token in ["w", "w20", "wzz", "y00", "x0000000000000001"] {
-        let (page_token, expected) = (token.to_owned(), || invalid_field("page_token", "next_page_token"));
+        let page_token = token.to_owned();
+        let expected = || invalid_field("page_token", "next_page_token");
         let list = pb::ListWalletsRequest { page_token: page_token.clone(), ..wallets() };
         rows.push((read!(wallets.list_wallets(list)), expected()));
         let list = pb::ListTransfersRequest { page_token, all_currencies: true, ..transfers() };

@@ -45,7 +45,8 @@ fn forge_first_record(case: &Value) -> ForgedHand {
     let mut settings = settings();
     (settings.clock.time_to_act_ms, settings.settle_after_ms, settings.rules.open_all_in_hands) = (1000, 0, true);
     let dealt_in = array_items(&case["dealt_in"]).map(|dealt| {
-        let (seat, cut_pledge) = (parse_seat(&dealt["seat"]), parse_hash(&dealt["pledge"]).map(Pledge::new));
+        let seat = parse_seat(&dealt["seat"]);
+        let cut_pledge = parse_hash(&dealt["pledge"]).map(Pledge::new);
         DealtIn { seat, player: player(seat), stack: chips(1), card_key: None, name: None, cut_pledge }
     });
     let opening = Opening {
@@ -126,7 +127,8 @@ fn load_cases() -> Vec<Value> {
 #[ignore = "needs ../shared: tests/run"]
 fn cut_vectors_give_expected_positions_cards_and_verdict() {
     for case in load_cases() {
-        let (name, expected) = (&case["name"], case["expected"].as_str().expect("a word"));
+        let name = &case["name"];
+        let expected = case["expected"].as_str().expect("a word");
         let ended = run_verify(&program(), &case, true);
         let Some(cards) = case["cards"].as_object() else {
             assert!(ended.code == Some(1) && ended.out.starts_with(expected), "{name}: {}{}", ended.out, ended.err);

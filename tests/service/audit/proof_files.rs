@@ -43,7 +43,8 @@ fn both_verifiers_accept_and_reject_the_same_files() {
         fs::write(&path, bytes).expect("written");
         for mut verifier in verifier_commands(&path) {
             let ended = verifier.output_with_timeout().expect("it runs");
-            let (out, err) = (String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
+            let out = String::from_utf8_lossy(&ended.stdout);
+            let err = String::from_utf8_lossy(&ended.stderr);
             assert_eq!(ended.status.code(), Some(code), "case {number}: {out}{err}");
             assert!(out.contains(expected) || err.contains(expected), "case {number}: {out}{err}");
             let is_plain = err.trim_end().bytes().all(|byte| (b' '..=b'~').contains(&byte));

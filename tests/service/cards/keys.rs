@@ -149,7 +149,8 @@ async fn retire_rejects_key_in_use_or_unknown(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 3).await;
     dealer.play_hand().await;
     dealer.close().await;
-    let (url, id) = (db.url(), sealing_key(1).id().to_string());
+    let url = db.url();
+    let id = sealing_key(1).id().to_string();
     check_keys(&["retire", "--database", &url, &id], 1, "1 decks use it. The newest deck is among them");
     // The key is still the current one, so `rewrap` would not help, and the error suggests `keys new`.
     let folder = tempfile::tempdir().expect("a folder");
@@ -173,7 +174,8 @@ async fn retired_key_cannot_encrypt_decks(db: &TestDb) {
     let folder = tempfile::tempdir().expect("a folder");
     let (new, old) = (write_key_file(&folder, "new", &[2]), write_key_file(&folder, "old", &[1]));
     let both = format!("{new}:{old}");
-    let (url, id) = (db.url(), sealing_key(1).id().to_string());
+    let url = db.url();
+    let id = sealing_key(1).id().to_string();
     // On Postgres, the dealer keeps running. On SQLite it must stop, because only one process can have the file open.
     let dealer = if matches!(db, TestDb::Postgres(_)) {
         Some(dealer)
@@ -216,7 +218,8 @@ async fn keys_list_shows_deck_counts_per_key(db: &TestDb) {
     dealer.deal().await;
     dealer.close().await;
     let folder = tempfile::tempdir().expect("a folder");
-    let (files, url) = (write_key_file(&folder, "several", &[2, 1]), db.url());
+    let files = write_key_file(&folder, "several", &[2, 1]);
+    let url = db.url();
     let args = ["list", "--database", &url, "--key-file", &files];
     check_keys(&args, 0, &format!("key {}: decks: 2, for open hands: 1; available\n", sealing_key(1).id()));
     check_keys(&args, 0, &format!("key {}: decks: 0, for open hands: 0; current\n", sealing_key(2).id()));
@@ -235,8 +238,10 @@ async fn list_deck_keys_returns_loaded_missing_and_retired_keys(db: &TestDb) {
     dealer.deal().await;
     dealer.close().await;
     // Key 1 is retired, the open hand needs key 2, and the dealer has loaded keys 4 and 3.
-    let (folder, url) = (tempfile::tempdir().expect("a folder"), db.url());
-    let (both, own) = (write_key_file(&folder, "both", &[2, 1]), write_key_file(&folder, "own", &[4, 3]));
+    let folder = tempfile::tempdir().expect("a folder");
+    let url = db.url();
+    let both = write_key_file(&folder, "both", &[2, 1]);
+    let own = write_key_file(&folder, "own", &[4, 3]);
     check_keys(&["rewrap", "--database", &url, "--key-file", &both], 0, "1 decks were encrypted");
     check_keys(&["retire", "--database", &url, &sealing_key(1).id().to_string()], 0, "is retired");
     let listed =
@@ -269,7 +274,8 @@ async fn serve_logs_missing_deck_key_at_startup() {
     dealer.deal().await;
     dealer.close().await;
     let folder = tempfile::tempdir().expect("a folder");
-    let (other, log) = (write_key_file(&folder, "other", &[2]), folder.path().join("log"));
+    let other = write_key_file(&folder, "other", &[2]);
+    let log = folder.path().join("log");
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &db.url(), "--key-file", &other]);
     serve.stderr(fs::File::create(&log).expect("a file"));
     let mut serve = Process::spawn(serve);

@@ -161,10 +161,14 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
             ours.err
         );
     };
-    let (hand, sealed) = (args[3], args[7]);
-    let (braced, plain) = (format!("{{{hand}}}"), hand.replace('-', ""));
+    let hand = args[3];
+    let sealed = args[7];
+    let braced = format!("{{{hand}}}");
+    let plain = hand.replace('-', "");
     let base64 = STANDARD.encode(from_hex(sealed));
-    let (capitals, odd, blank) = (sealed.to_uppercase(), format!("{sealed}0"), format!("{sealed} "));
+    let capitals = sealed.to_uppercase();
+    let odd = format!("{sealed}0");
+    let blank = format!("{sealed} ");
     let rows: [(usize, &[&str], i32); 7] = [
         (3, &[&hand.to_uppercase(), &braced, &plain, ""], 2),
         (3, &[UNKNOWN_ID], 1),
@@ -280,21 +284,25 @@ async fn proofs_verify_sealed_cards_without_revealing_them() {
 async fn r32_card_key_hides_mucked_hands_in_both_directions() {
     let secret = CardSecret::new([0x44; 32]);
     let mut s = start_with_card_key(&secret).await;
-    let (mut of_keyed, mut for_keyed) = (0, 0);
+    let mut of_keyed = 0;
+    let mut for_keyed = 0;
     for _ in 0..40 {
         let dealt = s.deal().await;
         let hand = s.play_out(dealt).await;
-        let (keyed, plain) = (s.hand(&hand.hand_id, &player(1)).await, s.hand(&hand.hand_id, &player(2)).await);
+        let keyed = s.hand(&hand.hand_id, &player(1)).await;
+        let plain = s.hand(&hand.hand_id, &player(2)).await;
         // The proofs include the player's own sealed cards, and no other player's.
         let proofs = s.client.fairness.get_card_proofs(card_proofs(&hand.hand_id, &player(1))).await.expect("proofs");
-        let (own, first) = (&proofs.get_ref().sealed_cards, Seat::new(1).expect("a seat"));
+        let own = &proofs.get_ref().sealed_cards;
+        let first = Seat::new(1).expect("a seat");
         if seat(&hand, 1).status() == pb::HandPlayerStatus::Shown {
             assert!(own.is_empty(), "everybody sees them");
         } else {
             take_over(&secret, hand_ref(&hand.hand_id), first, own).expect("opened");
         }
         for mucked in hand.players.iter().filter(|player| player.status() == pb::HandPlayerStatus::Mucked) {
-            let (keyed, plain) = (seat(&keyed, mucked.seat), seat(&plain, mucked.seat));
+            let keyed = seat(&keyed, mucked.seat);
+            let plain = seat(&plain, mucked.seat);
             let is_own = mucked.seat == 1;
             assert!(is_hidden(keyed) && keyed.sealed_cards.is_empty() != is_own);
             assert_eq!((is_hidden(plain), plain.sealed_cards.len()), (is_own, 0));

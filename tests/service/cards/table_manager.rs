@@ -97,7 +97,8 @@ struct LeakSearch {
 impl LeakSearch {
     async fn check_all_calls(&mut self, server: &AuthServer, hand: &pb::Hand) {
         server.dealer.log().catch_up().await.expect("the log");
-        let (mut platform, mut hidden) = (server.client(&[Role::Platform], "lobby").await, Vec::new());
+        let mut platform = server.client(&[Role::Platform], "lobby").await;
+        let mut hidden = Vec::new();
         for (place, player) in hand.players.iter().enumerate() {
             let own = platform.dealer.get_hand(requests::get_hand(&hand.hand_id, &player.player_id)).await;
             hidden.extend(down_cards(&own.expect("a hand").into_inner().hand.expect("a hand").players[place]));
@@ -130,7 +131,8 @@ impl LeakSearch {
 #[tokio::test(flavor = "multi_thread")]
 async fn table_manager_never_receives_hidden_cards() {
     let server = AuthServer::start().await;
-    let (mut hand, mut search) = (server.deal().await, LeakSearch::default());
+    let mut hand = server.deal().await;
+    let mut search = LeakSearch::default();
     let mut platform = server.client(&[Role::Platform, Role::Cashier], "lobby").await;
     platform.wallets.deposit(requests::deposit(3, 500)).await.expect("chips");
     while let Some(turn) = hand.turn.clone() {

@@ -35,7 +35,8 @@ impl InitDir {
     }
 
     fn for_database(db: &TestDb) -> InitDir {
-        let (dealer, owner) = (db.dealer_url(), db.url());
+        let dealer = db.dealer_url();
+        let owner = db.url();
         InitDir::new(
             &["--database", &dealer, "--owner-database", &owner][..if dealer.starts_with("sqlite") { 2 } else { 4 }],
         )
@@ -106,7 +107,8 @@ async fn second_init_changes_nothing(db: &TestDb) {
     drop_schema(&db.url()).await;
     let mut dir = InitDir::for_database(db);
     let options = ["--tlog-name=poker.example/1", "--token-issuer=us", "--token-audience=room"];
-    let (output, files) = (dir.init(&options, 0, "above all deck.key and tlog.key"), dir.files());
+    let output = dir.init(&options, 0, "above all deck.key and tlog.key");
+    let files = dir.files();
     assert!(output.contains("It expires at 20") && !output.contains("warning"), "{output}");
     assert!(files["tlog.key.pub"].starts_with("poker.example/1+") && !files["razz.toml"].contains("owner"));
     for file in ["deck.key", "tlog.key", "token-key.pem", "platform.token", "razz.toml"] {
@@ -193,8 +195,10 @@ async fn init_resumes_after_kill_at_any_sql_statement() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn init_explains_wrong_urls_and_missing_privileges() {
-    let (database, dir) = (Database::create().await, InitDir::new(&[]));
-    let (dealer, owner) = (database.dealer_url(), database.owner_url());
+    let database = Database::create().await;
+    let dir = InitDir::new(&[]);
+    let dealer = database.dealer_url();
+    let owner = database.owner_url();
     let init = |url: &str, owner: &str, words| dir.init(&["--database", url, "--owner-database", owner], 2, words);
     database::run(&owner, "DELETE FROM _sqlx_migrations WHERE version > 19").await;
     init(&dealer, &owner, "an earlier release");
@@ -245,11 +249,13 @@ fn init_rejects_invalid_options_and_makes_paths_absolute() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn init_checks_restored_folder_against_its_database() {
-    let (dir, other) = (InitDir::new(&[]), InitDir::new(&[]));
+    let dir = InitDir::new(&[]);
+    let other = InitDir::new(&[]);
     fs::create_dir(dir.path("")).expect("created");
     dir.init(&["--database=ann's room/../own.db"], 0, "is ready");
     assert!(!dir.files()["razz.toml"].contains(".."));
-    let (serve, mut table) = (dir.serve(), SixMaxTable::new(1, 100, NO_DELAY));
+    let serve = dir.serve();
+    let mut table = SixMaxTable::new(1, 100, NO_DELAY);
     let address = Address::from(serve.addr()).with_token(Some(dir.path("platform.token")));
     let mut client = Client::connect(address).await.expect("a client");
     set_up_table(&mut client, &mut table).await;
@@ -271,7 +277,8 @@ async fn init_checks_restored_folder_against_its_database() {
 fn misplaced_secret_is_neither_printed_nor_sent() {
     let dir = InitDir::new(&[]);
     dir.init(&[], 0, "is ready");
-    let (serve, token) = (dir.serve(), dir.files()["platform.token"].trim().to_owned());
+    let serve = dir.serve();
+    let token = dir.files()["platform.token"].trim().to_owned();
     let [deck_key, log_key] = ["deck.key", "tlog.key"].map(|file| dir.path(file).display().to_string());
     for (value, words) in [(&token, "not the token itself"), (&deck_key, "was not sent"), (&log_key, "was not sent")] {
         let RunOutput { code, err, .. } =

@@ -36,8 +36,10 @@ async fn check_journal(database: &Path, journal_path: &Path) -> u64 {
 #[ignore = "needs an optimised build: tests/run"]
 async fn load_report_and_journal_match_the_database() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (database, journal_path) = (folder.path().join("load.db"), folder.path().join("journal"));
-    let (url, path) = (format!("sqlite:{}", database.display()), journal_path.display().to_string());
+    let database = folder.path().join("load.db");
+    let journal_path = folder.path().join("journal");
+    let url = format!("sqlite:{}", database.display());
+    let path = journal_path.display().to_string();
     let args = ["--tables", "4", "--hands", "3", "--database", &url, "--journal", &path];
     let first = run_load(&args);
     assert_eq!((count(&first, "hands"), count(&first, "retries")), (12, 0), "{first}");
@@ -58,8 +60,8 @@ async fn load_report_and_journal_match_the_database() {
 #[tokio::test]
 async fn embedded_dealer_of_load_updates_reports() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (url, journal_path) =
-        (format!("sqlite:{}", folder.path().join("load.db").display()), folder.path().join("journal"));
+    let url = format!("sqlite:{}", folder.path().join("load.db").display());
+    let journal_path = folder.path().join("journal");
     let load = ["load", "--tables", "1", "--rate", "50", "--seconds", "600", "--database", &url];
     let _load = Process::start(&[&load[..], &["--journal", &journal_path.display().to_string()]].concat());
     eventually("the service to start", async || journal_path.exists()).await;
@@ -74,9 +76,11 @@ async fn embedded_dealer_of_load_updates_reports() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn load_plays_through_several_addresses() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (database, journal_path) = (folder.path().join("load.db"), folder.path().join("journal"));
+    let database = folder.path().join("load.db");
+    let journal_path = folder.path().join("journal");
     let serve = ServeProcess::start(&database);
-    let (addrs, path) = (format!("{0},{0}", serve.addr()), journal_path.display().to_string());
+    let addrs = format!("{0},{0}", serve.addr());
+    let path = journal_path.display().to_string();
     let report = run_load(&["--tables", "4", "--hands", "3", "--connect", &addrs, "--journal", &path]);
     assert_eq!((count(&report, "hands"), count(&report, "retries")), (12, 0), "{report}");
     assert_eq!(serve.terminate(), Some(0));
@@ -111,7 +115,8 @@ fn load_watchers_receive_updates_from_another_run() {
 #[test]
 fn load_repeat_measures_same_tables_per_input_line() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (input, journal_path) = (folder.path().join("input"), folder.path().join("journal"));
+    let input = folder.path().join("input");
+    let journal_path = folder.path().join("journal");
     fs::write(&input, "\n\n\n").expect("written");
     let path = journal_path.display().to_string();
     let mut load = command(&["load", "--json", "--repeat", "--tables", "2", "--hands", "1", "--journal", &path]);
@@ -139,7 +144,8 @@ fn load_reports_ratio_for_each_echo_baseline() {
     let acts = report["acts_per_second"].as_f64().expect("acts");
     for name in ["echo", "committing_echo"] {
         let echo = |value: &str| report[name][value].as_f64().unwrap_or_default();
-        let (ratio, echoes) = (echo("ratio"), echo("calls_per_second"));
+        let ratio = echo("ratio");
+        let echoes = echo("calls_per_second");
         assert!(ratio > 0.0 && (ratio - acts / echoes).abs() < 1e-9, "{name}: {report}");
         assert!(echo("answer_bytes") > 200.0, "{name}: {report}");
     }

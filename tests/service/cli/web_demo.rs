@@ -39,7 +39,8 @@ fn demo_listen_requires_web_and_loopback_address() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn web_demo_plays_reconciles_and_leaves_no_files() {
     let [temporary, output_dir] = [(); 2].map(|()| tempfile::tempdir().expect("a folder"));
-    let (mut demo, output) = (command(&["demo", "--web"]), output_dir.path().join("output"));
+    let mut demo = command(&["demo", "--web"]);
+    let output = output_dir.path().join("output");
     demo.current_dir(temporary.path()).env("TMPDIR", temporary.path()).stdout(File::create(&output).expect("a file"));
     let mut demo = Process::spawn(demo);
     let checks = async {
@@ -68,7 +69,8 @@ fn address_after(text: &str, label: &str) -> SocketAddr {
 }
 
 fn fetch_front_page(console: SocketAddr) -> String {
-    let (mut stream, mut page) = (TcpStream::connect(console).expect("the console"), String::new());
+    let mut stream = TcpStream::connect(console).expect("the console");
+    let mut page = String::new();
     write!(stream, "GET / HTTP/1.1\r\nHost: {console}\r\nConnection: close\r\n\r\n").expect("sent");
     stream.set_read_timeout(Some(TIMEOUT)).expect("a socket");
     stream.read_to_string(&mut page).expect("a page");
@@ -96,7 +98,8 @@ async fn wait_for_visitors_turn(client: &mut Client, table: &str) -> pb::Hand {
 
 async fn assert_bots_survive_staff_actions(client: &mut Client) {
     let tables = call!(client.tables, list_tables, ListTablesRequest { has_free_seat: true }).tables;
-    let (table, other) = (&tables[0].table_id[..], &tables[1].table_id[..]);
+    let table = &tables[0].table_id[..];
+    let other = &tables[1].table_id[..];
     call!(client.tables, close_table, CloseTableRequest { table_id: other, after_hand: true, request_id: "close" });
     call!(
         client.tables,
@@ -134,7 +137,8 @@ async fn assert_bots_cut_the_deck(client: &mut Client, printed: &str) {
 }
 
 async fn assert_reconciles(client: &mut Client) {
-    let (mut parts, mut summary) = (call!(client.audits, reconcile, ReconcileRequest { check_decks: true }), None);
+    let mut parts = call!(client.audits, reconcile, ReconcileRequest { check_decks: true });
+    let mut summary = None;
     while let Some(part) = parts.message().with_timeout("a message").await.expect("a part") {
         assert_eq!(part.findings, []);
         summary = part.summary;

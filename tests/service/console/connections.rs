@@ -26,7 +26,8 @@ async fn hundreds_of_live_views_update_and_close_on_shutdown() {
         Client::lazy(Address::from(dealer.addr()).with_token(Some(file)))
     };
     create_table(&mut client(Role::Platform)).await;
-    let (path, mut views) = (format!("/tables/{TABLE}/events"), Vec::new());
+    let path = format!("/tables/{TABLE}/events");
+    let mut views = Vec::new();
     for number in 0..320 {
         views.push(Page::get(console, &path, &token(Role::Player, &format!("fan-{number}"))).await);
     }

@@ -20,7 +20,8 @@ fn invalid_console_options_fail_with_hint() {
     let folder = folder_with_keys();
     Authority::new(folder.path(), "ca").sign("server", 2);
     let (dealer, taken) = serve_with_console(&folder, "");
-    let (console, other) = (format!("console --connect {}", dealer.addr()), "serve --listen 127.0.0.1:0");
+    let console = format!("console --connect {}", dealer.addr());
+    let other = "serve --listen 127.0.0.1:0";
     let cases = [
         (format!("{console} --listen 0.0.0.0:0"), 2, "Give the dealer --token-keys"),
         (format!("{console} --listen {taken}"), 3, "console address"),
@@ -52,7 +53,8 @@ async fn serve_passes_verifier_key_to_its_console() {
 #[tokio::test]
 #[ignore = "needs openssl: tests/run"]
 async fn console_ignores_credentials_and_listen_address_in_environment() {
-    let (folder, auditor) = (folder_with_keys(), token(Role::Auditor, "ada"));
+    let folder = folder_with_keys();
+    let auditor = token(Role::Auditor, "ada");
     Authority::new(folder.path(), "ca").sign("server", 2);
     let (dealer, _) = serve_with_console(&folder, &format!("{TLS} --client-ca ca.pem --token-keys keys.json"));
     let address = dealer.addr().to_string();

@@ -28,8 +28,10 @@ async fn submit_suspension(address: SocketAddr, token: &str, request_id: &str) -
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn suspension_uses_shared_case_until_upgrade_finishes() {
-    let (fleet, folder) = (Fleet::create().await, folder_with_keys());
-    let (owner, token) = (fleet.database.owner_url(), token(Role::Operator, "olga"));
+    let fleet = Fleet::create().await;
+    let folder = folder_with_keys();
+    let owner = fleet.database.owner_url();
+    let token = token(Role::Operator, "olga");
     run(&owner, "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 19").await;
     std::fs::copy(fleet.key_file(), folder.path().join("key")).expect("copied");
     let options = format!("--token-keys keys.json --key-file key --database {}", fleet.database.dealer_url());

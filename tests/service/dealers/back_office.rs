@@ -99,7 +99,8 @@ async fn play_continues_while_back_office_reads_are_blocked() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn abandoned_reads_are_cancelled_behind_a_pooler() {
-    let (fleet, pooler) = (Fleet::create().await, Pooler::start());
+    let fleet = Fleet::create().await;
+    let pooler = Pooler::start();
     let url = pooler.proxied_url(&fleet.database.dealer_url());
     play_during_blocked_reads(&fleet, &url, &["--database-pooler"], &CASES[..1]).await;
 }
@@ -113,7 +114,8 @@ async fn reading_old_hand_in_locked_partition_returns_busy() {
     let store = fleet.database.store().await;
     let mut holder = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
     sqlx::raw_sql("BEGIN; LOCK hand_records, hands").execute(&mut holder).await.expect("locked");
-    let (table, old) = (support::test_dealer::TABLE, HandId::default());
+    let table = support::test_dealer::TABLE;
+    let old = HandId::default();
     let errors =
         [store.hand(old).await.err(), store.deck(old).await.err(), store.position(table, Some(old)).await.err()];
     assert_eq!(errors, [const { Some(StoreError::Busy) }; 3]);

@@ -30,10 +30,12 @@ async fn cuts_sent_to_two_dealers_each_count_once() {
     let mut members = fleet.start_members(2, 44).await;
     seat_cutters(&mut members[0].client, 10_000, 7).await;
     for round in 0..4 {
-        let (hand, mut calls) = (members[round % 2].deal().await, JoinSet::new());
+        let hand = members[round % 2].deal().await;
+        let mut calls = JoinSet::new();
         for request in (1..=7).map(|number| cut(number, &hand)) {
             for member in &members {
-                let (mut client, request) = (member.client.clone(), request.clone());
+                let mut client = member.client.clone();
+                let request = request.clone();
                 calls.spawn(async move { client.fairness.cut(request).await.expect("a cut, or its retry") });
             }
         }

@@ -16,7 +16,8 @@ support::on_both_stores! {
 /// Runs steps such as `platform:leave player:in` for player 1 during a hand. Returns the number of rejected steps, and
 /// whether the player left after the hand.
 async fn run_steps(dealer: &mut TestDealer, script: &str) -> (usize, bool) {
-    let (hand, mut refused) = (dealer.deal().await, 0);
+    let hand = dealer.deal().await;
+    let mut refused = 0;
     for (who, what) in script.split(' ').filter_map(|step| step.split_once(':')) {
         let actor = if who == "player" { "player:p1" } else { "platform" }.to_owned();
         let command = match what {
@@ -101,7 +102,8 @@ async fn new_rules_apply_from_first_hand_after_migrate_finish() {
 async fn actions_never_query_the_upgrade_status() {
     let db = TestDb::postgres().await;
     let first = TestDealer::with_table(&db, settings(), 2).await;
-    let (hand, mut second) = (first.deal().await, TestDealer::open(&db, sealing_key(1)).await);
+    let hand = first.deal().await;
+    let mut second = TestDealer::open(&db, sealing_key(1)).await;
     run(&db.url(), "DROP FUNCTION razz_oldest_dealer()").await;
     second.play_out(hand).await;
     second.play(TableRequest::Settle { hand: 1 }).await.expect("settled");

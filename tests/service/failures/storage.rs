@@ -31,7 +31,8 @@ async fn expect_not_ready(serve: &ServeProcess, cause: &str) {
 
 /// Checks that a write fails with `cause`, and that after `repair` the dealer becomes ready again without any API call.
 async fn expect_failure_until_repaired(serve: ServeProcess, cause: &str, repair: impl AsyncFnOnce()) {
-    let (mut client, request) = (serve.client().await, deposit(1, 100));
+    let mut client = serve.client().await;
+    let request = deposit(1, 100);
     let refused = client.wallets.deposit(request.clone()).await.expect_err("no write");
     assert!(reason(&refused) == "DATABASE_UNAVAILABLE" && refused.message().contains(cause), "{refused:?}");
     expect_not_ready(&serve, cause).await;
@@ -129,7 +130,8 @@ fn lost_or_truncated_sqlite_file_is_rejected() {
         }
         damage(&path);
         let files = || [fs::read(&path).ok(), fs::read(path.with_extension("db-wal")).ok().filter(|it| !it.is_empty())];
-        let (before, url) = (files(), path.display().to_string());
+        let before = files();
+        let url = path.display().to_string();
         let refused = run(&["serve", "--listen", "127.0.0.1:0", "--database", &url]);
         assert!(refused.code == Some(2) && refused.err.contains(message), "row {row}: {}", refused.err);
         for other in [&["reconcile"][..], &["recover"], &["keys", "list"]] {

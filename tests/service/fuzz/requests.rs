@@ -25,7 +25,8 @@ impl FuzzedService {
     async fn start() -> FuzzedService {
         let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
         server.deal().await;
-        let (channel, state) = (server.channel().await, server.snapshot().await);
+        let channel = server.channel().await;
+        let state = server.snapshot().await;
         FuzzedService { server, channel, state }
     }
 
@@ -33,7 +34,8 @@ impl FuzzedService {
     /// the message is replaced by the ID of the latest hand.
     async fn send(&mut self, data: &[u8]) {
         let mut parts = data.splitn(2, |&byte| byte == b'\n');
-        let (name, bytes) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+        let name = parts.next().unwrap_or_default();
+        let bytes = parts.next().unwrap_or_default();
         let Some((method, _)) = ROLES.iter().find(|(method, _)| method.as_bytes() == name) else { return };
         let hand = self.state.table.as_ref().and_then(|table| table.hand.as_ref()).map(|hand| hand.hand_id.clone());
         let bytes = replace_bytes(bytes, LATEST_HAND.as_bytes(), hand.unwrap_or_default().as_bytes());

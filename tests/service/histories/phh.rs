@@ -28,7 +28,8 @@ async fn replay_difference(service: &mut Service, ended: &EndedHand) -> Option<S
 async fn random_hands_replay_identically_through_service() {
     // The preset applies only to hands that specify no rules, and all of these hands specify theirs.
     let mut service = Service::start(Preset::Romanian).await.expect("a service");
-    let (mut replayed, count) = (0, export_sample_size(100));
+    let mut replayed = 0;
+    let count = export_sample_size(100);
     for played in random_hands(SEED, true, count) {
         assert_eq!(replay_difference(&mut service, &played.ended).await, None);
         replayed += 1;

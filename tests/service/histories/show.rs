@@ -23,7 +23,8 @@ async fn show_prints_hand_by_street_with_result() {
     // Seat 1 gets the first card of each round, and seat 2 the second one.
     let card = |place: u8| deck(11, 1).card(place).expect("a card");
     let own = format!("  player-1  {} {}  {}", card(0), card(3), card(6));
-    let (head, begins) = (format!("Hand 1 of table {TABLE}"), lines.iter().position(|line| line.starts_with(&own)));
+    let head = format!("Hand 1 of table {TABLE}");
+    let begins = lines.iter().position(|line| line.starts_with(&own));
     assert_eq!((lines[0], lines[begins.expect("the first board") - 1]), (head.as_str(), "THIRD STREET (pot 3)"));
     let result = lines.iter().position(|line| *line == "RESULT").expect("a result");
     let gains = lines[result + 1..].iter().take(3).map(|line| {
@@ -71,7 +72,8 @@ async fn show_reads_hand_from_database_without_keys() {
 #[tokio::test(flavor = "multi_thread")]
 async fn show_open_lists_all_cards_and_records_opening() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
-    let (hand, address) = (s.deal().await, s.address().to_string());
+    let hand = s.deal().await;
+    let address = s.address().to_string();
     let show = |more: &[&str]| {
         let mut show = command(&[&["show", &hand.hand_id, "--connect", &address, "--open"], more].concat());
         show.env("USER", "ida");
@@ -80,7 +82,8 @@ async fn show_open_lists_all_cards_and_records_opening() {
     let early = show(&["--reason", "too early"]);
     assert!(early.code == Some(2) && early.out.is_empty() && early.err.contains("hand 1"), "{}", early.err);
     s.play_out(hand.clone()).await;
-    let (before, shown) = (s.table().await, show(&["--reason", "collusion", "--quiet"]));
+    let before = s.table().await;
+    let shown = show(&["--reason", "collusion", "--quiet"]);
     assert_eq!((shown.err.as_str(), shown.code), ("", Some(0)));
     assert_eq!(s.table().await, before, "the table does not show a quiet opening");
     assert_eq!(show(&["--reason", "complaint 17"]).out, shown.out);

@@ -114,14 +114,18 @@ impl AuthServer {
             rake: Some(pb::Rake { none: true, ..pb::Rake::default() }),
             ..pb::TableSettings::default()
         };
-        let (table_id, request_id) = (TABLE.to_owned(), "create".to_owned());
+        let table_id = TABLE.to_owned();
+        let request_id = "create".to_owned();
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         platform.tables.create_table(create).await.expect("a table");
         for player in ["ann", "bob"] {
-            let (player_id, request_id) = (player.to_owned(), player.to_owned());
+            let player_id = player.to_owned();
+            let request_id = player.to_owned();
             let deposit = pb::DepositRequest { player_id, amount: 1000, request_id, ..Default::default() };
             platform.wallets.deposit(deposit).await.expect("chips");
-            let (player_id, request_id, table_id) = (player.to_owned(), player.to_owned(), TABLE.to_owned());
+            let player_id = player.to_owned();
+            let request_id = player.to_owned();
+            let table_id = TABLE.to_owned();
             let seat = pb::TakeSeatRequest {
                 table_id,
                 player_id,

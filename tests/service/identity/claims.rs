@@ -15,8 +15,10 @@ type Case = (Value, Result<&'static [CallerRole], &'static str>);
 
 /// Starts a dealer with the given options and environment variables, and calls it with a token for each case.
 async fn check_claims(options: &[&str], variables: &[(&str, &str)], default_claims: &Value, cases: &[Case]) {
-    let (provider, key) = (Provider::start().await, RsaKey::new());
-    let (mut signing, mut encryption) = (key.public_jwk("a+b/c="), key.public_jwk("enc"));
+    let provider = Provider::start().await;
+    let key = RsaKey::new();
+    let mut signing = key.public_jwk("a+b/c=");
+    let mut encryption = key.public_jwk("enc");
     (signing["x5c"], signing["x5t"], signing["x5t#S256"]) = (json!(["MIIC"]), json!("AA"), json!("AA"));
     (encryption["use"], encryption["alg"]) = (json!("enc"), json!("RSA-OAEP"));
     provider.publish(&[encryption, signing]);
@@ -50,7 +52,8 @@ async fn assert_unauthenticated(serve: &ServeProcess, token: &str) {
 #[ignore = "needs openssl: tests/run"]
 async fn auth0_token_claims_map_to_roles() {
     const NAMESPACED: &str = "https://poker.example/roles";
-    let (issuer, api) = ("https://poker.eu.auth0.example/", "https://dealer.poker.example");
+    let issuer = "https://poker.eu.auth0.example/";
+    let api = "https://dealer.poker.example";
     let options = ["--token-issuer", issuer, "--token-audience", api];
     let options = [&options[..], &["--token-roles-claim", "permissions", "--token-roles-claim", NAMESPACED]].concat();
     let default_claims = json!({

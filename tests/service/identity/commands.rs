@@ -12,7 +12,9 @@ use support::wait::TIMEOUT;
 fn serve_accepts_tokens_issued_by_the_cli() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = |name: &str| folder.path().join(name).display().to_string();
-    let (private, keys, token) = (path("tokens.pem"), path("tokens.json"), path("lobby.token"));
+    let private = path("tokens.pem");
+    let keys = path("tokens.json");
+    let token = path("lobby.token");
     let new_key = |private: &str| run(&["tokens", "new-key", private, "--jwks", &keys]);
     assert_eq!(new_key(&private).code, Some(0));
     assert_eq!(fs::metadata(&private).expect("a file").permissions().mode() & 0o777, 0o600, "only its owner reads it");

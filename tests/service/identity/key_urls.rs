@@ -73,7 +73,8 @@ async fn failed_download_keeps_previous_key_set() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
 async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
-    let (provider, rsa) = (Provider::start().await, RsaKey::new());
+    let provider = Provider::start().await;
+    let rsa = RsaKey::new();
     let mut padded = rsa.public_jwk("padded");
     // Pad the modulus with three leading zero bytes.
     padded["n"] = format!("AAAA{}==", padded["n"].as_str().expect("a modulus")).into();
@@ -102,8 +103,10 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
 async fn serve_exits_if_key_set_cannot_be_loaded() {
-    let (provider, untrusted) = (Provider::start().await, Provider::start().await);
-    let (url, plain) = (&provider.url, provider.url.replace("https", "http"));
+    let provider = Provider::start().await;
+    let untrusted = Provider::start().await;
+    let url = &provider.url;
+    let plain = provider.url.replace("https", "http");
     let good = http_response("200 OK", &json!({ "keys": [signing_key(1).public()] }).to_string());
     let weak = json!({ "keys": [{ "kid": "weak", "kty": "RSA", "n": "_".repeat(172), "e": "AQAB" }] });
     for (url, response, code, expected) in [

@@ -45,7 +45,8 @@ fn table_manager_cannot_call_player_auditor_or_operator_methods() {
 async fn check_settings(one: &AuthServer, other: &AuthServer) {
     let mut manager = one.client(&[TableManager, Cashier, Operator], "host").await;
     let mut platform = other.client(&[TableManager, Platform], "lobby").await;
-    let (usual, none) = (clock_settings([30, 60, 10]), clock_settings([0; 3]));
+    let usual = clock_settings([30, 60, 10]);
+    let none = clock_settings([0; 3]);
     let open = pb::TableSettings { open_decks: true, ..usual.clone() };
     let rules = |rules| pb::TableSettings { rules: Some(rules), ..usual.clone() };
     let shown = pb::HouseRules { losing_hands: pb::LosingHands::Shown.into(), ..Default::default() };

@@ -42,8 +42,9 @@ fn check_key_download(provider: &Provider, variables: &str, expected: &str) {
 #[ignore = "needs openssl: tests/run"]
 async fn server_certificate_verification_matches_curl() {
     let signed = |by: &str| format!("-CA {by}.crt -CAkey {by}.key -addext basicConstraints=CA:FALSE");
-    let (named, own, ca) =
-        ("/CN=x -addext subjectAltName=IP:127.0.0.1", "SSL_CERT_FILE=tls.crt", "SSL_CERT_FILE=ca.crt");
+    let named = "/CN=x -addext subjectAltName=IP:127.0.0.1";
+    let own = "SSL_CERT_FILE=tls.crt";
+    let ca = "SSL_CERT_FILE=ca.crt";
     let cases: [(String, &[(&str, &str)]); 8] = [
         (
             format!("{named} {}", signed("ca")),
@@ -120,7 +121,8 @@ async fn private_ca_is_trusted_alongside_public_cas() {
 /// its tunnels.
 async fn start_proxy() -> (String, Arc<Mutex<Vec<String>>>) {
     async fn tunnel(socket: TcpStream, targets: Arc<Mutex<Vec<String>>>) -> std::io::Result<()> {
-        let (mut socket, mut head) = (BufReader::new(socket), String::new());
+        let mut socket = BufReader::new(socket);
+        let mut head = String::new();
         while socket.read_line(&mut head).await? > 2 {}
         if !head.starts_with("CONNECT 127.0.0.1:") || !head.contains("Proxy-Authorization: Basic Z2VoZWltOnBAc3M=") {
             return socket.write_all(b"HTTP/1.1 407 Proxy Authentication Required\r\n\r\n").await;
@@ -130,8 +132,10 @@ async fn start_proxy() -> (String, Arc<Mutex<Vec<String>>>) {
         socket.write_all(b"HTTP/1.0 200 OK\r\n\r\n").await?;
         tokio::io::copy_bidirectional(&mut socket, &mut TcpStream::connect(target).await?).await.map(drop)
     }
-    let (listener, targets) = (TcpListener::bind("127.0.0.1:0").await.expect("a port"), Arc::default());
-    let (address, shared) = (listener.local_addr().expect("an address"), Arc::clone(&targets));
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let targets = Arc::default();
+    let address = listener.local_addr().expect("an address");
+    let shared = Arc::clone(&targets);
     tokio::spawn(async move {
         while let Ok((socket, _)) = listener.accept().await {
             tokio::spawn(tunnel(socket, Arc::clone(&shared)));
@@ -143,7 +147,8 @@ async fn start_proxy() -> (String, Arc<Mutex<Vec<String>>>) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
 async fn proxy_is_used_only_when_explicitly_configured() {
-    let (provider, (address, targets)) = (Provider::start().await, start_proxy().await);
+    let provider = Provider::start().await;
+    let (address, targets) = start_proxy().await;
     let tunnels = || std::mem::take(&mut *targets.lock().expect("nobody panics here")).len();
     let url = format!("http://geheim:p%40ss@{address}");
     for (variables, count, expected) in [
@@ -172,7 +177,8 @@ async fn proxy_is_used_only_when_explicitly_configured() {
         let secrets = serve.get_current_dir().expect("a folder").join("secrets");
         std::fs::write(secrets, format!("whsec_{}", "AQEB".repeat(11))).expect("written");
         serve.args(["--webhook-url", &provider.url, "--webhook-secret-file", "secrets"]);
-        let (before, serve) = (provider.request_count(), ServeProcess::spawn(serve));
+        let before = provider.request_count();
+        let serve = ServeProcess::spawn(serve);
         serve.client().await.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
         eventually(expected, async || provider.request_count() > before && serve.log().contains(expected)).await;
         assert_eq!(tunnels() > 0, variable == "RAZZ_HTTPS_PROXY");

@@ -21,7 +21,8 @@ type Updates = Streaming<pb::WatchTableResponse>;
 
 /// Opens a stream, and waits for its first message.
 async fn open_stream(client: &mut Client, as_player: &str) -> Updates {
-    let (table_id, as_player) = (TABLE.to_owned(), as_player.to_owned());
+    let table_id = TABLE.to_owned();
+    let as_player = as_player.to_owned();
     let request = pb::WatchTableRequest { table_id, as_player, resume_token: String::new() };
     let mut updates = client.watch.watch_table(request).await.expect("a stream").into_inner();
     updates.message().with_timeout("a message").await.expect("the table");
@@ -70,14 +71,17 @@ async fn r38_player_is_connected_while_their_stream_is_open() {
     expect_events(&mut table, &["Seat 1 has reconnected"]).await;
 
     // Simulate a late disconnect report from ann's previous dealer. Her stream is still open, so she is reconnected.
-    let (dealer, id) = (server.dealer.clone(), table_id(TABLE));
+    let dealer = server.dealer.clone();
+    let id = table_id(TABLE);
     let dealer_context = RequestContext { actor: "dealer".to_owned(), ..context() };
     let gone = TableCommand::SetConnected { player: player_id("ann"), connected: false };
     dealer.change_table(id, gone, &dealer_context).await.expect("reported");
     expect_events(&mut table, &["Seat 1 has disconnected", "Seat 1 has reconnected"]).await;
 
     // The platform may know that an open stream is dead, so after its report only a new stream reconnects bob.
-    let (table_id, player_id, request_id) = (TABLE.to_owned(), "bob".to_owned(), "late".to_owned());
+    let table_id = TABLE.to_owned();
+    let player_id = "bob".to_owned();
+    let request_id = "late".to_owned();
     let late = pb::SetConnectedRequest { table_id, player_id, connected: Some(false), request_id };
     platform.tables.set_connected(late).await.expect("reported");
     expect_events(&mut table, &["Seat 2 has disconnected"]).await;

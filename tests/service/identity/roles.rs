@@ -55,7 +55,8 @@ fn role_table_matches_proto_comments() {
     let methods = api_methods();
     for name in methods.keys() {
         let roles = table.get(&name[..]).unwrap_or_else(|| panic!("{name} is missing in the table of roles"));
-        let (found, documented) = (|role| roles.contains(&role), documented_roles(name));
+        let found = |role| roles.contains(&role);
+        let documented = documented_roles(name);
         for (role, role_name) in Role::every() {
             assert_eq!(
                 found(role),
@@ -70,7 +71,8 @@ fn role_table_matches_proto_comments() {
 /// Builds a request in which only the table, hand and player IDs are set. Also returns whether the request has a field
 /// that identifies a player.
 fn build_request(kind: &MessageDescriptor, hand: &str, player: &str) -> (DynamicMessage, bool) {
-    let (mut message, mut is_about_player) = (DynamicMessage::new(kind.clone()), false);
+    let mut message = DynamicMessage::new(kind.clone());
+    let mut is_about_player = false;
     for field in kind.fields() {
         let id = match field.name() {
             name if PLAYER_FIELDS.contains(&name) => {
@@ -117,7 +119,8 @@ async fn denial_reason(
 }
 
 async fn compare_json(http: &HttpClient, name: &str, message: &DynamicMessage, token: &str, error: Option<&Status>) {
-    let (json, bearer) = (serde_json::to_string(message).expect("JSON"), format!("Bearer {token}"));
+    let json = serde_json::to_string(message).expect("JSON");
+    let bearer = format!("Bearer {token}");
     let headers = [("content-type", "application/json"), ("authorization", &bearer)];
     let reply = http.post(name, &headers[..if token.is_empty() { 1 } else { 2 }], json).await;
     let method = method_descriptor(name);
@@ -188,7 +191,8 @@ async fn only_operator_can_withdraw_from_house_wallet() {
         (Role::Operator, "house", "BALANCE_TOO_LOW"),
     ] {
         let mut client = server.client(&[role], "somebody").await;
-        let (player_id, request_id) = (player.to_owned(), format!("{role:?}"));
+        let player_id = player.to_owned();
+        let request_id = format!("{role:?}");
         let withdraw = pb::WithdrawRequest { player_id, amount: 10, request_id, ..Default::default() };
         let refused = client.wallets.withdraw(withdraw).await.err().map(|status| reason(&status)).unwrap_or_default();
         assert_eq!(refused, expected, "{role:?} takes chips from {player}");

@@ -69,7 +69,8 @@ async fn unread_stream_ends_when_its_token_expires() {
         let mut body = call.response.with_timeout("an answer").await.expect("an answer").into_body();
         tokio::time::sleep(Duration::from_millis(3_500)).await;
         let mut platform = server.client(&[Role::Platform], "lobby").await;
-        let (table_id, player_id) = (TABLE.to_owned(), "bob".to_owned());
+        let table_id = TABLE.to_owned();
+        let player_id = "bob".to_owned();
         let change = pb::SitOutRequest { table_id, player_id, request_id: format!("late {window}") };
         platform.tables.sit_out(change).await.expect("bob sits out");
 
@@ -112,7 +113,8 @@ async fn slow_request_does_not_extend_token_lifetime() {
     let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     call.request.send_data(grpc_frame(&request), true).expect("sent");
     let ended = async {
-        let (mut body, mut received) = (call.response.await.expect("an answer").into_body(), 0);
+        let mut body = call.response.await.expect("an answer").into_body();
+        let mut received = 0;
         while let Some(data) = body.data().await {
             received += data.expect("no reset").len();
         }

@@ -125,8 +125,8 @@ async fn server_info_reports_caller_identity() {
 #[ignore = "needs an idle machine: tests/run"]
 async fn changed_key_set_is_reloaded() {
     let server = AuthServer::start().await;
-    let (mut old, token) =
-        (server.client(&[Role::Platform], "old").await, issue_token(&signing_key(2), &[Role::Platform], "new", 3600));
+    let mut old = server.client(&[Role::Platform], "old").await;
+    let token = issue_token(&signing_key(2), &[Role::Platform], "new", 3600);
     let mut new = server.client_with_token(&token).await;
     server_info(&mut old).await.expect("the old key is known");
     server_info(&mut new).await.expect_err("the new key is not known");

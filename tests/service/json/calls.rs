@@ -45,10 +45,12 @@ async fn deposit_retried_across_encodings_is_booked_once() {
 #[tokio::test]
 async fn json_views_and_errors_match_grpc() {
     let server = AuthServer::start().await;
-    let (hand, http) = (server.deal().await, HttpClient::new(server.address(), true));
+    let hand = server.deal().await;
+    let http = HttpClient::new(server.address(), true);
     for (role, name) in [(Role::Player, "ann"), (Role::Player, "bob"), (Role::Platform, "lobby")] {
         let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[role], name, 3600));
-        let (headers, mut client) = ([JSON, ("authorization", &bearer)], server.client(&[role], name).await);
+        let headers = [JSON, ("authorization", &bearer)];
+        let mut client = server.client(&[role], name).await;
         let post = async |method: &str, request: Vec<u8>| {
             let request = DynamicMessage::decode(method_descriptor(method).input(), &request[..]).expect("a request");
             http.post(method, &headers, serde_json::to_string(&request).expect("JSON")).await

@@ -37,7 +37,8 @@ async fn invalid_json_error_names_field_and_expected_value() {
             .await
             .assert_error(400, "amount: expected a whole number");
     }
-    let (update, long_name) = ("TableService/UpdateTable", format!("\"{}\": 1", "x".repeat(60_000)));
+    let update = "TableService/UpdateTable";
+    let long_name = format!("\"{}\": 1", "x".repeat(60_000));
     for (method, fields, message) in [
         (DEPOSIT, r#""amount": 1, "amount": 2"#, "amount: expected only one value"),
         (DEPOSIT, r#""amount": null, "\u0061mount": 2"#, "duplicate"),
@@ -140,7 +141,8 @@ async fn cross_origin_deposit_is_rejected_in_every_mode() {
         &["--http-json", "--grpc-web-origin", PAGE_ORIGIN],
     ] {
         let (_folder, serve) = start_server(options);
-        let (status, advice) = (if options.is_empty() { 415 } else { 403 }, "--grpc-web-origin");
+        let status = if options.is_empty() { 415 } else { 403 };
+        let advice = "--grpc-web-origin";
         for http in HttpClient::both_versions(serve.addr()) {
             for kind in ["", "text/plain", "multipart/form-data", "application/grpc;, text/plain"] {
                 let headers = [("origin", "https://thief.example"), ("content-type", kind)];

@@ -88,8 +88,8 @@ async fn proofs_verify_across_three_tile_levels(db: &TestDb) {
     log_with_keys(&store, &[&KEY]).start().await.expect("started");
     let log = log_with_keys(&store, &[&KEY]);
     log.catch_up().await.expect("hashed");
-    let (head, all) =
-        (latest_checkpoint(&log).await.head(), (0..LEAF_COUNT).map(|seq| leaf(seq).encode()).collect::<Vec<_>>());
+    let head = latest_checkpoint(&log).await.head();
+    let all = (0..LEAF_COUNT).map(|seq| leaf(seq).encode()).collect::<Vec<_>>();
     assert_eq!(head, Head { size: LEAF_COUNT, root: super::tree::reference_root(&all) });
     for size in [1, 255, 256, 257, 10_000, 65_535, 65_536, 65_537, LEAF_COUNT - 1] {
         let old = log.tree_at(size).await.expect("read").expect("so many leaves").head();

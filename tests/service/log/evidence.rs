@@ -60,7 +60,8 @@ pub fn evidence_request(hand: &HandAnswer, as_player: &str) -> pb::GetEvidenceRe
 }
 
 pub fn open_deck_options() -> pb::OpenDeckOptions {
-    let (opened_by, reason) = ("board".to_owned(), "a complaint".to_owned());
+    let opened_by = "board".to_owned();
+    let reason = "a complaint".to_owned();
     pb::OpenDeckOptions { opened_by, reason, request_id: fresh_id(), quiet: false }
 }
 
@@ -98,7 +99,8 @@ fn assert_verify_accepts(texts: &[String]) {
     for (number, text) in texts.iter().enumerate() {
         std::fs::write(folder.path().join(format!("{number}.json")), text).expect("written");
     }
-    let (folder, key) = (folder.path().display().to_string(), signer().verifier().to_string());
+    let folder = folder.path().display().to_string();
+    let key = signer().verifier().to_string();
     let ended = run(&["verify", &folder, "--verifier-key", &key]);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
 }
@@ -134,7 +136,8 @@ async fn evidence_contains_exactly_the_viewers_hidden_cards(db: &TestDb) {
     hands.push(play_folded_hand(&dealer).await);
 
     let mut server = start_server(&dealer).await;
-    let (mut counts, mut texts) = (Vec::new(), Vec::new());
+    let mut counts = Vec::new();
+    let mut texts = Vec::new();
     for hand in &hands {
         for (name, viewer) in [("", Viewer::Public), ("p1", viewer(1)), ("p3", viewer(3))] {
             let response =
@@ -161,7 +164,8 @@ async fn evidence_contains_exactly_the_viewers_hidden_cards(db: &TestDb) {
 #[tokio::test(flavor = "multi_thread")]
 async fn player_with_card_key_gets_sealed_cards_and_paths() {
     let db = TestDb::sqlite();
-    let (dealer, secret) = (signing_dealer(&db, sealing_key(1)).await, CardSecret::new([9; 32]));
+    let dealer = signing_dealer(&db, sealing_key(1)).await;
+    let secret = CardSecret::new([9; 32]);
     dealer.set_up_table(settings(), 2).await;
     dealer
         .change(TableCommand::SetCardKey { player: player(2), card_key: Some(secret.card_key()) })
@@ -224,7 +228,8 @@ async fn evidence_needs_deck_key_only_for_hidden_cards() {
 
     let dealer = signing_dealer(&db, sealing_key(2)).await;
     let voided = dealer.play(TableRequest::Void { hand: 3, reason: "the key is lost".into() }).await.expect("voided");
-    let (mut server, before) = (start_server(&dealer).await, dealer.table_records().await);
+    let mut server = start_server(&dealer).await;
+    let before = dealer.table_records().await;
     let mut texts = Vec::new();
     for hand in [&closed, &open, &voided] {
         let response =

@@ -46,7 +46,8 @@ impl StoppedDealer {
 
     fn run_evidence(&self, out: &str, more: &[&str]) -> RunOutput {
         let out = if out == "-" { out.to_owned() } else { self.path(out).display().to_string() };
-        let (hand, url) = (self.hand.id.to_string(), self.db.url());
+        let hand = self.hand.id.to_string();
+        let url = self.db.url();
         run(&[&["evidence", &hand, "--database", &url, "--out", &out], more].concat())
     }
 
@@ -134,13 +135,16 @@ fn blob_literal(bytes: &[u8]) -> String {
 async fn evidence_command_fails_on_tampered_records() {
     let stopped = StoppedDealer::new().await;
     assert_eq!(stopped.run_evidence("-", &[]).code, Some(0));
-    let (database, original) = (PathBuf::from(stopped.db.url()), stopped.path("original"));
+    let database = PathBuf::from(stopped.db.url());
+    let original = stopped.path("original");
     fs::copy(&database, &original).expect("a copy");
     let [.., before, last] = &stopped.records[..] else { panic!("two records") };
     let mut record = HandRecord::decode(&last.bytes).expect("a record");
     record.origin.caller = "somebody else".to_owned();
     let forged = Sealed::next(&Stream::Hand(stopped.hand.id), before.tip(), record.encode());
-    let (hash, bytes, seq) = (blob_literal(&forged.hash.0), blob_literal(&forged.bytes), last.seq.0);
+    let hash = blob_literal(&forged.hash.0);
+    let bytes = blob_literal(&forged.bytes);
+    let seq = last.seq.0;
     let rehashed = format!("UPDATE hand_records SET hash = {hash}, bytes = {bytes} WHERE seq = {seq}");
     let of_hand = "WHERE substr(leaf, 1, 1) = x'45'";
     let leaf_too = format!(
@@ -164,7 +168,8 @@ async fn evidence_command_fails_on_tampered_records() {
 
         let dealer = TestDealer::open(&stopped.db, sealing_key(1)).await;
         let stored = dealer.store.hand(stopped.hand.id).await.expect("the hand").records;
-        let (mut server, mut returned) = (start_server(&dealer).await, Vec::new());
+        let mut server = start_server(&dealer).await;
+        let mut returned = Vec::new();
         let mut request =
             pb::GetHandRecordsRequest { hand_id: stopped.hand.id.to_string(), page_size: 2, ..Default::default() };
         loop {
@@ -193,7 +198,9 @@ async fn evidence_command_waits_until_hand_is_signed() {
     dealer.set_up_table(settings(), 2).await;
     let hand = play_folded_hand(&dealer).await;
     let server = start_server(&TestDealer::open(&db, sealing_key(1)).await).await;
-    let (id, address, url) = (hand.id.to_string(), server.address().to_string(), db.dealer_url());
+    let id = hand.id.to_string();
+    let address = server.address().to_string();
+    let url = db.dealer_url();
     let start = |source: [&str; 2]| Process::start(&["evidence", &id, "--out", "-", source[0], source[1]]);
     let mut commands = [["--connect", &address], ["--database", &url]].map(start);
     tokio::time::sleep(Duration::from_secs(1)).await;
@@ -212,7 +219,8 @@ async fn evidence_command_waits_until_hand_is_signed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn documented_investigation_commands_produce_verified_evidence() {
     let stopped = StoppedDealer::new().await;
-    let (serve, hand) = (stopped.db.serve(), stopped.hand.id.to_string());
+    let serve = stopped.db.serve();
+    let hand = stopped.hand.id.to_string();
     let page = fs::read_to_string(support::root().join("docs/audit/investigate.md")).expect("the page");
     let (steps, _) = page.split_once("## The verdict").expect("a verdict");
     let lines = steps.split("```sh\n").skip(1).flat_map(|block| block.lines().take_while(|line| *line != "```"));

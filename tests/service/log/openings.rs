@@ -18,7 +18,9 @@ const OTHER_TABLE: TableId = TableId([4; 16]);
 
 /// Lists all matching deck openings, and returns their reasons, grouped by page.
 async fn list_reasons_by_page(client: &mut Client, table_id: &str, hand_id: &str, page_size: i32) -> Vec<Vec<String>> {
-    let (table_id, hand_id, mut pages) = (table_id.to_owned(), hand_id.to_owned(), Vec::new());
+    let table_id = table_id.to_owned();
+    let hand_id = hand_id.to_owned();
+    let mut pages = Vec::new();
     let mut request = pb::ListDeckOpeningsRequest { table_id, hand_id, page_size, page_token: String::new() };
     loop {
         let page = client.audits.list_deck_openings(request.clone()).await.expect("a page").into_inner();
@@ -80,7 +82,8 @@ async fn deck_openings_are_listed_once_for_any_filter(db: &TestDb) {
     };
     assert_eq!((&page.get_ref().openings[0], page.get_ref().quiet_available), (&expected, true));
 
-    let (table, other) = (TABLE.to_string(), OTHER_TABLE.to_string());
+    let table = TABLE.to_string();
+    let other = OTHER_TABLE.to_string();
     let cases: [(&str, &str, &str); 7] = [
         ("", "", "dcba"),
         (&table, "", "dba"),

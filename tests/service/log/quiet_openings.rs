@@ -131,7 +131,8 @@ async fn quiet_and_public_openings_are_distinct_requests() {
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
     dealer.play_hand().await;
-    let (before, context) = (dealer.table_records().await.len(), context_with_id("once"));
+    let before = dealer.table_records().await.len();
+    let context = context_with_id("once");
     for _ in 0..2 {
         dealer.dealer.change_table(TABLE, quiet_opening(), &context).await.expect("opened, or a repeat");
     }

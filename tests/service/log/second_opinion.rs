@@ -92,7 +92,8 @@ impl Cases {
     fn collect_mismatches(&self, verifier: &mut Command, files: &[ExpectedVerdict], code: i32) -> Vec<String> {
         verifier.env_remove("RAZZ_VERIFIER_KEY").current_dir(self.folder.path());
         let ended = verifier.args(files.iter().map(|(name, _)| name)).output_with_timeout().expect("it runs");
-        let (out, err) = (String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
+        let out = String::from_utf8_lossy(&ended.stdout);
+        let err = String::from_utf8_lossy(&ended.stderr);
         let mut wrong = Vec::new();
         for (name, expected) in files {
             let [line, error] = [&out, &err].map(|text| text.lines().find(|line| line.contains(name)));

@@ -58,18 +58,21 @@ fn merkle_proofs_match_rfc_6962_and_damaged_proofs_fail() {
     };
     let mut tree = Frontier::default();
     for size in 1..=leaves.len() {
-        let (new, all) = (head(size), &leaves[..size]);
+        let new = head(size);
+        let all = &leaves[..size];
         tree.push(&leaves[size - 1]);
         assert_eq!(tree.head(), new);
         assert!(new.extends(head(0), &[]) && !head(size - 1).extends(new, &[]));
         for (at, leaf) in all.iter().enumerate() {
-            let (index, proof) = (at as u64, reference_path(at, all));
+            let index = at as u64;
+            let proof = reference_path(at, all);
             assert_eq!(hashes(inclusion_ranges(index, new.size)), proof);
             assert!(new.includes(index, leaf, &proof), "leaf {at} of {size}");
             assert!(!new.includes(index, b"other", &proof) && !new.includes(index + 1, leaf, &proof));
             assert!(!damaged_proofs(&proof).iter().any(|proof| new.includes(index, leaf, proof)));
 
-            let (old, proof) = (head(at + 1), reference_subproof(at + 1, all, true));
+            let old = head(at + 1);
+            let proof = reference_subproof(at + 1, all, true);
             assert_eq!(hashes(consistency_ranges(old.size, new.size)), proof);
             assert!(new.extends(old, &proof), "from {old:?} to {size}");
             let forged = |head| Head { root: TreeHash([9; 32]), ..head };
@@ -103,7 +106,8 @@ fn checkpoint_needs_valid_signature_from_its_own_log() {
 #[test]
 fn keys_and_proofs_reject_non_canonical_text() {
     let key = Signer::new("poker.example/razz/1", &[7; 32]).expect("a key");
-    let (secret, public) = (key.to_secret_text(), key.verifier().to_string());
+    let secret = key.to_secret_text();
+    let public = key.verifier().to_string();
     assert_eq!(secret.parse::<Signer>().expect("a key").verifier(), &public.parse().expect("a key"));
     assert!(public.parse::<Signer>().is_err() && public.replace("/1+", "/2+").parse::<Verifier>().is_err());
     let mixed_up = secret.parse::<Verifier>().expect_err("a secret").to_string();
@@ -114,7 +118,8 @@ fn keys_and_proofs_reject_non_canonical_text() {
     let proof = Inclusion::new(3, vec![TreeHash([6; 32])], &note).expect("a proof");
     let text = proof.to_string();
     assert_eq!([text.parse(), text.replace("index", "extra AAAA\nindex").parse()], [Ok(proof.clone()), Ok(proof)]);
-    let (hash, signature) = (format!("{}\n", TreeHash([6; 32])), note.split("\n\n").nth(1).expect("a signature"));
+    let hash = format!("{}\n", TreeHash([6; 32]));
+    let signature = note.split("\n\n").nth(1).expect("a signature");
     let changes = [
         ("@v1", "@v2"),
         ("index 3", "index 03"),

@@ -21,7 +21,9 @@ const RUN_TIME: Duration = Duration::from_secs(5);
 /// before a call is sent, this client reports an error without a reason, whereas other gRPC clients retry
 /// automatically.
 async fn call_continuously(mut client: Client) -> [u32; 2] {
-    let (time, mut succeeded, mut unsent) = (Stopwatch::start(), 0, 0);
+    let time = Stopwatch::start();
+    let mut succeeded = 0;
+    let mut unsent = 0;
     while time.elapsed() < RUN_TIME {
         match client.tables.list_tables(pb::ListTablesRequest::default()).await {
             Ok(_) => succeeded += 1,
@@ -63,7 +65,8 @@ async fn max_connection_age_loses_no_calls_or_events() {
     }
     // Each change must reach the watcher exactly once, however often it reconnects.
     let changes = tokio::spawn(async move {
-        let (time, mut changes) = (Stopwatch::start(), 0);
+        let time = Stopwatch::start();
+        let mut changes = 0;
         while time.elapsed() < RUN_TIME {
             send_with_one_retry(&mut client, &table.add_chips(1, 1)).await;
             changes += 1;
@@ -71,7 +74,8 @@ async fn max_connection_age_loses_no_calls_or_events() {
         }
         changes
     });
-    let (received, reconnects) = (Cell::new(0), Cell::new(0));
+    let received = Cell::new(0);
+    let reconnects = Cell::new(0);
     let mut read = || {
         while let Ok(update) = updates.try_recv() {
             match update {

@@ -145,13 +145,15 @@ impl Drop for Attackers {
 async fn attack() {
     let target: SocketAddr = std::env::var(TARGET_VARIABLE).expect("a target").parse().expect("an address");
     let only = std::env::var("RAZZ_ATTACK").ok();
-    let (transport, bomb) = (Route { from: ATTACKER, ..target.into() }, gzip_bomb());
+    let transport = Route { from: ATTACKER, ..target.into() };
+    let bomb = gzip_bomb();
     let mut attackers = JoinSet::new();
     for attack in
         ATTACKS.into_iter().filter(|attack| only.as_ref().is_none_or(|only| only.contains(&format!("{attack:?}"))))
     {
         for _ in 0..CONNECTIONS {
-            let (transport, bomb) = (transport.clone(), bomb.clone());
+            let transport = transport.clone();
+            let bomb = bomb.clone();
             attackers.spawn(async move {
                 loop {
                     attack.run(transport.clone(), bomb.clone()).await;
@@ -168,9 +170,11 @@ async fn measure_latency(clients: &[Client], length: Duration) -> [u128; 2] {
     for (number, client) in clients.iter().enumerate() {
         let mut client = client.clone();
         callers.spawn(async move {
-            let (begun, mut times) = (Stopwatch::start(), Vec::new());
+            let begun = Stopwatch::start();
+            let mut times = Vec::new();
             while begun.elapsed() < length {
-                let (time, player_id) = (Stopwatch::start(), format!("player-{number}"));
+                let time = Stopwatch::start();
+                let player_id = format!("player-{number}");
                 let request_id = format!("{}-{}", begun.elapsed().as_micros(), times.len());
                 let deposit = pb::DepositRequest { player_id, amount: 1, request_id, ..Default::default() };
                 let response = timeout(Duration::from_secs(10), client.wallets.deposit(deposit)).await;
@@ -198,7 +202,8 @@ async fn clients_are_served_with_bounded_memory_under_attack() {
         clients.push(serve.client().await);
     }
     create_thousand_tables(&clients[0]).await;
-    let (calm, before) = (measure_latency(&clients, length).await, resident_bytes(&serve));
+    let calm = measure_latency(&clients, length).await;
+    let before = resident_bytes(&serve);
     let mut attackers = Attackers::start(serve.addr());
     let attacked = measure_latency(&clients, length).await;
     let held = resident_bytes(&serve).saturating_sub(before);

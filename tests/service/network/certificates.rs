@@ -34,7 +34,8 @@ impl CertificatePair {
             certificate: folder.join(format!("{name}.pem")),
             key: folder.join(format!("{name}.key")),
         };
-        let (out, key) = (path_string(&pair.certificate), path_string(&pair.key));
+        let out = path_string(&pair.certificate);
+        let key = path_string(&pair.key);
         let key_args = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-out", &out];
         let subject = format!("/CN={name}");
         openssl(&[&["req", "-keyout", &key, "-subj", &subject][..], &key_args, options].concat());
@@ -73,7 +74,8 @@ impl Authority {
         // Include both a URI and an IP address, so that the certificate works for a client or a server.
         let names = format!("subjectAltName=IP:127.0.0.1,URI:razz://platform+operator/{name}");
         let pair = CertificatePair::generate(folder, name, &["-addext", &names]);
-        let (path, days) = (path_string(&pair.certificate), days.to_string());
+        let path = path_string(&pair.certificate);
+        let days = days.to_string();
         let signs = ["-CA", &self.certificate(), "-CAkey", &path_string(&self.0.key), "-days", &days];
         openssl(&[&["x509", "-req", "-in", &path, "-out", &path, "-copy_extensions", "copyall"][..], &signs].concat());
         pair

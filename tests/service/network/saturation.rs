@@ -87,9 +87,11 @@ async fn platform_and_health_checks_connect_to_saturated_dealer() {
         ("anybody", false),
     ];
     for (crowd, checks_callers) in crowds {
-        let (dealer, mut held) = (SmallDealer::start(checks_callers), Vec::new());
+        let dealer = SmallDealer::start(checks_callers);
+        let mut held = Vec::new();
         for number in 0..40 {
-            let (mut raw, name) = (dealer.connect(2 + number % 2).await, format!("player-{number}"));
+            let mut raw = dealer.connect(2 + number % 2).await;
+            let name = format!("player-{number}");
             let response = match crowd {
                 "one player" => dealer.list(&mut raw, (Role::Player, "ann")).await,
                 "many players" => dealer.list(&mut raw, (Role::Player, &name)).await,
@@ -122,7 +124,8 @@ async fn platform_and_health_checks_connect_to_saturated_dealer() {
 #[tokio::test(flavor = "multi_thread")]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 async fn player_limit_closes_oldest_connection_but_spares_gateway() {
-    let (dealer, ann) = (SmallDealer::start(true), (Role::Player, "ann"));
+    let dealer = SmallDealer::start(true);
+    let ann = (Role::Player, "ann");
     let mut gateway = dealer.connect(2).await;
     for number in 0..20 {
         dealer.list(&mut gateway, (Role::Player, &format!("player-{number}"))).await.expect("served");
@@ -135,7 +138,8 @@ async fn player_limit_closes_oldest_connection_but_spares_gateway() {
     let mut oldest = dealer.connect(3).await;
     let watch = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     let stream = dealer.call(&mut oldest, ann, "razz.dealer.v1.WatchService/WatchTable", &watch).await;
-    let (mut stream, mut newer) = (stream.expect("a stream"), Vec::new());
+    let mut stream = stream.expect("a stream");
+    let mut newer = Vec::new();
     for address in 4..8 {
         let mut raw = dealer.connect(address).await;
         dealer.list(&mut raw, ann).await.expect("served");

@@ -60,9 +60,11 @@ async fn renewed_certificate_is_loaded_without_restart() {
 #[ignore = "needs openssl and an idle machine: tests/run"]
 async fn only_valid_client_certificates_are_accepted() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (own, other) = (Authority::new(folder.path(), "own"), Authority::new(folder.path(), "other"));
+    let own = Authority::new(folder.path(), "own");
+    let other = Authority::new(folder.path(), "other");
     let serve = serve_with_tls(folder.path(), &own.sign("server", 2), &["--client-ca", &own.certificate()]);
-    let (known, unknown) = (own.sign("known", 2), other.sign("unknown", 2));
+    let known = own.sign("known", 2);
+    let unknown = other.sign("unknown", 2);
     let expired = own.sign("expired", -1);
     for (client, may) in [(Some(&known), true), (Some(&unknown), false), (Some(&expired), false), (None, false)] {
         let path = client.map(|client| client.certificate.display().to_string());
@@ -70,7 +72,8 @@ async fn only_valid_client_certificates_are_accepted() {
     }
     eventually("a line in the log", async || serve.log().contains("the TLS handshake failed")).await;
     let address = serve.addr().to_string();
-    let (certificate, key) = (known.certificate.display().to_string(), known.key.display().to_string());
+    let certificate = known.certificate.display().to_string();
+    let key = known.key.display().to_string();
     let health = ["health", "--tls", "--connect", &address];
     assert_eq!(run(&health).code, Some(3), "without a certificate");
     let shown = ["--certificate", &certificate, "--certificate-key", &key];

@@ -110,7 +110,8 @@ async fn grpc_web_text_returns_same_responses_in_base64() {
     let (_folder, serve) = start_dealer(&["--grpc-web-origin", ORIGIN]);
     let mut client = serve.client().await;
     for number in 0..150 {
-        let (table_id, request_id) = (format!("0198c0de-0000-7000-8000-{number:012}"), "create".to_owned());
+        let table_id = format!("0198c0de-0000-7000-8000-{number:012}");
+        let request_id = "create".to_owned();
         let settings = Some(SixMaxTable::new(1, 1, NO_DELAY).settings());
         client.tables.create_table(pb::CreateTableRequest { table_id, settings, request_id }).await.expect("a table");
     }
@@ -120,7 +121,8 @@ async fn grpc_web_text_returns_same_responses_in_base64() {
     assert_eq!(pb::ListTablesResponse::decode(&message[5..]).expect("a list").tables.len(), 150);
     assert!(message.len() > 12 * 1024, "the answer has several pieces: {}", message.len());
 
-    let (text, unpadded) = (STANDARD.encode(&request), STANDARD_NO_PAD.encode(&request));
+    let text = STANDARD.encode(&request);
+    let unpadded = STANDARD_NO_PAD.encode(&request);
     let each_padded: String = request.iter().map(|byte| STANDARD.encode([*byte])).collect();
     let whole = vec![text.as_bytes()];
     for (kind, accept, chunks, is_text) in [

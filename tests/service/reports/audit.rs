@@ -73,7 +73,8 @@ async fn tampered_report_is_a_finding(db: &TestDb) {
 async fn concurrent_play_and_report_rebuilds_cause_no_findings(db: &TestDb) {
     // On SQLite, this fast clock gives each hand its own rows of rake sums, so the audit needs several pages to read
     // them.
-    let (store, world) = (db.store().await, World::scripted(1_000_000_000_000_000, 1_200_000_000, 11));
+    let store = db.store().await;
+    let world = World::scripted(1_000_000_000_000_000, 1_200_000_000, 11);
     let dealer = razz_dealer::dealer::Dealer::new(store.clone(), world, sealing_key(1), seeded_decks(11));
     let server = TestServer::serve(store, dealer.into(), Into::into).await;
     let mut room = Room::open(server.client.clone(), 2).await;

@@ -17,7 +17,8 @@ pub const ALL_TIME: Range<i64> = 0..i64::MAX;
 /// Repeats a call until it has fetched every page, and returns the pages.
 macro_rules! pages {
     ($client:ident . $call:ident ($request:expr)) => {{
-        let (mut request, mut pages) = ($request, Vec::new());
+        let mut request = $request;
+        let mut pages = Vec::new();
         while pages.is_empty() || !request.page_token.is_empty() {
             let page = $client.reports.$call(request.clone()).await.expect("a page").into_inner();
             request.page_token.clone_from(&page.next_page_token);
@@ -141,12 +142,14 @@ async fn check_pair(client: &mut Client, expected: &Expected, period: &Range<i64
 }
 
 async fn check_sessions(client: &mut Client, expected: &Expected, player: &str) {
-    let (player_id, currency) = (player.to_owned(), expected.currency.clone());
+    let player_id = player.to_owned();
+    let currency = expected.currency.clone();
     let request = pb::ListSessionsRequest { player_id, currency, page_size: 2, ..Default::default() };
     let mut found: Vec<_> =
         pages!(client.list_sessions(request.clone())).into_iter().flat_map(|it| it.sessions).collect();
     if let Some(newest) = found.first() {
-        let (start_time, at) = (newest.start_time, micros(newest.start_time));
+        let start_time = newest.start_time;
+        let at = micros(newest.start_time);
         let request = pb::ListSessionsRequest { start_time, end_time: start_time, ..request };
         let earlier = found[1..].iter().filter(|it| it.end_time.is_none() || micros(it.end_time) >= at);
         assert!(pages!(client.list_sessions(request)).iter().flat_map(|page| &page.sessions).eq(earlier));

@@ -32,7 +32,8 @@ async fn report_days_end_at_local_midnight_across_clock_changes(db: &TestDb) {
     Room::open(server.client.clone(), 3).await.play(10).await;
     wait_for_reports(&mut server.client).await;
     let mut expected = Expected::read(&mut server.client, "").await;
-    let (store, currency) = (report_store(&*server.store), Currency::default());
+    let store = report_store(&*server.store);
+    let currency = Currency::default();
     let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
     let hands = snapshot.scan(&currency, &Period::new(None, None)).next().await.expect("read").expect("hands");
     assert!(hands.len() >= 16);

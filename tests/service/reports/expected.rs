@@ -28,7 +28,8 @@ pub fn micros(time: Option<Timestamp>) -> i64 {
 
 /// Returns each player's contribution to each pot.
 fn pot_contributions(hand: &pb::Hand) -> Vec<Vec<i64>> {
-    let (mut floor, mut pots) = (0, Vec::new());
+    let mut floor = 0;
+    let mut pots = Vec::new();
     for pot in &hand.pots {
         let up_to = |top: i64| hand.players.iter().map(move |it| (it.paid_in.min(top) - floor).max(0));
         let top = hand.players.iter().map(|it| it.paid_in).find(|top| up_to(*top).sum::<i64>() == pot.amount);
@@ -92,7 +93,8 @@ impl Expected {
         let mut parts = client.histories.export_hands(export).await.expect("an export").into_inner();
         let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
         let kind = pool.get_message_by_name("razz.dealer.v1.Hand").expect("a message");
-        let (mut hands, mut transfers) = (Vec::<pb::Hand>::new(), Vec::new());
+        let mut hands = Vec::<pb::Hand>::new();
+        let mut transfers = Vec::new();
         while let Some(part) = parts.message().with_timeout("a message").await.expect("a part") {
             for line in part.text.lines() {
                 let json: serde_json::Value = serde_json::from_str(line).expect("JSON");
@@ -183,7 +185,8 @@ impl Expected {
         let mut sessions: Vec<(i32, pb::PlayerSession)> = Vec::new();
         for transfer in self.transfers.iter().filter(|it| it.player_id == player && !it.table_id.is_empty()) {
             if let ["seat", first, _] = transfer.request_id.split('-').collect::<Vec<_>>()[..] {
-                let (player_id, table_id) = (player.to_owned(), transfer.table_id.clone());
+                let player_id = player.to_owned();
+                let table_id = transfer.table_id.clone();
                 let session = pb::PlayerSession { player_id, table_id, ..Default::default() };
                 sessions.insert(0, (first.parse().expect("a number"), session));
             }
@@ -206,7 +209,8 @@ impl Expected {
         let mut shared = Vec::new();
         for hand in self.hands_during(period).rev() {
             let Some((one, other)) = index_of(hand, one).zip(index_of(hand, other)) else { continue };
-            let (lost, won) = (chip_flow(hand, one, other), chip_flow(hand, other, one));
+            let lost = chip_flow(hand, one, other);
+            let won = chip_flow(hand, other, one);
             pair.hand_count += 1;
             pair.chips_lost += lost;
             pair.chips_won += won;

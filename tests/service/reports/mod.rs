@@ -48,11 +48,13 @@ async fn later_rake_pages_ignore_new_hands(db: &TestDb) {
     room.play(1).await;
     wait_for_reports(&mut server.client).await;
     let mut fetch_page = async |page_size, page_token: &str| {
-        let (group_by, page_token) = (pb::RakeGrouping::Player.into(), page_token.to_owned());
+        let group_by = pb::RakeGrouping::Player.into();
+        let page_token = page_token.to_owned();
         let request = pb::GetRakeReportRequest { group_by, page_size, page_token, ..Default::default() };
         server.client.reports.get_rake_report(request).await.map(tonic::Response::into_inner)
     };
-    let (whole, first) = (fetch_page(0, "").await.expect("all"), fetch_page(1, "").await.expect("a page"));
+    let whole = fetch_page(0, "").await.expect("all");
+    let first = fetch_page(1, "").await.expect("a page");
     room.play(1).await;
     assert!(wait_for_reports(&mut room.client).await.hand_count > whole.hand_count);
     let rest = fetch_page(0, &first.next_page_token).await.expect("a page");
@@ -83,7 +85,9 @@ async fn report_requests_list_all_invalid_fields() {
     };
     let error = server.client.reports.get_rake_report(rake).await.expect_err("all is wrong");
     assert_eq!(fields(error), "currency end_time page_size page_token group_by time_zone");
-    let (start_time, end_time, page_size) = (Some(timestamp(2)), Some(timestamp(1)), 1001);
+    let start_time = Some(timestamp(2));
+    let end_time = Some(timestamp(1));
+    let page_size = 1001;
     let [currency, page_token, table_id] = ["EUR", "p00", "Main"].map(str::to_owned);
     let results = pb::ListResultsRequest { start_time, end_time, table_id, currency, page_size, page_token };
     let error = server.client.reports.list_results(results.clone()).await.expect_err("all is wrong");

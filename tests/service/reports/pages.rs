@@ -40,7 +40,8 @@ async fn collecting_rake_between_pages_skips_no_table(db: &TestDb) {
     }
     wait_for_reports(&mut server.client).await;
     // Only the last three tables have hands in the period.
-    let (group_by, mut seen) = (pb::RakeGrouping::Table.into(), Vec::new());
+    let group_by = pb::RakeGrouping::Table.into();
+    let mut seen = Vec::new();
     let mut request = pb::GetRakeReportRequest { group_by, start_time: ends[9], page_size: 2, ..Default::default() };
     while seen.is_empty() || !request.page_token.is_empty() {
         let page = server.client.reports.get_rake_report(request.clone()).await.expect("a page").into_inner();

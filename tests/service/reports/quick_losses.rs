@@ -78,8 +78,9 @@ async fn quick_loss_is_listed_in_each_qualifying_period(db: &TestDb) {
         (0..i64::MAX, "play", 0, None),
     ];
     for (period, currency, hand_count, lost) in cases {
-        let (start_time, end_time, currency) =
-            (Some(timestamp(period.start)), Some(timestamp(period.end)), currency.into());
+        let start_time = Some(timestamp(period.start));
+        let end_time = Some(timestamp(period.end));
+        let currency = currency.into();
         let request = pb::ListQuickLossesRequest { start_time, end_time, currency, ..Default::default() };
         let found = server.client.reports.list_quick_losses(request).await.expect("a list").into_inner();
         assert_eq!((found.hand_count, found.losses.len()), (hand_count, lost.iter().len()), "{period:?}");

@@ -83,11 +83,13 @@ async fn later_pages_of_results_ignore_new_hands(db: &TestDb) {
     room.play(1).await;
     wait_for_reports(&mut room.client).await;
     let mut fetch_page = async |table: &str, page_size, token: &str| {
-        let (table_id, page_token) = (table.to_owned(), token.to_owned());
+        let table_id = table.to_owned();
+        let page_token = token.to_owned();
         let request = pb::ListResultsRequest { table_id, page_size, page_token, ..Default::default() };
         server.client.reports.list_results(request).await.expect("a page").into_inner()
     };
-    let (mut rest, token) = (fetch_page("", 0, "").await, fetch_page("", 1, "").await.next_page_token);
+    let mut rest = fetch_page("", 0, "").await;
+    let token = fetch_page("", 1, "").await.next_page_token;
     rest.results.remove(0);
     // Request the first page of a different query, to evict these results from the dealer's cache.
     fetch_page(TABLES[0].0, 1, "").await;
@@ -103,8 +105,10 @@ async fn sliced_reads_count_each_row_exactly_once(db: &TestDb) {
     let mut hands = plan.play().map(|(hand, events)| Facts::from_hand(&hand, &events));
     let facts = hands.find(|it| it.flows().any(|flow| flow.chips > it.small_bet)).expect("a large pot");
     let loser = facts.players().min_by_key(|id| facts.result(id)).expect("a player");
-    let (currency, table) = (Currency::default(), TableId([0; 16]));
-    let (mut batch, mut finder) = (Batch::default(), QuickLossFinder::default());
+    let currency = Currency::default();
+    let table = TableId([0; 16]);
+    let mut batch = Batch::default();
+    let mut finder = QuickLossFinder::default();
     // Seven rows share each key. The first slice ends among the seat rows, and the second among the hand rows.
     for index in 0..9000_u64 {
         let stamp = Stamp { index, at: Micros(index.cast_signed() / 7), table, table_seq: Seq(index / 7) };
@@ -122,7 +126,8 @@ async fn sliced_reads_count_each_row_exactly_once(db: &TestDb) {
     let store = report_store(&*opened);
     let cursor = store.report_cursor().await.expect("a cursor");
     assert_eq!(store.add_batch(&cursor, Head { size: 9000, ..cursor.head }, &batch).await, Ok(true));
-    let (snapshot, always) = (Snapshot::load(store, 0).await.expect("a snapshot"), Period::new(None, None));
+    let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
+    let always = Period::new(None, None);
     for table in [None, Some(table)] {
         let total = snapshot.results(&snapshot.select(&currency, table, &always)).await.expect("results").total;
         assert_eq!((total.played.hands, total.bought_in, total.result + total.played.rake), (4545, 4455, 0));

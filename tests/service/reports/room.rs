@@ -52,9 +52,11 @@ impl Room {
     /// Randomly changes the seat of player `number`. A buy-in's request ID begins with `seat` and the number of the
     /// next hand, which `Expected::sessions` relies on.
     async fn change_seat(&mut self, table: &pb::Table, number: i32) {
-        let (tables, table_id) = (&mut self.client.tables, table.table_id.clone());
+        let tables = &mut self.client.tables;
+        let table_id = table.table_id.clone();
         let chips = 15 + self.dice.below(120).cast_signed();
-        let (must_play, roll) = (number <= 2, self.dice.below(8));
+        let must_play = number <= 2;
+        let roll = self.dice.below(8);
         let done = match table.players.iter().find(|seated| seated.player_id == player(number)) {
             None if must_play || roll < 6 => {
                 let request_id = format!("seat-{}-{}", table.next_hand_number, fresh_id());

@@ -31,7 +31,8 @@ async fn colluding_pair_is_listed_with_its_hands(db: &TestDb) {
         count::add_settled_hand(&mut batch, &Currency::default(), stamp, id, index, &Facts::from_hand(&hand, &events));
     }
     server.dealer.log().catch_up().await.expect("hashed");
-    let (store, head) = (report_store(&*server.store), server.dealer.log().subscribe().borrow().head);
+    let store = report_store(&*server.store);
+    let head = server.dealer.log().subscribe().borrow().head;
     assert_eq!(store.add_batch(&store.report_cursor().await.expect("a cursor"), head, &batch).await, Ok(true));
 
     let found = server.client.reports.list_suspicious_pairs(pb::ListSuspiciousPairsRequest::default()).await;

@@ -53,8 +53,8 @@ async fn script_hand_requires_sandbox_and_platform_role() {
             Some(_) => Code::PermissionDenied,
         };
         assert_eq!(script_error(sandbox.address, SCRIPT_HAND, role).await.code(), expected, "{role:?}");
-        let (found, unknown) =
-            (script_error(real.addr(), SCRIPT_HAND, role).await, script_error(real.addr(), UNKNOWN, role).await);
+        let found = script_error(real.addr(), SCRIPT_HAND, role).await;
+        let unknown = script_error(real.addr(), UNKNOWN, role).await;
         assert_eq!((found.code(), found.details()), (unknown.code(), unknown.details()), "{role:?}");
     }
     sandbox.stop(Some("TERM"));
@@ -72,7 +72,8 @@ async fn query_reflection(address: SocketAddr, query: MessageRequest) -> Option<
 #[tokio::test]
 async fn serve_without_access_control_hides_sandbox_service() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (real, sandbox) = (serve(folder.path(), &[]), Sandbox::spawn(&mut command(&["sandbox"])));
+    let real = serve(folder.path(), &[]);
+    let sandbox = Sandbox::spawn(&mut command(&["sandbox"]));
     assert_eq!(script_error(real.addr(), SCRIPT_HAND, None).await.code(), Code::Unimplemented);
     for json in ["{}", r#"{"seats": 1}"#] {
         let [found, unknown] = [SCRIPT_HAND, UNKNOWN].map(|path| {

@@ -36,13 +36,14 @@ struct Sandbox {
 impl Sandbox {
     fn spawn(command: &mut Command) -> Sandbox {
         let mut child = command.spawn().expect("the sandbox starts");
-        let (stdin, mut stdout) =
-            (child.stdin.take(), Box::new(lines_with_timeout(child.stdout.take().expect("piped"))));
+        let stdin = child.stdin.take();
+        let mut stdout = Box::new(lines_with_timeout(child.stdout.take().expect("piped")));
         let process = Process::from(child);
         let Some(line) = stdout.next() else { panic!("the sandbox ended: {}", process.finish(TIMEOUT).err) };
         let ready: Value = serde_json::from_str(&line).expect("JSON");
         let address: SocketAddr = ready["address"].as_str().and_then(|text| text.parse().ok()).expect("an address");
-        let (client, scripts) = (Client::lazy(address), SandboxServiceClient::new(channel(address)));
+        let client = Client::lazy(address);
+        let scripts = SandboxServiceClient::new(channel(address));
         Sandbox { process, stdin, stdout, ready, address, client, scripts }
     }
 

@@ -56,8 +56,8 @@ async fn sandbox_stops_despite_open_streams_and_leaves_no_files() {
 
 #[test]
 fn failed_sandbox_start_reports_cause_and_leaves_no_files() {
-    let (folder, listener) =
-        (tempfile::tempdir().expect("a folder"), TcpListener::bind("127.0.0.1:0").expect("a port"));
+    let folder = tempfile::tempdir().expect("a folder");
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let taken = listener.local_addr().expect("an address").to_string();
     for (args, code, text) in [
         (["--listen", &taken], 3, &*taken),
@@ -81,7 +81,8 @@ async fn sandbox_does_not_touch_configured_database_or_collector() {
     let folder = tempfile::tempdir().expect("a folder");
     let database = folder.path().join("razz-dealer.db");
     assert_eq!(ServeProcess::start(&database).terminate(), Some(0));
-    let (before, collector) = (read_files(folder.path()), TcpListener::bind("127.0.0.1:0").expect("a port"));
+    let before = read_files(folder.path());
+    let collector = TcpListener::bind("127.0.0.1:0").expect("a port");
     let url = format!("http://{}", collector.local_addr().expect("an address"));
     let urls = ["RAZZ_WEBHOOK_URL", "OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"];
     let mut sandbox = Sandbox::spawn(

@@ -43,12 +43,14 @@ async fn each_seat_receives_its_scripted_cards() {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn only_scripted_hands_are_flagged_and_all_pass_audit() {
-    let (mut sandbox, folder) = (Sandbox::with_table(club_settings()).await, tempfile::tempdir().expect("a folder"));
+    let mut sandbox = Sandbox::with_table(club_settings()).await;
+    let folder = tempfile::tempdir().expect("a folder");
     for (number, seats) in [(3, TWO_SEATS), (1, THREE_SEATS), (1, TWO_SEATS)] {
         sandbox.script_hand(number, seats).await;
     }
     sandbox.seat_players([1, 2], 500).await;
-    let (address, key) = (sandbox.address.to_string(), sandbox.ready["verifier_key"].clone());
+    let address = sandbox.address.to_string();
+    let key = sandbox.ready["verifier_key"].clone();
     let output = |args: &[&str]| {
         let ended = run(args);
         assert_eq!(ended.code, Some(0), "{args:?}: {}{}", ended.out, ended.err);
@@ -80,13 +82,15 @@ async fn automatic_deal_waits_until_seats_match_script() {
     sandbox.script_hand(1, THREE_SEATS).await;
     sandbox.script_hand(2, TWO_SEATS).await;
     sandbox.seat_players([1, 2], 200).await;
-    let (refused, text) = (sandbox.client.dealer.deal(deal(1)).await, "is for seats 1, 2, 3, but seats 1, 2 would");
+    let refused = sandbox.client.dealer.deal(deal(1)).await;
+    let text = "is for seats 1, 2, 3, but seats 1, 2 would";
     assert_refused(refused, Code::FailedPrecondition, "SCRIPT_MISMATCH", text);
     sandbox.seat_players([3], 200).await;
     let first = sandbox.wait_for_deal(1).await;
     sandbox.assert_cards(&first, THREE_SEATS).await;
     sandbox.play(first, &[]).await;
-    let (refused, text) = (sandbox.client.dealer.deal(deal(2)).await, "is for seats 1, 2, but seats 1, 2, 3 would");
+    let refused = sandbox.client.dealer.deal(deal(2)).await;
+    let text = "is for seats 1, 2, but seats 1, 2, 3 would";
     assert_refused(refused, Code::FailedPrecondition, "SCRIPT_MISMATCH", text);
     sandbox.script_hand(2, THREE_SEATS).await;
     let second = sandbox.wait_for_deal(2).await;

@@ -20,7 +20,8 @@ support::on_both_stores!(
 
 /// Sets the status of case `id` of player 1, and returns the open cases. A suspension's reason contains the case ID.
 async fn set_case_status(mut client: Client, id: &str, to: CaseStatus) -> Result<Vec<pb::OpenCase>, Status> {
-    let (case_id, reason) = (id.to_owned(), format!("about {id}"));
+    let case_id = id.to_owned();
+    let reason = format!("about {id}");
     Ok(if to == Ended {
         let request = pb::ReinstatePlayerRequest { case_id, ..reinstate(1) };
         client.staff.reinstate_player(request).await?.into_inner().open_cases

@@ -35,7 +35,8 @@ pub fn error_reason<T>(result: Result<T, Status>) -> String {
 
 /// Returns all staff records about `subject`, reading two per page.
 async fn records(client: &mut Client, subject: &str) -> Vec<pb::StaffRecord> {
-    let (mut all, mut page_token) = (Vec::new(), String::new());
+    let mut all = Vec::new();
+    let mut page_token = String::new();
     loop {
         let request = pb::ListStaffRecordsRequest { subject: subject.to_owned(), page_size: 2, page_token };
         let page = client.staff.list_staff_records(request).await.expect("a page").into_inner();

@@ -35,7 +35,8 @@ async fn count_seats(client: &mut Client, number: i32) -> usize {
 #[ignore = "needs Postgres: tests/run"]
 async fn concurrent_buy_in_and_suspension_wait_for_each_other() {
     let fleet = Fleet::create().await;
-    let (mut members, owner) = (fleet.start_members(2, 45).await, fleet.database.owner_url());
+    let mut members = fleet.start_members(2, 45).await;
+    let owner = fleet.database.owner_url();
     open_two_tables(&mut members[0].client).await;
     let sleep = "BEGIN PERFORM pg_sleep(0.3); RETURN NULL; END";
     run(&owner, &format!("CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS '{sleep}'")).await;
@@ -70,12 +71,14 @@ async fn suspension_racing_with_buy_ins_leaves_no_seat() {
     let mut members = fleet.start_members(2, 45).await;
     open_two_tables(&mut members[0].client).await;
     for round in 0..8 {
-        let (numbers, mut calls) = (round * 3..round * 3 + 3, JoinSet::new());
+        let numbers = round * 3..round * 3 + 3;
+        let mut calls = JoinSet::new();
         for number in numbers.clone() {
             members[0].deposit(number, 400).await;
             let request = suspend(number);
             for (member, table) in members.iter().zip([TABLE, UNKNOWN_ID]) {
-                let (mut client, request) = (member.client.clone(), request.clone());
+                let mut client = member.client.clone();
+                let request = request.clone();
                 calls.spawn(buy_in(client.clone(), table, number));
                 calls.spawn(async move {
                     client.staff.suspend_player(request).await.expect("a suspension, or its retry");

@@ -43,7 +43,8 @@ async fn revocation_covers_older_and_undated_tokens_across_restart(db: &TestDb) 
         ("other", issue_token(&signing_key(1), &[Role::Platform], "Lobby", 3600)),
     ];
     assert_eq!(accepted_token_names(&server, &tokens).await, "old undated milliseconds other");
-    let (mut operator, request) = (server.client(&[Role::Operator], "desk").await, revoke("lobby"));
+    let mut operator = server.client(&[Role::Operator], "desk").await;
+    let request = revoke("lobby");
     let record = operator.staff.revoke_tokens(request.clone()).await.expect("revoked").into_inner().record;
     tokens.push(("new", issue_token(&signing_key(1), &[Role::Platform], "lobby", 3600)));
     let second = record.and_then(|record| record.time).expect("a time").seconds;
@@ -91,8 +92,8 @@ async fn check_stream_continues(mut platform: Client, mut stream: Streaming<pb::
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
     let db = TestDb::postgres().await;
-    let (here, there) =
-        (AuthServer::with_store(db.store().await).await, AuthServer::with_store(db.store().await).await);
+    let here = AuthServer::with_store(db.store().await).await;
+    let there = AuthServer::with_store(db.store().await).await;
     here.deal().await;
     let lost = issue_token(&signing_key(1), &[Role::Player], "ann", 3600);
     let streams = [
@@ -101,8 +102,9 @@ async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
     ];
     let bystander = start_watching(there.client(&[Role::Player], "bob").await).await;
     // Start calls but withhold their request bodies. A command gets `UNAVAILABLE`, because it might already have run.
-    let (mut raw, bearer, mut held) =
-        (RawClient::connect(there.address(), 100_000).await, format!("Bearer {lost}"), vec![]);
+    let mut raw = RawClient::connect(there.address(), 100_000).await;
+    let bearer = format!("Bearer {lost}");
+    let mut held = vec![];
     for (method, code) in [("DealerService/GetHand", "16"), ("DealerService/Act", "14")] {
         let call = raw.start_call(&format!("razz.dealer.v1.{method}"), &[("authorization", &bearer)]).await;
         held.push((call.expect("a call"), code));
@@ -147,8 +149,8 @@ async fn idle_stream_ends_when_its_token_key_is_removed() {
     server.deal().await;
     let publish =
         |keys: &[Value]| std::fs::write(server.key_set_path(), json!({ "keys": keys }).to_string()).expect("written");
-    let (lost, other_client) =
-        (issue_token(&signing_key(2), &[Role::Player], "ann", 3600), server.client(&[Role::Player], "bob").await);
+    let lost = issue_token(&signing_key(2), &[Role::Player], "ann", 3600);
+    let other_client = server.client(&[Role::Player], "bob").await;
     let bystander = start_watching(other_client).await;
     publish(&[signing_key(1).public(), signing_key(2).public()]);
     eventually("the second key", async || is_accepted(&server, &lost).await).await;

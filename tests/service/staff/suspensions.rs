@@ -79,7 +79,8 @@ impl ScriptRunner<'_> {
     }
 
     async fn call(&mut self, who: i32, call: &str, request_id: String) -> String {
-        let (table_id, currency) = (self.table_id.clone(), "eur".to_owned());
+        let table_id = self.table_id.clone();
+        let currency = "eur".to_owned();
         macro_rules! send {
             ($service:ident.$rpc:ident($request:expr) $(, $field:ident = $value:expr)*) => {{
                 let mut request = $request;
@@ -112,7 +113,8 @@ impl ScriptRunner<'_> {
     }
 
     async fn states(&mut self) -> [&'static str; 2] {
-        let (table, id) = (self.table().await, player(self.number));
+        let table = self.table().await;
+        let id = player(self.number);
         let seat = match table.players.iter().find(|seated| seated.player_id == id) {
             None => "=gone",
             Some(seated) if seated.plays_on => "=plays-on",

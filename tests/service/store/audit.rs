@@ -87,7 +87,8 @@ pub(super) async fn large_sums_are_exact(store: SharedStore) {
     let model = Model::new(&*store, 0).await;
     let mut callers = JoinSet::new();
     for first in 1..=100 {
-        let (store, mut model) = (Arc::clone(&store), model.clone());
+        let store = Arc::clone(&store);
+        let mut model = model.clone();
         callers.spawn(async move {
             for number in (first..=WALLETS).step_by(100) {
                 // The model derives player IDs from the table ID, so changing that ID selects a new wallet.

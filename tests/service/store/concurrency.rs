@@ -21,7 +21,8 @@ async fn race_commits(
 ) -> Commit {
     let mut racers = JoinSet::new();
     for commit in commits {
-        let (store, epoch) = (Arc::clone(store), model.epoch);
+        let store = Arc::clone(store);
+        let epoch = model.epoch;
         racers.spawn(async move { (store.commit(epoch, commit.clone()).await, commit) });
     }
     let (won, others): (Vec<_>, Vec<_>) = racers.join_all().await.into_iter().partition(|(outcome, _)| outcome.is_ok());
@@ -97,7 +98,8 @@ pub(super) async fn rejected_commit_does_not_affect_concurrent_commits(store: Sh
                 5 => (with_extra_chip(model.void(&id)), Err(StoreError::Corrupt(String::new()))),
                 _ => (with_stale_seq(model.act(&id)), Err(StoreError::Conflict)),
             };
-            let (store, epoch) = (Arc::clone(&store), model.epoch);
+            let store = Arc::clone(&store);
+            let epoch = model.epoch;
             sent.spawn(async move { (number, store.commit(epoch, commit.clone()).await, commit, expected) });
         }
         for (number, outcome, commit, expected) in sent.join_all().await {
@@ -131,7 +133,8 @@ fn with_stale_seq(mut commit: Commit) -> Commit {
 pub(super) async fn uncommitted_writes_are_invisible(store: SharedStore) {
     let model = Model::with_players(&*store, 1, &[100]).await;
     let writer = {
-        let (store, model) = (Arc::clone(&store), model.clone());
+        let store = Arc::clone(&store);
+        let model = model.clone();
         tokio::spawn(async move {
             for round in 0..100 {
                 let commit = model.add_chips(1, &format!("round {round}"), 5);
@@ -154,7 +157,8 @@ pub(super) async fn paging_skips_no_transfer_during_concurrent_writes(store: Sha
     let model = Model::with_players(&*store, 1, &[100; 8]).await;
     let mut writers = JoinSet::new();
     for seat in 1..=8 {
-        let (store, mut model) = (Arc::clone(&store), model.clone());
+        let store = Arc::clone(&store);
+        let mut model = model.clone();
         writers.spawn(async move {
             model.commit(&*store, model.deposit(seat, "more", 100)).await.expect("deposited");
             for round in 0..ROUNDS {
@@ -166,7 +170,8 @@ pub(super) async fn paging_skips_no_transfer_during_concurrent_writes(store: Sha
         });
     }
     let of_table = TransferQuery::all(TransfersOf::Table(model.id));
-    let (mut after, mut seen) = (Seq(0), 0);
+    let mut after = Seq(0);
+    let mut seen = 0;
     let wait = async {
         while seen < 8 * (ROUNDS + 1) {
             let page = store.transfers(&of_table, Some(after), 3).await.expect("a page");
@@ -189,7 +194,8 @@ pub(super) async fn hands_at_many_tables_commit_concurrently(store: SharedStore)
     for number in 0..32 {
         models.push(Model::with_players(&*store, number, &[500, 500]).await);
     }
-    let (begun, mut callers) = (Stopwatch::start(), JoinSet::new());
+    let begun = Stopwatch::start();
+    let mut callers = JoinSet::new();
     for mut model in models {
         let store = Arc::clone(&store);
         callers.spawn(async move {

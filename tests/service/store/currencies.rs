@@ -29,7 +29,8 @@ async fn list_wallets(store: &dyn Store, filter: &WalletFilter, limit: usize) ->
 }
 
 pub(super) async fn each_currency_balances_separately(store: SharedStore) {
-    let (mut models, longest) = (Vec::new(), "z".repeat(40));
+    let mut models = Vec::new();
+    let longest = "z".repeat(40);
     for (number, name) in (1..).zip(["", "cup", &longest]) {
         let stack = 100 * i64::from(number);
         let mut model = Model::with_players_in(&*store, number, currency(name), &[stack, stack]).await;

@@ -45,7 +45,8 @@ pub(super) async fn deck_can_be_resealed_with_another_key(store: SharedStore) {
 
 pub(super) async fn retired_key_cannot_seal_decks(store: SharedStore) {
     let mut model = Model::with_open_hand(&*store, 1).await;
-    let (hand, old_key) = (model.hand.expect("a hand").id, model.key.id().to_vec());
+    let hand = model.hand.expect("a hand").id;
+    let old_key = model.key.id().to_vec();
     let old = store.deck(hand).await.expect("an answer").expect("a deck");
     let new_key = SealingKey::new([2; 32]);
     let new = SealedDeck { key_id: new_key.id().to_vec(), sealed: vec![3; 100] };

@@ -76,7 +76,8 @@ fn query_combinations(known: &[ExpectedHand]) -> Vec<HandQuery> {
 }
 
 pub(super) async fn hands_are_filtered_and_listed_by_time(store: SharedStore) {
-    let (here, there) = (["ann", "bob"], ["ann", "cid"]);
+    let here = ["ann", "bob"];
+    let there = ["ann", "cid"];
     let mut one = create_table(&*store, 2, here, None).await;
     let mut other = create_table(&*store, 1, there, Some(&mut one)).await;
     one.wallets.clone_from(&other.wallets);

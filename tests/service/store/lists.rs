@@ -113,7 +113,8 @@ async fn check_idle_tables(store: SharedStore) {
     // ended.
     for (number, (frees_seats, has_ended)) in (6..).zip([(true, true), (true, false), (false, true)]) {
         let mut model = Model::with_players(&*store, number, &[20, 20]).await;
-        let (deal_after_ms, sit_out_limit_ms) = (Some(HOUR_MS), if frees_seats { HOUR_MS } else { 0 });
+        let deal_after_ms = Some(HOUR_MS);
+        let sit_out_limit_ms = if frees_seats { HOUR_MS } else { 0 };
         let slow = TableCommand::ChangeSettings(TableSettings { deal_after_ms, sit_out_limit_ms, ..settings().into() });
         model.commit(&*store, model.change("slow", &slow)).await.expect("changed");
         model.commit(&*store, model.deal("deal")).await.expect("dealt");

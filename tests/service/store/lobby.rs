@@ -70,7 +70,8 @@ impl ExpectedTable {
 }
 
 pub(super) async fn seat_player(store: &dyn Store, model: &mut Model, number: u8, name: &str) {
-    let (player, amount) = (player(name), chips(100));
+    let player = player(name);
+    let amount = chips(100);
     let request = request_key(&format!("for table {}", model.id));
     let deposit = transfer(&model.wallet(&player), &request, amount, TransferKind::Deposit);
     model.commit(store, Commit::Transfer(Box::new(deposit))).await.expect("deposited");
@@ -108,7 +109,8 @@ pub(super) async fn lobby_lists_matching_tables_newest_first(store: SharedStore)
     }
     let all = LobbyFilter { closed: true, ..LobbyFilter::default() };
     for (listed, known) in list_lobby(&*store, &all, 50).await.into_iter().zip(TABLES.iter().rev()) {
-        let ((created_at, id), table) = (listed.key, listed.row.expect("a table"));
+        let (created_at, id) = listed.key;
+        let table = listed.row.expect("a table");
         let state = PlayedTable::read(id, &table.record, table.previous).expect("its last record").state;
         let players = state.seats.iter().filter_map(|(_, seat)| seat.as_ref().map(|occupant| occupant.player.as_str()));
         assert_eq!(players.collect::<Vec<_>>(), known.players);
@@ -152,7 +154,8 @@ pub(super) async fn lobby_pages_are_stable_when_tables_are_added(store: SharedSt
     assert!(before.len() == 12 && before.is_sorted_by(|newer, older| newer.key > older.key), "{before:?}");
     for limit in [1, 2, 5] {
         let before = list_lobby(&*store, &open, 50).await;
-        let (mut seen, mut number) = (Vec::<LobbyRow>::new(), u16::try_from(100 * limit).expect("small"));
+        let mut seen = Vec::<LobbyRow>::new();
+        let mut number = u16::try_from(100 * limit).expect("small");
         loop {
             let page = store.lobby(&open, seen.last().map(|row| row.key), limit).await.expect("a page");
             if page.is_empty() {

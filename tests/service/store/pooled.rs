@@ -9,7 +9,8 @@ use support::pooler::Pooler;
 use super::SharedStore;
 
 pub(super) async fn fresh() -> (SharedStore, (Database, Pooler)) {
-    let (database, pooler) = (Database::create().await, Pooler::start());
+    let database = Database::create().await;
+    let pooler = Pooler::start();
     let store = PostgresStore::open(pooler.settings(&database)).await.expect("a store");
     (Arc::new(store), (database, pooler))
 }

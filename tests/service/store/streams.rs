@@ -11,7 +11,9 @@ use support::model::{BuildCommit, Model, player, request_key};
 use super::{SharedStore, assert_matches_model, assert_rejected};
 
 pub(super) async fn empty_store_returns_empty_results(store: SharedStore) {
-    let (table, hand, ann) = (TableId([1; 16]), HandId([1; 16]), player("ann"));
+    let table = TableId([1; 16]);
+    let hand = HandId([1; 16]);
+    let ann = player("ann");
     assert_eq!(store.table(table).await, Ok(None));
     assert_eq!(store.position(table, Some(hand)).await, Ok(None));
     assert_eq!(store.hand(hand).await, Ok(StoredHand::default()));

@@ -35,7 +35,8 @@ async fn create_transfers(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)
 
     let of = |player, units, kind| Transfer::of_wallet(&player, chips(units), kind);
     let of_player = |units, kind| of(player.clone(), units, kind);
-    let (table, other) = (first.id, second.id);
+    let table = first.id;
+    let other = second.id;
     // Record 1 created the table, so the buy-ins start at record 2.
     let bought_in = of_player(100, TransferKind::BuyIn { table, seq: Seq(2), seat: seat(1) });
     let neighbour = of(first.player(2), 50, TransferKind::BuyIn { table, seq: Seq(3), seat: seat(2) });
@@ -43,7 +44,8 @@ async fn create_transfers(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)
     let left = of_player(109, TransferKind::CashOut { table, seq: Seq(6), seat: seat(1) });
     let host = of(second.player(1), 70, TransferKind::BuyIn { table: other, seq: Seq(2), seat: seat(1) });
     let elsewhere = of_player(20, TransferKind::BuyIn { table: other, seq: Seq(3), seat: seat(5) });
-    let (deposit, more) = (of_player(100, TransferKind::Deposit), of_player(29, TransferKind::Deposit));
+    let deposit = of_player(100, TransferKind::Deposit);
+    let more = of_player(29, TransferKind::Deposit);
     let withdrawn = of_player(4, TransferKind::Withdrawal);
     let at = |table| TransfersOf::Wallet { player: player.clone(), table: Some(table) };
     let clones = |all: &[&Transfer]| all.iter().map(|&one| one.clone()).collect::<Vec<_>>();

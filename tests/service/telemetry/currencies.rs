@@ -14,7 +14,8 @@ use support::wait::eventually;
 use super::prometheus::{http_request, metric_value};
 
 fn serve_with_metrics(db: &TestDb) -> (ServeProcess, SocketAddr) {
-    let (url, metrics) = (db.dealer_url(), free_address());
+    let url = db.dealer_url();
+    let metrics = free_address();
     let listen = ["--metrics-listen", &metrics.to_string()];
     let serve = match db {
         TestDb::Sqlite(_) => {

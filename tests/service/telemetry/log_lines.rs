@@ -13,7 +13,8 @@ use super::{play_out, seat_and_deal};
 /// Plays a hand on a service with the given log filter, and returns all its log lines.
 async fn log_lines_after_hand(filter: &str) -> Vec<Value> {
     let folder = tempfile::tempdir().expect("a folder");
-    let (url, log) = (format!("sqlite:{}", folder.path().join("x.db").display()), folder.path().join("log"));
+    let url = format!("sqlite:{}", folder.path().join("x.db").display());
+    let log = folder.path().join("log");
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json", "--log", filter]);
     serve.stderr(File::create(&log).expect("a file"));
     let serve = Process::spawn(serve);

@@ -59,7 +59,8 @@ pub fn metric_value(metrics: &str, name: &str, labels: &[(&str, &str)]) -> Optio
 
 /// Starts `serve` with a Prometheus endpoint, and returns the process and the endpoint's address.
 fn serve_with_metrics(database: &std::path::Path) -> (ServeProcess, SocketAddr) {
-    let (url, metrics) = (format!("sqlite:{}", database.display()), free_address());
+    let url = format!("sqlite:{}", database.display());
+    let metrics = free_address();
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]);
     serve.env("RAZZ_METRICS_LISTEN", metrics.to_string());
     (ServeProcess::spawn(serve), metrics)

@@ -24,7 +24,8 @@ async fn wait_for_gauges(address: SocketAddr, minimum: &[(&str, i64)]) -> String
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn signed_log_gauges_show_growth_outage_and_fork() {
-    let (fleet, address) = (Fleet::create().await, free_address());
+    let fleet = Fleet::create().await;
+    let address = free_address();
     let ((key, _), url) = (fleet.start_log(), fleet.database.dealer_url());
     let relay = Relay::start(host_and_port(&url)).await;
     let options = ["--tlog-key-file", &key, "--metrics-listen", &address.to_string()];
@@ -48,7 +49,8 @@ async fn signed_log_gauges_show_growth_outage_and_fork() {
 #[ignore = "needs Postgres: tests/run"]
 async fn report_lag_grows_while_reports_are_stuck() {
     const LAG: &str = "razz_report_lag_seconds";
-    let (fleet, address) = (Fleet::create().await, free_address());
+    let fleet = Fleet::create().await;
+    let address = free_address();
     let serve = fleet.serve_with(&fleet.database.dealer_url(), &["--metrics-listen", &address.to_string()]);
     // Revoking the first privilege blocks the reports. Revoking the second blocks the signed log, so the reports have
     // every hashed entry but must still show a lag.

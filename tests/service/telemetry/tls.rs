@@ -11,7 +11,8 @@ use super::serve_with_collector;
 
 /// Creates a self-signed certificate for 127.0.0.1.
 fn self_signed_certificate(folder: &Path, name: &str) -> Identity {
-    let (certificate, key) = (folder.join(name), folder.join(format!("{name}.key")));
+    let certificate = folder.join(name);
+    let key = folder.join(format!("{name}.key"));
     let mut make = Command::new("openssl");
     make.args(["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2"]);
     make.args(["-subj", "/CN=collector", "-addext", "subjectAltName=IP:127.0.0.1"]);
@@ -30,7 +31,8 @@ async fn telemetry_is_sent_only_to_trusted_collector() {
     self_signed_certificate(folder.path(), "other");
     let tls = ServerTlsConfig::new().identity(identity);
     let (received, collector) = Collector::start_with(Server::builder().tls_config(tls).expect("TLS")).await;
-    let (system, own) = ("SSL_CERT_FILE", "OTEL_EXPORTER_OTLP_CERTIFICATE");
+    let system = "SSL_CERT_FILE";
+    let own = "OTEL_EXPORTER_OTLP_CERTIFICATE";
     for (variable, trusted) in [(system, "other"), (own, "other"), (system, "good"), (own, "good")] {
         received.logs.lock().expect("kept").clear();
         let mut serve = serve_with_collector(&folder.path().join("x.db"), collector);

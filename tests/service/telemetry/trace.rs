@@ -82,8 +82,9 @@ async fn action_trace_metrics_and_logs_are_flushed_on_shutdown() {
     assert_eq!((named("razz.table"), named("razz.hand")), (table.id.clone(), "1".to_owned()));
     assert_eq!((named("razz.action"), named("razz.outcome")), ("bring_in".to_owned(), "OK".to_owned()));
     assert_eq!((named("rpc.system.name"), named("rpc.response.status_code")), ("grpc".to_owned(), "OK".to_owned()));
-    let (decide, commit, batch) =
-        (single_span(&spans, "decide"), single_span(&spans, "commit"), single_span(&spans, "commit batch"));
+    let decide = single_span(&spans, "decide");
+    let commit = single_span(&spans, "commit");
+    let batch = single_span(&spans, "commit batch");
     assert_eq!((&decide.parent_span_id, &commit.parent_span_id), (&call.span_id, &call.span_id));
     assert!(commit.links.iter().any(|link| link.span_id == batch.span_id), "{commit:#?}");
     assert_eq!(attribute_text(&batch.attributes, "razz.commit.batch.size"), "1");

@@ -59,7 +59,8 @@ async fn otel_variables_route_each_signal() {
         ("*_ENDPOINT=@A TRACES_SAMPLER=ALWAYS_OFF", "ml", "", ""),
         ("*_PROTOCOL=http/protobuf TRACES_EXPORTER=otlp", "", "", ""),
     ] {
-        let ((a, address_a), (b, address_b)) = (Collector::start().await, Collector::start().await);
+        let (a, address_a) = Collector::start().await;
+        let (b, address_b) = Collector::start().await;
         let given = variables.replace("@A", &format!("http://{address_a}"));
         let (_folder, serve) = serve_with(&given.replace("@B", &format!("http://{address_b}")));
         let log = run_once(serve).await;
@@ -70,7 +71,8 @@ async fn otel_variables_route_each_signal() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn prometheus_endpoint_ignores_otel_variables() {
-    let (address, (_folder, mut serve)) = (free_address(), serve_with("SDK_DISABLED=true METRICS_EXPORTER=none"));
+    let address = free_address();
+    let (_folder, mut serve) = serve_with("SDK_DISABLED=true METRICS_EXPORTER=none");
     serve.args(["--metrics-listen", &address.to_string()]);
     let _serve = ServeProcess::spawn(serve);
     assert!(super::prometheus::http_request(address, "GET /metrics").await.1.contains("razz_rake_total"));
@@ -96,7 +98,8 @@ fn invalid_otel_setting_is_rejected_with_variable_name() {
 /// Starts a collector that only records the values of the `key` header in each call.
 fn start_header_collector() -> (Arc<Mutex<Vec<String>>>, SocketAddr) {
     let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into()).expect("a port");
-    let (seen, address) = (Arc::<Mutex<Vec<String>>>::default(), incoming.local_addr().expect("an address"));
+    let seen = Arc::<Mutex<Vec<String>>>::default();
+    let address = incoming.local_addr().expect("an address");
     let noted = Arc::clone(&seen);
     let note = InterceptorLayer::new(move |request: Request<()>| {
         let values = request.metadata().get_all("key").iter().map(|value| value.to_str().expect("text"));

@@ -25,8 +25,8 @@ fn now_ms() -> i64 {
 fn cup_settings(age: i64, stops_in_outage: bool) -> pb::TableSettings {
     let stakes = |number: i64| pb::Stakes { small_bet: 10 * number, ante: Some(1), bring_in: 2 };
     let level = |number| pb::Level { stakes: (number != 5).then(|| stakes(number)), duration: ONE_HOUR };
-    let (start_time, levels) =
-        (Some(Timestamp { seconds: now_ms() / 1000 - age, nanos: 0 }), (1..=40).map(level).collect());
+    let start_time = Some(Timestamp { seconds: now_ms() / 1000 - age, nanos: 0 });
+    let levels = (1..=40).map(level).collect();
     pb::TableSettings {
         stakes: None,
         currency: "cup".to_owned(),

@@ -112,7 +112,8 @@ async fn tables_stay_at_same_level_through_pauses_move_and_outage(db: &TestDb) {
 }
 
 async fn restart_rewinds_out_of_break_and_finishes_copying_pause(db: &TestDb) {
-    let (dealer, settings) = (db.serve(), cup_settings(4 * HOUR + 60, true));
+    let dealer = db.serve();
+    let settings = cup_settings(4 * HOUR + 60, true);
     let client = &mut dealer.client().await;
     assert!(open_table(client, TABLE, &settings, &[1, 2]).await.level.expect("a level").is_break);
     open_table(client, UNKNOWN_ID, &pb::TableSettings { deal_after: None, ..settings }, &[3, 4]).await;
@@ -191,7 +192,8 @@ async fn check_real_outage(db: TestDb, fault: Fault) {
         let first = eventually("an answer", async || client.tables.get_table(get_table(TABLE)).await.ok()).await;
         assert!(pause_state(&first.into_inner().table.expect("a table")).1 >= before + 15_000, "{fault:?}");
     }
-    let (counted, took) = (pause_during_hand(2, &mut clients).await.1 - before, now_ms() - began);
+    let counted = pause_during_hand(2, &mut clients).await.1 - before;
+    let took = now_ms() - began;
     println!("{fault:?} with {} dealers: the clock stood for {counted} ms of {took} ms", dealers.len());
     assert!((15_000..took + 10_000).contains(&counted));
     drop(dealers);

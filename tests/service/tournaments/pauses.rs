@@ -74,7 +74,9 @@ async fn late_retry_of_pause_or_resume_has_no_effect(db: &TestDb) {
     open_table(&mut s.client, TABLE, &cup_settings(1, true), &[]).await;
     let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     let mut updates = s.client.watch.watch_table(request).await.expect("a stream").into_inner();
-    let (staff, early, first) = (&mut s.client.staff, resume(TABLE), pause(TABLE));
+    let staff = &mut s.client.staff;
+    let early = resume(TABLE);
+    let first = pause(TABLE);
     staff.resume_tournament(early.clone()).await.expect("only a record");
     let paused = staff.pause_tournament(first.clone()).await.expect("paused").into_inner();
     while updates.message().with_timeout("the pause").await.expect("read").expect("an update").table != paused.table {}
@@ -132,7 +134,8 @@ async fn table_settings_cannot_change_tournament_clock(db: &TestDb) {
 async fn all_tables_agree_after_concurrent_pause_and_resume(db: &TestDb) {
     let mut s = serve_without_jobs(db).await;
     let second = if let TestDb::Postgres(_) = db { Some(serve_without_jobs(db).await) } else { None };
-    let (mut other, mut third) = (second.as_ref().unwrap_or(&s).client.clone(), s.client.clone());
+    let mut other = second.as_ref().unwrap_or(&s).client.clone();
+    let mut third = s.client.clone();
     let given = cup_settings(1, false);
     open_table(&mut s.client, TABLE, &given, &[]).await;
     // The rounds create more tables than the dealer reads in one batch.
@@ -168,7 +171,8 @@ async fn outage_does_not_rewind_a_level_already_played() {
     let level_two = (tournament_mut(&mut settings).start_time.expect("a start").seconds + HOUR) * 1_000_000;
     // The three steps are the last heartbeat, a deal one second later, and a restart three levels later.
     for (step, after) in [-1, 0, 3 * HOUR].into_iter().enumerate() {
-        let (store, world) = (db.store().await, World::scripted(level_two + after * 1_000_000, 1, 11));
+        let store = db.store().await;
+        let world = World::scripted(level_two + after * 1_000_000, 1, 11);
         let dealer = Dealer::new(Arc::clone(&store), world, sealing_key(1), Decks::OsEntropy);
         let mut s = TestServer::serve(store, Arc::new(dealer), Incoming::from).await;
         if step == 0 {
@@ -190,7 +194,8 @@ async fn stopping_the_clock_is_rejected_until_upgrade_finishes() {
     let mut s = serve_without_jobs(&db).await;
     open_table(&mut s.client, TABLE, &cup_settings(1, false), &[1, 2]).await;
     s.deal().await;
-    let (tables, staff) = (&mut s.client.tables, &mut s.client.staff);
+    let tables = &mut s.client.tables;
+    let staff = &mut s.client.staff;
     for refusal in [
         staff.pause_tournament(pause(TABLE)).await.err(),
         staff.resume_tournament(resume(TABLE)).await.err(),

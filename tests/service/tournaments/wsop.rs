@@ -16,7 +16,8 @@ fn wsop_heads_up_cap(table: pb::Table) -> HeadsUpCap {
 
 #[tokio::test]
 async fn wsop_heads_up_cap_defaults_on_only_for_new_tournament_tables() {
-    let (mut s, cup) = (TestServer::start().await, cup_settings(0, false));
+    let mut s = TestServer::start().await;
+    let cup = cup_settings(0, false);
     let with = |cap: HeadsUpCap| {
         let rules = Some(pb::HouseRules { heads_up_cap: cap.into(), ..preset(Wsop) });
         pb::TableSettings { rules, ..cup.clone() }

@@ -114,7 +114,8 @@ async fn resume_token_with_another_tables_hand_is_rejected() {
     let db = TestDb::postgres().await;
     let (test_dealer, _) = dealer_with_hour_delay(&db).await;
     let hidden = test_dealer.deal().await;
-    let (dealer, own) = (&test_dealer.dealer, TableId([4; 16]));
+    let dealer = &test_dealer.dealer;
+    let own = TableId([4; 16]);
     dealer.create_table(own, settings().into(), &context()).await.expect("a table");
     dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };

@@ -76,7 +76,8 @@ async fn table_stream_matches_hand_history(db: &TestDb) {
     let hand = dealer.play_hand().await;
     dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
     let updates = drain_updates(&dealer, &mut watch).await;
-    let (mut received, mut seqs) = (Vec::new(), Vec::new());
+    let mut received = Vec::new();
+    let mut seqs = Vec::new();
     for update in &updates {
         received.extend(event_texts(&update.events));
         seqs.extend(update.table.hand.as_ref().filter(|_| !update.events.is_empty()).map(|hand| hand.tip.seq.0));

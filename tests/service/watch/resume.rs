@@ -46,7 +46,8 @@ async fn resuming_from_any_update_delivers_exactly_the_remaining_events(db: &Tes
         };
         wait.with_timeout("the last update").await;
         assert_eq!(missed.last().expect("an update").table.tip, table_tip);
-        let (mut missed, mut expected) = (update_texts(&missed), update_texts(&updates[index + 1..]));
+        let mut missed = update_texts(&missed);
+        let mut expected = update_texts(&updates[index + 1..]);
         // Concurrent table and hand events may arrive in a different order, so sort both lists before comparing them.
         missed.sort();
         expected.sort();

@@ -30,7 +30,9 @@ fn env_or_default(name: &str, default: usize) -> usize {
 }
 
 fn start_dealer(fleet: &Fleet, addr: SocketAddr) -> ServeProcess {
-    let (addr, url, key) = (addr.to_string(), fleet.database.dealer_url(), fleet.key_file());
+    let addr = addr.to_string();
+    let url = fleet.database.dealer_url();
+    let key = fleet.key_file();
     ServeProcess::spawn(command(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]))
 }
 
@@ -132,11 +134,13 @@ async fn collect_events(
 ) -> Vec<GameEvent> {
     // A connection carries a limited number of streams, so each watcher uses separate connections.
     let clients = addrs.map(Client::lazy);
-    let (mut dice, mut received) = (Dice::new(seed, 0), Vec::new());
+    let mut dice = Dice::new(seed, 0);
+    let mut received = Vec::new();
     let mut check = CardCheck { viewer: as_player, ..CardCheck::default() };
     loop {
         let mut client = clients[usize::try_from(dice.below(2)).expect("0 or 1")].clone();
-        let (table_id, token) = (table_id.clone(), resume_token.clone());
+        let table_id = table_id.clone();
+        let token = resume_token.clone();
         let request = pb::WatchTableRequest { table_id, as_player: as_player.to_owned(), resume_token: token };
         let Ok(stream) = client.watch.watch_table(request).await else {
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -166,7 +170,8 @@ fn is_in_hand(event: &GameEvent) -> bool {
 /// Reads the events of all the table's hands from their stored histories.
 async fn recorded_events(client: &mut Client, table_id: &str, as_player: &str) -> Vec<GameEvent> {
     let filter = Some(pb::HandFilter { table_id: table_id.to_owned(), ..pb::HandFilter::default() });
-    let (mut hands, mut page_token) = (Vec::new(), String::new());
+    let mut hands = Vec::new();
+    let mut page_token = String::new();
     loop {
         let list = pb::ListHandsRequest { filter: filter.clone(), page_size: 100, page_token };
         let page = client.histories.list_hands(list).await.expect("a list").into_inner();
@@ -216,11 +221,13 @@ fn event_time_micros(event: &GameEvent) -> i64 {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn watchers_receive_each_event_once_despite_dealer_crashes() {
-    let (tables, watchers) = (env_or_default("RAZZ_SOAK_TABLES", 4), env_or_default("RAZZ_SOAK_WATCHERS", 16));
+    let tables = env_or_default("RAZZ_SOAK_TABLES", 4);
+    let watchers = env_or_default("RAZZ_SOAK_WATCHERS", 16);
     let seconds = env_or_default("RAZZ_SOAK_SECONDS", 8);
     let fleet = Fleet::create().await;
     let addrs = [free_address(), free_address()];
-    let (mut crashing, _stable) = (start_dealer(&fleet, addrs[0]), start_dealer(&fleet, addrs[1]));
+    let mut crashing = start_dealer(&fleet, addrs[0]);
+    let _stable = start_dealer(&fleet, addrs[1]);
     let mut client = Client::lazy(addrs[1]);
     let mut ids = Vec::new();
     for number in 1..=tables {

@@ -71,7 +71,8 @@ fn visible_state(table: &TableAnswer) -> (Option<Tip>, Vec<i64>, u64) {
 #[ignore = "needs Postgres: tests/run"]
 async fn every_read_shows_spectators_the_delayed_state() {
     let mut fixture = DelayedTable::new().await;
-    let (spectator, dealer) = (viewer(9), Arc::clone(&fixture.dealer.dealer));
+    let spectator = viewer(9);
+    let dealer = Arc::clone(&fixture.dealer.dealer);
     let mut past = vec![visible_state(&fixture.dealer.table().await)];
     for number in 1..=2 {
         let mut hand = fixture.dealer.deal().await;
@@ -212,7 +213,8 @@ async fn watch_hand_sends_heartbeats_while_hand_is_hidden() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
 async fn future_timestamps_do_not_extend_delay_or_return_window() {
-    let (db, spectator) = (TestDb::sqlite(), viewer(9));
+    let db = TestDb::sqlite();
+    let spectator = viewer(9);
     let mut ahead = TestDealer::open(&db, sealing_key(1)).await;
     let world = World::scripted(World::system().now() + 3_600_000_000, 1000, 1);
     ahead.dealer = Arc::new(Dealer::new(Arc::clone(&ahead.store), world, sealing_key(1), Decks::OsEntropy));

@@ -54,7 +54,8 @@ async fn dealer_with_short_delay(db: &TestDb, players: u8) -> TestDealer {
 
 async fn hand_is_hidden_from_spectators_until_delay_passes(db: &TestDb) {
     let (mut test_dealer, store) = dealer_with_movable_clock(db, 2, LONG_DELAY_MS).await;
-    let (spectator, dealer) = (viewer(9), test_dealer.dealer.clone());
+    let spectator = viewer(9);
+    let dealer = test_dealer.dealer.clone();
     let hand = test_dealer.play_hand().await;
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none(), "GetTable");
@@ -104,7 +105,8 @@ async fn action_with_spectator_as_viewer_is_rejected(db: &TestDb) {
 
 async fn hand_keeps_its_initial_spectator_delay(db: &TestDb) {
     let (mut test_dealer, _) = dealer_with_movable_clock(db, 2, LONG_DELAY_MS).await;
-    let (spectator, dealer) = (viewer(9), test_dealer.dealer.clone());
+    let spectator = viewer(9);
+    let dealer = test_dealer.dealer.clone();
     test_dealer.play_hand().await;
     let hand = test_dealer.deal().await;
     let mut watch = test_dealer.watch(&spectator, None).await;
@@ -180,7 +182,8 @@ async fn spectator_stream_starts_at_last_released_hand(db: &TestDb) {
 /// A stream ends when its caller's token expires, and a token's lifetime can be shorter than the delay.
 async fn frequently_reconnecting_spectator_still_receives_events(db: &TestDb) {
     let mut dealer = dealer_with_short_delay(db, 2).await;
-    let (mut place, mut received) = (None, 0);
+    let mut place = None;
+    let mut received = 0;
     let seen = tokio::time::timeout(60 * DELAY, async {
         while received == 0 {
             dealer.play_hand().await;

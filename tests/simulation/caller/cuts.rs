@@ -68,7 +68,8 @@ impl Caller {
     pub(super) async fn cut(&mut self, seen: HandAnswer) {
         let mut awaited = seen.cut.as_ref().expect("a wait").awaited.clone();
         self.dice.shuffle(&mut awaited);
-        let (seat, hand) = (awaited[0].0, seen.view.number);
+        let seat = awaited[0].0;
+        let hand = seen.view.number;
         let mut step = self.cut_request(&seen, seat, &awaited[0].1);
         let (case, expected) = match self.dice.below(100) {
             0..3 => {

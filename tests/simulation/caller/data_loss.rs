@@ -22,7 +22,8 @@ impl Caller {
             })];
             if next == 1 || self.dice.chance(8) {
                 let index = usize::try_from(self.dice.below(self.players.len() as u64)).expect("few");
-                let (player, chips) = (self.players[index].1.clone(), chips(200));
+                let player = self.players[index].1.clone();
+                let chips = chips(200);
                 steps.extend([
                     Step::Deposit(self.wallet(&player), chips),
                     Step::Table(TableCommand::TakeSeat { seat: None, player: player.clone(), chips }),

@@ -182,7 +182,8 @@ impl Caller {
     /// Fetches the table's latest hand, and retries until a dealer responds.
     async fn refresh(&mut self) {
         loop {
-            let (table, number) = (self.table, self.dice.below(8));
+            let table = self.table;
+            let number = self.dice.below(8);
             let call =
                 async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| dealer.table(table, &Viewer::Public).await;
             match self.fleet.call(number, call).await {

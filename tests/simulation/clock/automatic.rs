@@ -107,7 +107,8 @@ async fn leaving_player_is_folded_and_unseated_at_hand_end() {
         assert_eq!(room.balance(second), 0, "the hand is not over");
         fold_all_but_one(&mut room).await;
         room.wait(0).await;
-        let (seat, left) = (Seat::new(second).expect("a seat"), razz_dealer::engine::Chips::new(999).expect("chips"));
+        let seat = Seat::new(second).expect("a seat");
+        let left = razz_dealer::engine::Chips::new(999).expect("chips");
         assert_eq!(
             room.automatic_events(),
             [TableEvent::SeatLeft {

@@ -90,7 +90,8 @@ async fn r40_database_stall_after_timer_backlog_restarts_clock() {
     let mut room = room_halfway_through_backlog().await;
     let [first, ..] = turn_order(&room).await;
     room.start_dealer();
-    let (context, lost) = (room.context(), TableCommand::SetConnected { player: player(first), connected: false });
+    let context = room.context();
+    let lost = TableCommand::SetConnected { player: player(first), connected: false };
     room.dealer(1).change_table(room.table, lost, &context).await.expect("changed");
     room.store.data().position_millis.insert(room.table, 1_500);
     assert_eq!(drain_backlog(room).await, [TABLE_COUNT - 1, 1]);

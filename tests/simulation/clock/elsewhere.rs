@@ -17,7 +17,8 @@ async fn deal_tournament_hand() -> (Room, HandAnswer, [u8; 3]) {
     let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels).expect("a schedule")));
     let currency = Currency::new("cup").expect("a currency");
     let mut room = Room::new(TableSettings { currency, tournament, ..settings }, 2, 3).await;
-    let (seen, order) = (room.deal().await, turn_order(&room).await);
+    let seen = room.deal().await;
+    let order = turn_order(&room).await;
     (room, seen, order)
 }
 
@@ -130,7 +131,8 @@ async fn r45_leave_via_other_dealer_frees_seats_at_hand_end() {
 async fn next_deal_uses_settings_changed_via_other_dealer() {
     let (mut room, seen, _) = deal_tournament_hand().await;
     let apply = Arc::new(|old: &TableSettings| Ok(TableSettings { deal_after_ms: Some(0), ..old.clone() }));
-    let (update, context) = (SettingsUpdate { bytes: Vec::new(), apply }, room.context());
+    let update = SettingsUpdate { bytes: Vec::new(), apply };
+    let context = room.context();
     room.dealer(1).update_settings(room.table, update, &context).await.expect("changed");
     play_actions(&mut room, seen, &FOLD_TO_BRING_IN).await;
     assert_eq!(room.hand().await.view.number, 2);

@@ -33,7 +33,8 @@ async fn overloaded_dealer_still_times_players_out() {
     let mut room = Room::new(settings(), 1, 3).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
-    let (store, limits) = (Arc::clone(&room.store), Limits { commands: 0, ..Limits::default() });
+    let store = Arc::clone(&room.store);
+    let limits = Limits { commands: 0, ..Limits::default() };
     let overloaded =
         Dealer::with_limits(store, World::scripted(0, 1, 50), SealingKey::new([1; 32]), Decks::OsEntropy, limits);
     room.dealers[0] = Some(Arc::new(overloaded));
@@ -47,7 +48,9 @@ async fn failure_to_store_action_restarts_clock() {
     let seen = room.deal().await;
     let [first, ..] = turn_order(&room).await;
     room.wait(14_500).await;
-    let (store, dealer, released) = (Arc::clone(&room.store), room.dealer(0), Arc::new(Notify::new()));
+    let store = Arc::clone(&room.store);
+    let dealer = room.dealer(0);
+    let released = Arc::new(Notify::new());
     store.data().fail_next_commit = Some(Arc::clone(&released));
     let time_out = async {
         store.data().clock += 500_000;
@@ -103,9 +106,11 @@ async fn delayed_time_out_still_uses_time_bank() {
     room.deal().await;
     let [first, second, _] = turn_order(&room).await;
     room.wait(24_500).await;
-    let (store, dealer, released) = (Arc::clone(&room.store), room.dealer(0), Arc::new(Notify::new()));
-    let (context, sit_out) =
-        (room.context(), TableCommand::SetSittingOut { player: player(second), sitting_out: true });
+    let store = Arc::clone(&room.store);
+    let dealer = room.dealer(0);
+    let released = Arc::new(Notify::new());
+    let context = room.context();
+    let sit_out = TableCommand::SetSittingOut { player: player(second), sitting_out: true };
     store.data().fail_next_commit = Some(Arc::clone(&released));
     let time_out = async {
         store.data().clock += 500_000;
@@ -141,7 +146,8 @@ async fn disconnect_via_other_dealer_preserves_timer_and_time_bank() {
         let mut room = Room::new(with_clock(10_000, 20_000), 2, 3).await;
         let seen = room.deal().await;
         let [first, second, _] = turn_order(&room).await;
-        let (context, lost) = (room.context(), TableCommand::SetConnected { player: player(first), connected: false });
+        let context = room.context();
+        let lost = TableCommand::SetConnected { player: player(first), connected: false };
         room.dealer(1).change_table(TABLE, lost, &context).await.expect("changed");
         room.wait(think_ms).await;
         room.act(0, &seen, Action::BringIn).await.expect("in time");

@@ -84,7 +84,8 @@ async fn concurrent_dealers_time_player_out_once() {
     let [first, second, _] = turn_order(&room).await;
     // Change the table through the other two dealers, so that all three have a timer.
     for dealer in 1..=2 {
-        let (context, connected) = (room.context(), dealer == 2);
+        let context = room.context();
+        let connected = dealer == 2;
         let change = TableCommand::SetConnected { player: player(second), connected };
         room.dealer(dealer).change_table(room::TABLE, change, &context).await.expect("changed");
     }

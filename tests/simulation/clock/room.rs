@@ -74,7 +74,8 @@ impl Room {
 
     /// Starts an additional dealer with an empty cache.
     pub fn start_dealer(&mut self) {
-        let (store, seed) = (Arc::clone(&self.store), 40 + self.dealers.len() as u64);
+        let store = Arc::clone(&self.store);
+        let seed = 40 + self.dealers.len() as u64;
         let dealer = Dealer::new(store, World::scripted(0, 1, seed), SealingKey::new([1; 32]), Decks::OsEntropy);
         self.dealers.push(Some(Arc::new(dealer)));
         self.idle.push(IdleHands::default());
@@ -109,8 +110,8 @@ impl Room {
     }
 
     pub async fn deal(&mut self) -> HandAnswer {
-        let (context, now) =
-            (self.context(), self.dealer(0).table(self.table, &Viewer::Public).await.expect("a table"));
+        let context = self.context();
+        let now = self.dealer(0).table(self.table, &Viewer::Public).await.expect("a table");
         let deal = TableRequest::Deal { hand: now.next_hand };
         self.dealer(0).play(self.table, &context, &deal, &Viewer::Public).await.expect("a hand")
     }
@@ -124,8 +125,10 @@ impl Room {
     /// Sends an action through the given dealer, for the player whose turn it is in `seen`.
     pub async fn act(&mut self, dealer: usize, seen: &HandAnswer, action: Action) -> Result<HandAnswer, DealerError> {
         let seat = seen.view.legal.seat.expect("somebody's turn");
-        let (player, context) = (player(seat.number()), self.context());
-        let (hand, expected_seq) = (seen.view.number, Some(seen.tip.seq.0));
+        let player = player(seat.number());
+        let context = self.context();
+        let hand = seen.view.number;
+        let expected_seq = Some(seen.tip.seq.0);
         let act = TableRequest::Act { hand, player, action, expected_seq };
         self.dealer(dealer).play(self.table, &context, &act, &Viewer::Public).await
     }
@@ -152,7 +155,8 @@ impl Room {
 
     /// Sends a player's cut through the given dealer, together with their pledge for the next hand.
     pub async fn cut(&mut self, dealer: usize, seat: u8, hand: u8) -> Result<HandAnswer, DealerError> {
-        let (context, next_pledge) = (self.context(), Some(pledge_of(&cut_for(seat, hand + 1))));
+        let context = self.context();
+        let next_pledge = Some(pledge_of(&cut_for(seat, hand + 1)));
         let cut = TableRequest::Cut { hand: hand.into(), player: player(seat), cut: cut_for(seat, hand), next_pledge };
         self.dealer(dealer).play(self.table, &context, &cut, &Viewer::Public).await
     }

@@ -11,7 +11,9 @@ use super::{turn_order, with_clock};
 
 /// Commits a table change while a timer, which is due after `millis`, waits for the table's lock.
 async fn commit_ahead_of_timer(room: &mut Room, millis: i64, change: TableCommand) {
-    let (context, dealer, released) = (room.context(), room.dealer(0), Arc::new(Notify::new()));
+    let context = room.context();
+    let dealer = room.dealer(0);
+    let released = Arc::new(Notify::new());
     room.store.data().delay_next_commit = Some(Arc::clone(&released));
     let timer = async {
         room.pause(millis);

@@ -100,7 +100,8 @@ async fn r43_no_hand_is_dealt_during_break() {
         room.pause(6_000);
         room.wait(58_999).await;
         assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
-        let (context, resumes) = (room.context(), Micros(room.store.data().clock + 1_000));
+        let context = room.context();
+        let resumes = Micros(room.store.data().clock + 1_000);
         let refused = room.dealer(0).play(room.table, &context, &TableRequest::Deal { hand: 2 }, &Viewer::Public).await;
         let paused = Rejection::TournamentPaused { until: resumes };
         assert!(matches!(refused, Err(DealerError::Rejected { why, .. }) if why == paused), "{refused:?}");
@@ -163,7 +164,8 @@ async fn r44_double_elimination_is_recorded_even_if_dealer_dies() {
 #[tokio::test]
 async fn r44_immediate_rebuy_or_deal_cannot_prevent_elimination() {
     let mut room = play_until_short_stacks_lose(2).await;
-    let (context, rebuy) = (room.context(), TableCommand::AddChips { player: player(2), chips: chips(1) });
+    let context = room.context();
+    let rebuy = TableCommand::AddChips { player: player(2), chips: chips(1) };
     let refused = room.dealer(0).change_table(room.table, rebuy, &context).await;
     assert!(matches!(refused, Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{refused:?}");
     assert_eq!(room.deal().await.view.number, 2);

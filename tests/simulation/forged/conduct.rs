@@ -201,7 +201,8 @@ impl Tampering {
 
     /// Rewrites the history with this change. Returns the stream that was changed.
     fn forge(&self, forgery: &Forgery) -> Stream {
-        let (mut changed, mut before) = (None, Micros(0));
+        let mut changed = None;
+        let mut before = Micros(0);
         forgery.rewrite(|original| {
             let bytes =
                 self.apply(original, &mut before).filter(|_| changed.is_none() || matches!(self, Settings(_)))?;
@@ -230,7 +231,8 @@ impl Forgery {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn forged_actors_times_and_table_settings_are_detected() {
-    let (forgery, mut mismatches) = (Forgery::new().await, Vec::new());
+    let forgery = Forgery::new().await;
+    let mut mismatches = Vec::new();
     for (tampering, finding, verdict) in CASES {
         mismatches.extend(forgery.describe_mismatch(&tampering.forge(&forgery), finding, verdict).await);
     }

@@ -51,7 +51,8 @@ fn nearby_values(value: &Value) -> Vec<Value> {
 fn single_field_changes(message: &DynamicMessage) -> Vec<FieldChange> {
     let mut all = Vec::new();
     for field in message.descriptor().fields() {
-        let (value, is_set) = (message.get_field(&field), message.has_field(&field));
+        let value = message.get_field(&field);
+        let is_set = message.has_field(&field);
         if !is_set && matches!(field.kind(), Kind::Message(_)) {
             continue;
         }
@@ -125,11 +126,14 @@ fn documented_fields(heading: &str) -> BTreeSet<String> {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn every_forged_field_is_detected_or_documented() {
-    let (forgery, pool) = (Forgery::new().await, DescriptorPool::decode(DESCRIPTORS).expect("descriptors"));
+    let forgery = Forgery::new().await;
+    let pool = DescriptorPool::decode(DESCRIPTORS).expect("descriptors");
     let messages = pool.all_messages();
     let mut untried: BTreeSet<String> =
         messages.flat_map(|message| message.fields().map(|field| qualified_name(&field)).collect::<Vec<_>>()).collect();
-    let (mut tried, mut pass_reconcile, mut pass_verify) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let mut tried = BTreeSet::new();
+    let mut pass_reconcile = BTreeSet::new();
+    let mut pass_verify = BTreeSet::new();
     let is_long = std::env::var_os("RAZZ_FORGE_ALL").is_some();
     for Original { stream, record } in &forgery.originals {
         let (message, kind) = record_kind(stream, &record.bytes).expect("a record");

@@ -119,7 +119,8 @@ async fn void_a_hand(room: &mut Room) {
 }
 
 async fn void(room: &mut Room, hand: u64) {
-    let (void, context) = (TableRequest::Void { hand, reason: "a misdeal".into() }, room.context());
+    let void = TableRequest::Void { hand, reason: "a misdeal".into() };
+    let context = room.context();
     room.dealer(0).play(room.table, &context, &void, &Viewer::Public).await.expect("voided");
 }
 

@@ -44,8 +44,10 @@ impl Forgery {
     /// Returns the report of a full audit, which must detect the rewritten log if its marks cover the forged record.
     /// Also checks that an incremental audit from just before the forged record reaches the same verdict.
     pub(super) async fn reconcile(&self) -> Report {
-        let (leaves, honest) = (self.leaves(), self.store.data().log.queue.clone());
-        let (all, same) = (leaves.len(), leaves.iter().zip(&honest).take_while(|(one, other)| one == other).count());
+        let leaves = self.leaves();
+        let honest = self.store.data().log.queue.clone();
+        let all = leaves.len();
+        let same = leaves.iter().zip(&honest).take_while(|(one, other)| one == other).count();
         let (full, marks) = self.audit(all, &self.marks[all], Extent::Full).await;
         let is_rewritten = full.log.iter().any(|found| found.witness == Witness::Checkpoint);
         assert_eq!([is_rewritten, marks.is_none()], [same < all; 2], "{:#?}", full.log);

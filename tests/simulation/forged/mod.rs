@@ -65,7 +65,9 @@ impl Forgery {
     /// Stores the original history, but replaces each record for which `change` returns new bytes. Updates all hashes
     /// and derived columns to match, so that only the contents of the records can reveal the forgery.
     fn rewrite(&self, mut change: impl FnMut(&Original) -> Option<Vec<u8>>) {
-        let (data, mut tip, mut new_hashes) = (&mut *self.store.data(), Tip::default(), BTreeMap::new());
+        let data = &mut *self.store.data();
+        let mut tip = Tip::default();
+        let mut new_hashes = BTreeMap::new();
         for original @ Original { stream, record } in &self.originals {
             let index = usize::try_from(record.seq.0 - 1).expect("an index");
             let mut bytes = change(original).unwrap_or_else(|| record.bytes.clone());

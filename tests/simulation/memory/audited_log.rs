@@ -41,7 +41,8 @@ impl AuditedLog {
 impl LogStore for MemoryStore {
     async fn state(&self) -> StoreResult<StoredLog> {
         let data = self.data();
-        let (head, leaves) = (data.audited_log.head, data.audited_log.leaves.len() as u64);
+        let head = data.audited_log.head;
+        let leaves = data.audited_log.leaves.len() as u64;
         Ok(StoredLog { epoch: data.epoch, head, checkpoint: None, leaves, has_queued: false })
     }
 

@@ -141,7 +141,8 @@ impl Data {
 
     /// Fails over to a standby that lacks the last `lost` commits.
     pub fn fail_over(&mut self, lost: usize) {
-        let (journal, epoch) = (self.journal.take().expect("a journal"), Epoch(self.epoch.0 + 1));
+        let journal = self.journal.take().expect("a journal");
+        let epoch = Epoch(self.epoch.0 + 1);
         let mut standby = Data { epoch, journal: Some(Vec::new()), ..Data::default() };
         for (clock, commit) in &journal[..journal.len() - lost] {
             standby.clock = *clock;
@@ -234,8 +235,12 @@ impl Data {
         }
         table.hands = deal.number;
         table.latest = Some(LatestHand { id: deal.hand, is_open: true });
-        let (deck, wake_after_ms, records) = (deal.deck.clone(), deal.wake_after_ms, vec![first]);
-        let (table, number, results) = (deal.table, deal.number, Vec::new());
+        let deck = deal.deck.clone();
+        let wake_after_ms = deal.wake_after_ms;
+        let records = vec![first];
+        let table = deal.table;
+        let number = deal.number;
+        let results = Vec::new();
         let before = self.hands.insert(deal.hand, HandRow { table, number, deck, wake_after_ms, records, results });
         assert!(before.is_none(), "hand {} was dealt twice", deal.hand);
         self.numbers.insert((table, number), deal.hand);

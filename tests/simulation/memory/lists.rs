@@ -56,7 +56,8 @@ pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: 
             }
             TransfersOf::Table(table) => at == Some(*table),
         };
-        let (position, stored_at) = (query.of.position(stored), stored.stored.stored_at);
+        let position = query.of.position(stored);
+        let stored_at = stored.stored.stored_at;
         let follows = |after| if query.oldest_first { position > after } else { position < after };
         is_selected
             && after.is_none_or(follows)

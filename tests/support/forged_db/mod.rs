@@ -147,7 +147,8 @@ impl ForgedDb {
 
     fn play_hand(&mut self, table: TableId, seed: u8, calls: u8, origin: &Origin) -> Option<()> {
         let row = self.tables.get_mut(&table)?;
-        let (id, number) = (HandId::first_at(origin.at), row.table.next_number());
+        let id = HandId::first_at(origin.at);
+        let number = row.table.next_number();
         let secret = DeckSecret::Seed(Seed::new([seed; 32]));
         let deck = secret.dealt();
         let commitment = deck.commit(HandRef(id.0));
@@ -155,7 +156,9 @@ impl ForgedDb {
         let mut events = row.table.deal(number, &deck.deck, bond).ok()?;
         let previous_hand = row.latest.map_or_else(Hash::default, |latest| latest.1);
         let mut start = Some(HandStart { table, table_tip: row.tip, previous_hand });
-        let (mut records, mut tip, mut is_proved) = (Vec::new(), Tip::default(), false);
+        let mut records = Vec::new();
+        let mut tip = Tip::default();
+        let mut is_proved = false;
         loop {
             for event in &events {
                 row.table.apply_to_hand(event).expect("an event of the engine");
@@ -176,8 +179,8 @@ impl ForgedDb {
         }
         row.latest = Some((id, tip.hash));
         self.leaves.push(Leaf { subject: Subject::Hand { table, number, hand: id }, hash: tip.hash });
-        let (sealed_deck, results) =
-            (seal(&sealing_key(1), [seed; 24], id.0, number, &secret), results(row.table.hand()));
+        let sealed_deck = seal(&sealing_key(1), [seed; 24], id.0, number, &secret);
+        let results = results(row.table.hand());
         self.hands.push(HandRows { id, table, number, at: origin.at, sealed_deck, records, results });
         Some(())
     }
@@ -185,7 +188,8 @@ impl ForgedDb {
 
 /// Returns the events of the next action, or of the settlement if the hand is played out.
 fn next_events(table: &Table, deck: &SaltedDeck, folds: bool) -> Vec<Event> {
-    let (number, legal) = (table.hand().number(), table.hand().legal());
+    let number = table.hand().number();
+    let legal = table.hand().legal();
     let Some(seat) = legal.seat.filter(|_| !table.hand().is_played_out()) else {
         return table.end(number, &Command::Settle).expect("a settlement");
     };

@@ -91,7 +91,8 @@ impl ForgedDb {
         let seats = Seat::all().map(|seat| format!("{player}{seat}, {chips}{seat}")).collect::<Vec<_>>().join(", ");
         let columns = "id, seq, hash, small_bet, seat_count, closed, leaving, hands, hand, last_hash, rake, bank";
         let rows = self.tables.iter().map(|(id, row)| {
-            let (state, chips) = (row.table.state(), row.table.chips());
+            let state = row.table.state();
+            let chips = row.table.chips();
             let player = |seat: Seat| or_null(state.seats[seat].as_ref().map(|one| format!("'{}'", one.player)));
             let seats = Seat::all().map(|seat| format!("{}, {}", player(seat), chips.seats[seat].units()));
             let transfers = self.wallet_records.iter().filter_map(|(transfer, ..)| transfer.kind.table());

@@ -57,7 +57,8 @@ pub(in crate::cli) fn run(args: &InviteArgs) -> anyhow::Result<u8> {
     let expires = tokens::add_days(now, args.days);
     let until = zone::system_zone().to_datetime(Timestamp::from_microsecond(expires.0)?);
     let until = until.strftime("%Y-%m-%d %H:%M").to_string();
-    let (page, file) = (page::render(&args.create_invitations(now, expires)?, &until)?, args.out.display());
+    let page = page::render(&args.create_invitations(now, expires)?, &until)?;
+    let file = args.out.display();
     match AtomicFile::with_contents(&args.out, PRIVATE_MODE, page.as_bytes()).and_then(AtomicFile::publish) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
             bail!("{file} already exists: delete it, or specify another file with --out")

@@ -71,7 +71,8 @@ fn render_invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> any
 fn render_qr_code(link: &Url) -> Option<Markup> {
     // Low error correction is enough on a screen, and gives larger modules.
     let code = QrCode::encode_text(link.as_str(), QrCodeEcc::Low).ok()?;
-    let (size, width) = (code.size(), code.size() + 2 * QUIET_ZONE);
+    let size = code.size();
+    let width = code.size() + 2 * QUIET_ZONE;
     let dark = (0..size).flat_map(|y| (0..size).map(move |x| (x, y))).filter(|&(x, y)| code.get_module(x, y));
     Some(html! {
         svg role="img" aria-label="QR code" viewBox={ "0 0 " (width) " " (width) } shape-rendering="crispEdges" {

@@ -53,7 +53,8 @@ async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Rece
         .all()
         .filter_map(|receipt| Some(((receipt.table, receipt.number), receipt.hand()?, &receipt.player)))
         .chain(dealt_in);
-    let (mut counts, mut unavailable) = (Counts { failed: warn_about_unknown_hands(receipts), ..Counts::default() }, 0);
+    let mut counts = Counts { failed: warn_about_unknown_hands(receipts), ..Counts::default() };
+    let mut unavailable = 0;
     for ((table, number), id, player) in hands.collect::<BTreeSet<_>>() {
         let player = player.as_str();
         let path = args.out.join(format!("{id}-{}.json", utf8_percent_encode(player, ESCAPED_CHARS)));

@@ -155,7 +155,8 @@ async fn fetch_when_logged(
         Box::pin(reopen_to_sign(args, source)).await.context("the hand is not in the signed log yet")?;
     }
     if let HandSource::Database { direct, url, .. } = source {
-        let (has_key, is_sqlite) = (direct.0.log().verifiers().count() > 0, matches!(url, DatabaseUrl::Sqlite(_)));
+        let has_key = direct.0.log().verifiers().count() > 0;
+        let is_sqlite = matches!(url, DatabaseUrl::Sqlite(_));
         let is_writer = !direct.0.store().is_shared();
         let is_alone = is_writer || matches!(url, DatabaseUrl::Sqlite(path) if !sqlite::has_writer(path));
         if is_alone && !has_key && has_error_reason(&response, "LOG_NOT_SIGNED") {

@@ -32,7 +32,8 @@ pub(super) async fn find_and_report<'a>(
     receipts: &'a Receipts,
     folder: &Path,
 ) -> anyhow::Result<Vec<PlayedHand<'a>>> {
-    let (mut found, mut is_complete) = (Vec::new(), true);
+    let mut found = Vec::new();
+    let mut is_complete = true;
     for player in receipts.players() {
         match search_player_hands(source, receipts, player, &mut found).await {
             Ok(()) => {}

@@ -173,8 +173,8 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
 }
 
 async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow::Result<u8> {
-    let (format, viewer) =
-        (ExportFormat::from(args.format), args.as_player.clone().map_or(Viewer::Public, Viewer::Player));
+    let format = ExportFormat::from(args.format);
+    let viewer = args.as_player.clone().map_or(Viewer::Public, Viewer::Player);
     let query = HandQuery {
         player: args.player.clone(),
         table: args.table,
@@ -186,7 +186,8 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
         .begin_export(query, viewer.clone(), HandEnd::default())
         .with_tables(format.needs_table_details())
         .with_actors(format.has_actors());
-    let (mut output, mut counts) = (args.open_output()?, Counts::default());
+    let mut output = args.open_output()?;
+    let mut counts = Counts::default();
     output.append(&format.file_header(export.currencies()))?;
     while let Some(hands) = dealer.export_batch(&mut export).await.with_context(|| format!("database {url}"))? {
         for (end, hand) in hands {
@@ -218,7 +219,9 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
         "{}: exporting to a folder requires --database; expected a .phhs file",
         args.out.display()
     );
-    let (mut output, mut counts, mut is_empty) = (args.open_output()?, Counts::default(), true);
+    let mut output = args.open_output()?;
+    let mut counts = Counts::default();
+    let mut is_empty = true;
     let explain = |status| client::explain_connection_loss(status, &args.connect);
     let mut client = args.access.connect(&args.connect).await?;
     let mut parts = client.histories.export_hands(build_request(args)).await.map_err(explain)?.into_inner();

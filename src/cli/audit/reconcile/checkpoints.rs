@@ -47,7 +47,8 @@ impl Checkpoints {
     }
 
     fn add_folder(&mut self, folder: &Path, keys: &[Verifier]) -> anyhow::Result<()> {
-        let (before, name) = (self.verified.len(), format!("folder {}", for_terminal(&folder.to_string_lossy())));
+        let before = self.verified.len();
+        let name = format!("folder {}", for_terminal(&folder.to_string_lossy()));
         for path in files::list_files(folder).with_context(|| name.clone())? {
             if path.parent() == Some(folder) && files::has_checkpoint_name(&path) {
                 self.add_all(&path, files::read_listed(&path), keys)?;
@@ -97,7 +98,8 @@ impl Checkpoints {
         let longest = self.verified.iter().map(|saved| saved.note.len() + 4).max().unwrap_or(1);
         let room = REQUEST_BYTES / longest;
         let size = |saved: &SavedCheckpoint| saved.checkpoint.head().size;
-        let (mut watched, mut added) = (Vec::new(), Vec::new());
+        let mut watched = Vec::new();
+        let mut added = Vec::new();
         for of_size in self.verified.chunk_by(|one, next| size(one) == size(next)) {
             match of_size {
                 [saved] if saved.path.ends_with(files::file_name_for_size(size(saved))) => watched.push(saved),

@@ -187,7 +187,8 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     let saved = match &options.state {
         Some(path) => {
             let (file, state) = StateFile::open(path, extent).await?;
-            let (acknowledge, reason) = (options.acknowledge.clone(), options.reason.clone().unwrap_or_default());
+            let acknowledge = options.acknowledge.clone();
+            let reason = options.reason.clone().unwrap_or_default();
             Some(StateContext { file, state, extent, acknowledge, reason })
         }
         None => None,
@@ -273,7 +274,8 @@ async fn check_store(
     saved: Option<StateContext>,
     outcome: &mut CheckOutcome,
 ) -> anyhow::Result<bool> {
-    let (meter, database) = (ProgressMeter::new(), || format!("database {url}"));
+    let meter = ProgressMeter::new();
+    let database = || format!("database {url}");
     let mut on_progress = |progress: Progress| meter.set(progress.records, progress.records_total());
     let unfinished = |report: Report, source| audit::Unfinished { so_far: report.into(), source };
     let Some(StateContext { file, mut state, extent, acknowledge, reason }) = saved else {
@@ -307,7 +309,8 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
     };
     let check_decks = request.check_decks;
     let mut client = options.access.connect(address).await?;
-    let (progress_bar, mut outcome) = (ProgressMeter::new(), CheckOutcome::default());
+    let progress_bar = ProgressMeter::new();
+    let mut outcome = CheckOutcome::default();
     let responses = async {
         let mut responses = client.audits.reconcile(request).await?.into_inner();
         while let Some(response) = responses.message().await? {

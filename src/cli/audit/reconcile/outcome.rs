@@ -75,7 +75,8 @@ impl EarlierRuns {
         let counts = [(self.hands, "hand"), (self.leaves, "leaf"), (self.unopened_decks, "deck")];
         let [hands, leaves, decks] =
             counts.map(|(number, name)| pluralise(number.try_into().unwrap_or(i64::MAX), name));
-        let (is_incremental, at) = (self.extent == Extent::New, &self.last_full_check);
+        let is_incremental = self.extent == Extent::New;
+        let at = &self.last_full_check;
         applicable_lines([
             (self.is_first, "that the log only grew: there was no state file, so this is the first check".to_owned()),
             (is_incremental, format!("{hands} and {leaves} from before, and stray rows: last full check at {at}")),
@@ -131,7 +132,8 @@ fn finding_json(finding: &pb::Finding, ids: &BTreeMap<String, String>) -> serde_
 
 impl CheckOutcome {
     pub fn from_report(report: &Report) -> CheckOutcome {
-        let (findings, summary) = (grpc::audit_findings(report), grpc::audit_summary(report));
+        let findings = grpc::audit_findings(report);
+        let summary = grpc::audit_summary(report);
         CheckOutcome {
             findings,
             warnings: report.warnings.clone(),

@@ -27,7 +27,8 @@ impl ProgressMeter {
 
     /// Awaits `work`, and shows its progress in the meantime.
     pub async fn show_during<T>(&self, work: impl Future<Output = T>) -> T {
-        let (mut work, mut interval) = (std::pin::pin!(work), FIRST_INTERVAL);
+        let mut work = std::pin::pin!(work);
+        let mut interval = FIRST_INTERVAL;
         loop {
             match tokio::time::timeout(interval, &mut work).await {
                 Ok(done) => {

@@ -135,7 +135,8 @@ impl SavedFindings {
             saved.check_acknowledgeable(run).with_context(|| format!("finding {id} cannot be acknowledged"))?;
         }
         for saved in self.0.iter_mut().filter(|saved| ids.iter().any(|id| saved.id() == Some(id))) {
-            let (time, reason) = (run.began_at.clone(), reason.to_owned());
+            let time = run.began_at.clone();
+            let reason = reason.to_owned();
             saved.acknowledgement = saved.hash.clone().map(|hash| Acknowledgement { hash, time, reason });
         }
         Ok(())
@@ -152,9 +153,11 @@ impl SavedFindings {
                 None => outcome.findings.push(finding.clone()),
             }
         }
-        let (current_count, texts) = (outcome.findings.len(), found.iter().map(|it| &it.text).collect::<BTreeSet<_>>());
+        let current_count = outcome.findings.len();
+        let texts = found.iter().map(|it| &it.text).collect::<BTreeSet<_>>();
         for saved in self.0.iter().filter(|saved| !texts.contains(&saved.finding.text)) {
-            let (found_at, advice) = (&saved.found_at, saved.needs.required_options());
+            let found_at = &saved.found_at;
+            let advice = saved.needs.required_options();
             saved.add_to(outcome, &format!(" (found at {found_at}: once it is mended, run {advice})"));
         }
         outcome.summary.finding_count = i64::try_from(outcome.findings.len()).unwrap_or(i64::MAX);

@@ -96,7 +96,8 @@ impl StateFile {
 /// Waits for an exclusive lock on `path`. Without the lock, an incremental check that finishes after a concurrent full
 /// check would overwrite the full check's findings.
 async fn acquire_lock(path: &Path, name: &str) -> std::io::Result<File> {
-    let (file, mut has_warned) = (File::options().append(true).create(true).open(path)?, false);
+    let file = File::options().append(true).create(true).open(path)?;
+    let mut has_warned = false;
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(file),

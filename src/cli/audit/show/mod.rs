@@ -104,7 +104,8 @@ async fn fetch_history(args: &ShowArgs, source: &mut HandSource) -> anyhow::Resu
             Ok(client.histories.get_hand_history(request).await?.into_inner())
         }
         HandSource::Database { direct, url, .. } => {
-            let (id, context) = (HandId(args.hand.into_bytes()), format!("database {url}"));
+            let id = HandId(args.hand.into_bytes());
+            let context = format!("database {url}");
             if let Some(player) = args.as_player.clone() {
                 return Ok(grpc::hand_history(
                     &direct.0.hand_history(id, &Viewer::Player(player)).await.context(context)?,

@@ -219,7 +219,8 @@ impl HandRenderer<'_> {
         let name = |player: &pb::HandPlayer| PlayerLabel::from(player).isolated_with_id();
         let width = self.hand.players.iter().map(|player| display_width(&name(player))).max().unwrap_or_default();
         for player in &self.hand.players {
-            let (seat, name) = (player.seat, pad(&name(player), width));
+            let seat = player.seat;
+            let name = pad(&name(player), width);
             let cards = self.cards.get(&seat).map(|cards| format_card_groups(cards)).unwrap_or_default();
             let folded = if self.folded.contains(&seat) { "folded" } else { "" };
             self.write_line(&format!("  Seat {seat}: {name}  {cards:<23} {folded}"));

@@ -42,7 +42,8 @@ impl Backlog {
             ensure!(checkpoint.origin() == origin, "it belongs to the log {}, not to {origin}", checkpoint.origin());
             Ok(checkpoint.verify(keys).map(drop)?)
         };
-        let (before, mut found) = (std::mem::take(&mut self.seen), Vec::new());
+        let before = std::mem::take(&mut self.seen);
+        let mut found = Vec::new();
         for path in folder.files()? {
             let stamp = file_stamp(&path);
             if before.get(&path) != Some(&stamp) {

@@ -50,7 +50,8 @@ pub(in crate::cli) struct WatchArgs {
 }
 
 pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
-    let (keys, service) = (args.keys.load()?, CheckpointClient::new(&args.service)?);
+    let keys = args.keys.load()?;
+    let service = CheckpointClient::new(&args.service)?;
     let Some(folder) = WatcherFolder::open(&args.out)? else {
         warn(&format!("another watcher is using folder {}: stop it, or use a different folder", args.out.display()));
         return Ok(UNAVAILABLE);
@@ -139,7 +140,8 @@ impl<'a> Watcher<'a> {
     }
 
     async fn run(&mut self) -> anyhow::Result<u8> {
-        let (mut has_responded, mut waited_seconds) = (false, 0);
+        let mut has_responded = false;
+        let mut waited_seconds = 0;
         loop {
             let mut delay = Duration::from_secs(self.args.interval.into());
             match self.service.fetch_checkpoint(self.newest_size()).await {
@@ -294,7 +296,8 @@ impl<'a> Watcher<'a> {
 
     fn report_success(&mut self, is_first: bool) {
         let Some(saved) = &self.newest else { return };
-        let (origin, size) = (saved.checkpoint.origin(), saved.checkpoint.head().size);
+        let origin = saved.checkpoint.origin();
+        let size = saved.checkpoint.head().size;
         if self.added > 0 {
             let how = if is_first { "has" } else { "has only grown, to" };
             say!("The log {origin} {how} {size} entries: {}", saved.path.display());

@@ -79,7 +79,8 @@ pub(super) fn summary(
     for (cause, at) in hands.iter().filter_map(|(cause, at)| Some(((*cause)?, *at))) {
         causes.entry(cause).or_default().push(at);
     }
-    let (all, others) = (hands.len(), causes.values().map(Vec::len).sum::<usize>());
+    let all = hands.len();
+    let others = causes.values().map(Vec::len).sum::<usize>();
     let mut lines = vec![format!("Cuts: {} of {all} hands count as full.", all - others)];
     for (cause, mut hands) in causes {
         hands.sort_unstable();
@@ -110,7 +111,8 @@ fn describe_uncounted(
     receipts: &Receipts,
     listed: &BTreeSet<TableHandNumber>,
 ) -> Vec<String> {
-    let (mut lines, known) = (Vec::new(), counted | listed);
+    let mut lines = Vec::new();
+    let known = counted | listed;
     let count = listed.difference(counted).count() as u64;
     if count > 0 {
         lines.push(format!(
@@ -119,7 +121,8 @@ fn describe_uncounted(
         ));
     }
     let inner = ranges_by_table(counted.iter().copied());
-    let (mut between, mut outside) = (Vec::new(), Vec::new());
+    let mut between = Vec::new();
+    let mut outside = Vec::new();
     for (table, (start, end)) in ranges_by_table(counted.iter().copied().chain(receipts.uncounted_range_ends())) {
         let (low, high) = inner.get(&table).copied().unwrap_or((end, end));
         between.push((table, low, high));

@@ -125,7 +125,8 @@ fn describe_rake_rule(hand: &Hand) -> Option<String> {
 
 fn describe_facts(checked: &CheckedHand) -> [String; 5] {
     let CheckedHand { id, logged, hand, .. } = checked;
-    let (stakes, rules) = (hand.stakes(), hand.rules());
+    let stakes = hand.stakes();
+    let rules = hand.rules();
     let is_preset = HouseRules { rake: None, ..*rules } == rules.preset.rules()
         || hand.opening().level.is_some() && *rules == rules.preset.tournament_rules();
     let began_at = Timestamp::from_second(checked.records[0].origin.at.0.div_euclid(1_000_000));
@@ -150,7 +151,8 @@ fn describe_facts(checked: &CheckedHand) -> [String; 5] {
 }
 
 fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
-    let (hand, seat) = (&checked.hand, dealt.seat);
+    let hand = &checked.hand;
+    let seat = dealt.seat;
     let player = hand.player(seat)?;
     let card = |position| checked.known.card(position).map_or_else(|| "??".to_owned(), |card| card.to_string());
     let down: Vec<String> = player.down().map(card).collect();

@@ -34,7 +34,8 @@ pub(super) async fn report_rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Re
         Grouping::Table => ("Rake by table", pb::RakeGrouping::Table, reports::RAKE_BY_TABLE),
         Grouping::Player => ("Rake by player", pb::RakeGrouping::Player, reports::RAKE_BY_PLAYER),
     };
-    let (period, service) = (scope.period()?, scope.service.connect().await?);
+    let period = scope.period()?;
+    let service = scope.service.connect().await?;
     let [start_time, end_time] = period.bounds();
     let request = pb::GetRakeReportRequest {
         start_time,

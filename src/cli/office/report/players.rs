@@ -20,9 +20,11 @@ pub(in crate::cli) struct SessionsArgs {
 }
 
 pub(super) async fn report_sessions(SessionsArgs { player, scope }: &SessionsArgs) -> anyhow::Result<u8> {
-    let (period, service) = (scope.period()?, scope.service.connect().await?);
+    let period = scope.period()?;
+    let service = scope.service.connect().await?;
     let [start_time, end_time] = period.bounds();
-    let (player_id, currency) = (player.to_string(), scope.currency.name().to_owned());
+    let player_id = player.to_string();
+    let currency = scope.currency.name().to_owned();
     let request = pb::ListSessionsRequest { player_id, start_time, end_time, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
@@ -47,7 +49,8 @@ pub(in crate::cli) struct PairArgs {
 
 pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(player != other, "expected two different players, but both are {player}");
-    let (period, service) = (scope.period()?, scope.service.connect().await?);
+    let period = scope.period()?;
+    let service = scope.service.connect().await?;
     let [start_time, end_time] = period.bounds();
     let request = pb::GetPairReportRequest {
         player_id: player.to_string(),
@@ -84,15 +87,18 @@ pub(in crate::cli) struct ResultsArgs {
 }
 
 pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -> anyhow::Result<u8> {
-    let (period, service) = (scope.period()?, scope.service.connect_with_timeout(SCAN_TIMEOUT).await?);
-    let ([start_time, end_time], currency) = (period.bounds(), scope.currency.name());
+    let period = scope.period()?;
+    let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
+    let [start_time, end_time] = period.bounds();
+    let currency = scope.currency.name();
     let id = match table.as_deref().map(|text| Uuid::try_parse(text).map_err(|_| text)).transpose() {
         Ok(id) => id.map(|id| id.to_string()),
         Err(name) => {
             Some(TableNames::read_all(&service, (!currency.is_empty()).then_some(currency)).await?.find(name)?)
         }
     };
-    let (table_id, currency) = (id.clone().unwrap_or_default(), currency.to_owned());
+    let table_id = id.clone().unwrap_or_default();
+    let currency = currency.to_owned();
     let request = pb::ListResultsRequest { start_time, end_time, table_id, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let subject = table.as_ref().map_or_else(|| "Results".to_owned(), |table| format!("Results at table {table}"));

@@ -12,12 +12,15 @@ const CAUTION: &str = "A quick loss is a reason to look, never a proof. \
                        Losses in 12 hands or fewer, and those that look like normal play, are missed.";
 
 pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
-    let (period, service) = (scope.period()?, scope.service.connect_with_timeout(SCAN_TIMEOUT).await?);
-    let ([start_time, end_time], currency) = (period.bounds(), scope.currency.name().to_owned());
+    let period = scope.period()?;
+    let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
+    let [start_time, end_time] = period.bounds();
+    let currency = scope.currency.name().to_owned();
     let request = pb::ListQuickLossesRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
     let frame = scope.frame("Quick losses", &period, report.coverage).field("note", CAUTION);
-    let (frame, format) = (frame.total("hand_count", "Hands in the period", report.hand_count), scope.list.format());
+    let frame = frame.total("hand_count", "Hands in the period", report.hand_count);
+    let format = scope.list.format();
     if format == Format::Csv {
         warn(CAUTION);
     }
@@ -41,8 +44,10 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
 
 fn describe_loss(loss: &pb::QuickLoss) -> Vec<String> {
     let pb::QuickLoss { player_id, hand_count, small_bets_lost: bets, steadiness, .. } = loss;
-    let (chips, bought) = (format_thousands(loss.chips_lost), format_thousands(loss.bought_in));
-    let (receivers, percent) = (loss.receiver_ids.join(" and "), 100.0 * loss.receiver_share);
+    let chips = format_thousands(loss.chips_lost);
+    let bought = format_thousands(loss.bought_in);
+    let receivers = loss.receiver_ids.join(" and ");
+    let percent = 100.0 * loss.receiver_share;
     let mut lines = vec![
         format!("{player_id} bought in for {bought}, and lost {chips} ({bets:.0} small bets) in {hand_count} hands"),
         format!("  {receivers} got {percent:.0}% of it. Steadiness: {steadiness:.1}"),

@@ -11,8 +11,10 @@ use crate::pb;
 const CAUTION: &str = "A suspicion is a reason to look, never a proof.";
 
 pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
-    let (period, service) = (scope.period()?, scope.service.connect_with_timeout(SCAN_TIMEOUT).await?);
-    let ([start_time, end_time], currency) = (period.bounds(), scope.currency.name().to_owned());
+    let period = scope.period()?;
+    let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
+    let [start_time, end_time] = period.bounds();
+    let currency = scope.currency.name().to_owned();
     let request = pb::ListSuspiciousPairsRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
     let frame = scope
@@ -49,7 +51,8 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
 fn describe_pair(pair: &pb::PlayerPair) -> Vec<String> {
     let (one, other) = (&pair.player_id, &pair.other_player_id);
     let (loser, winner) = if pair.net_flow < 0 { (other, one) } else { (one, other) };
-    let (hands, chips) = (format_thousands(pair.hand_count), format_thousands(pair.net_flow.saturating_abs()));
+    let hands = format_thousands(pair.hand_count);
+    let chips = format_thousands(pair.net_flow.saturating_abs());
     let mut lines = vec![format!("{one} and {other}: {hands} shared hands, net flow {chips} from {loser} to {winner}")];
     for suspicion in &pair.suspicions {
         lines.push(format!("  {}: {}", reports::suspicion_key_and_label(suspicion).1, suspicion.text));

@@ -50,13 +50,15 @@ pub(in crate::cli) struct CutArgs {
 /// Cuts each deck until a signal stops the command or the table is closed.
 pub(in crate::cli) async fn run(args: &CutArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(args.receipts.as_os_str() != "-", "--receipts must be a file, because each line is synced to disk");
-    let (stop, printer) = (stop_signal()?, Printer::start());
+    let stop = stop_signal()?;
+    let printer = Printer::start();
     let result = tokio::select! {
         result = Box::pin(cut_decks(args, &printer)) => result.map(|()| "The table is closed."),
         () = stop => Ok("Stopped."),
     };
     if let Ok(why) = &result {
-        let (file, options) = (shell_quote(&args.receipts), args.access.command_line(&args.connect));
+        let file = shell_quote(&args.receipts);
+        let options = args.access.command_line(&args.connect);
         printer.print(format!("{why} Check your hands with the verifier key that the house has published:"));
         printer.print(format!("  razz-dealer evidence --receipts {file} --out hands {options}"));
         printer.print(format!("  razz-dealer verify hands --verifier-key KEY --receipts {file}"));

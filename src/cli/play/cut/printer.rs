@@ -23,7 +23,8 @@ pub(super) struct Printer {
 
 impl Printer {
     pub fn start() -> Printer {
-        let ((lines, queue), (done, printed)) = (mpsc::channel(), mpsc::channel());
+        let (lines, queue) = mpsc::channel();
+        let (done, printed) = mpsc::channel();
         thread::spawn(move || {
             for line in queue {
                 match line {

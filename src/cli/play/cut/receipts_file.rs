@@ -31,14 +31,16 @@ pub(super) fn load_or_create(path: &Path, cutter: &mut Cutter) -> anyhow::Result
 /// file.
 pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     let mut file = OpenOptions::new().read(true).append(true).open(path)?;
-    let (size, mut start) = (file.metadata()?.len(), [0; 2]);
+    let size = file.metadata()?.len();
+    let mut start = [0; 2];
     if size >= 2 {
         file.read_exact_at(&mut start, 0)?;
     }
     // Another program that shares the file may have crashed mid-line since the last append, even inside a UTF-16 code
     // unit.
     let newline = encode_for_file(start, "\n");
-    let (mut last, width) = (newline.clone(), newline.len() as u64);
+    let mut last = newline.clone();
+    let width = newline.len() as u64;
     if let Some(at) = size.checked_sub(width) {
         file.read_exact_at(&mut last, at)?;
     }

@@ -91,17 +91,20 @@ impl Demo {
             rake: Some(pb::Rake { amount: 1, step: 20, none_on_third_street: true, ..pb::Rake::default() }),
             ..pb::TableSettings::default()
         };
-        let (table_id, request_id) = (TABLE_ID.to_owned(), self.next_request_id());
+        let table_id = TABLE_ID.to_owned();
+        let request_id = self.next_request_id();
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         let table =
             self.client.tables.create_table(create).await?.into_inner().table.context("the response has no table")?;
         commentary::print_stakes(&table);
         for (seat, (name, chips)) in (1..).zip(PLAYERS) {
-            let (player_id, request_id) = (name.to_lowercase(), self.next_request_id());
+            let player_id = name.to_lowercase();
+            let request_id = self.next_request_id();
             let deposit =
                 pb::DepositRequest { player_id: player_id.clone(), amount: DEPOSIT, request_id, ..Default::default() };
             self.client.wallets.deposit(deposit).await?;
-            let (table_id, request_id) = (TABLE_ID.to_owned(), self.next_request_id());
+            let table_id = TABLE_ID.to_owned();
+            let request_id = self.next_request_id();
             let sit = pb::TakeSeatRequest {
                 table_id,
                 player_id,
@@ -117,7 +120,8 @@ impl Demo {
     }
 
     async fn play(&mut self) -> anyhow::Result<()> {
-        let (table_id, request_id) = (TABLE_ID.to_owned(), self.next_request_id());
+        let table_id = TABLE_ID.to_owned();
+        let request_id = self.next_request_id();
         let deal = pb::DealRequest { table_id, hand_number: 1, request_id, during_pause: false };
         let mut hand = self.client.dealer.deal(deal).await?.into_inner().hand.context("the response has no hand")?;
         let mut view = decode_hand(&hand)?;

@@ -87,7 +87,9 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
     let mut suspended = signal(SignalKind::from_raw(SIGTSTP))?;
     let world = World::system();
     let mut frames = tokio::time::interval(REDRAW_INTERVAL);
-    let (mut latest, mut events, mut trouble) = (None, Vec::new(), String::new());
+    let mut latest = None;
+    let mut events = Vec::new();
+    let mut trouble = String::new();
     loop {
         tokio::select! {
             received_update = updates.recv() => match received_update {
@@ -121,7 +123,8 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
 /// Prints one line per event, and prints the currency, level and seats whenever they change. Returns when the reader
 /// closes the pipe, as with `| head`.
 async fn print_updates(mut updates: Updates) -> anyhow::Result<u8> {
-    let (mut before, mut output) = (Vec::new(), std::io::stdout());
+    let mut before = Vec::new();
+    let mut output = std::io::stdout();
     while let Some(news) = updates.recv().await {
         match news {
             Ok(update) => {

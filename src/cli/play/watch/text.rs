@@ -89,7 +89,8 @@ impl Line {
 
     /// Renders the line, truncated to `width` columns. If `colours` is false, the result has no escape sequences.
     pub fn render(&self, width: usize, colours: bool) -> String {
-        let (mut rendered, mut room) = (String::new(), width);
+        let mut rendered = String::new();
+        let mut room = width;
         for (style, text) in &self.spans {
             let span = truncate(text, room, UnicodeWidthStr::width);
             // Subtract the untruncated width. Dropping a wide character can leave one column, which the next span must

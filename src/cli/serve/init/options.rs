@@ -60,7 +60,8 @@ impl FromArgMatches for Options {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Options, clap::Error> {
         let mut given = BTreeMap::new();
         for arg in serve_command().get_arguments() {
-            let (id, name) = (arg.get_id().as_str(), arg.get_long().unwrap_or_default());
+            let id = arg.get_id().as_str();
+            let name = arg.get_long().unwrap_or_default();
             let is_switch = !arg.get_action().takes_values();
             let is_default = matches.value_source(id).is_none_or(|source| source == ValueSource::DefaultValue);
             if is_default || is_switch && !matches.get_flag(id) {
@@ -161,7 +162,8 @@ impl Options {
             warn(&format!("warning: {CONFIG} does not use the {DECK_KEY} beside it. After a copy, correct its paths"));
         }
         if let (Some([given]), [saved]) = (self.0.get("database").map(Vec::as_slice), saved("database")) {
-            let (given, saved) = (DatabaseUrl::parse(given)?.to_string(), DatabaseUrl::parse(saved)?.to_string());
+            let given = DatabaseUrl::parse(given)?.to_string();
+            let saved = DatabaseUrl::parse(saved)?.to_string();
             ensure!(given == saved, "the file is for the database {saved}. For {given}, use another folder");
         }
         for (name, values) in &self.0 {

@@ -49,7 +49,8 @@ pub async fn stream_table(page: &Arc<PageContext>, id: &str) -> PageResult {
 type WatchStream = BoxStream<'static, PageResult<pb::WatchTableResponse>>;
 
 async fn open_watch_stream(page: &PageContext, id: &str, resume: &str) -> PageResult<WatchStream> {
-    let (table_id, resume_token) = (id.to_owned(), resume.to_owned());
+    let table_id = id.to_owned();
+    let resume_token = resume.to_owned();
     let request = pb::WatchTableRequest { table_id, as_player: page.as_player(), resume_token };
     Ok(call!(page, watch.watch_table(request))?.map_err(Problem::from).boxed())
 }
@@ -90,7 +91,8 @@ impl SentState {
 }
 
 async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, sent: &mut SentState) -> Value {
-    let (table, mut changed) = (message.table.unwrap_or_default(), Map::new());
+    let table = message.table.unwrap_or_default();
+    let mut changed = Map::new();
     sent.funds.refresh(page, &table).await;
     // While a stream catches up, the message's table can be at a later hand than its events.
     let events_hand_id = message.events_hand_id;
@@ -116,7 +118,8 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
         format::append_player_ids(&mut message.events);
     }
     let events = html! { @for event in &message.events { (render_event(page, &table, event)) } };
-    let (hand, resume) = (table.hand.map(|hand| hand.hand_number), message.resume_token);
+    let hand = table.hand.map(|hand| hand.hand_number);
+    let resume = message.resume_token;
     json!({ "regions": changed, "events": events.0, "resume": resume, "hand": hand, "runout": runout })
 }
 

@@ -45,7 +45,8 @@ struct SharedStream {
 /// so that its forms keep their request IDs.
 pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
     context.require("WatchTable")?;
-    let (mut watchers, mut seats) = (StreamMap::new(), BTreeMap::new());
+    let mut watchers = StreamMap::new();
+    let mut seats = BTreeMap::new();
     for (_, value) in context.params.pairs().into_iter().filter(|(name, _)| *name == "watch") {
         let Some([page, table, resume]) = parse_watch_param(value).filter(|_| watchers.len() < MAX_PAGES) else {
             let why = format!("expected up to {MAX_PAGES} times watch=PAGE.TABLE.RESUME, with UUIDs as PAGE and TABLE");
@@ -149,7 +150,8 @@ impl SharedStream {
     }
 
     fn status_event(&self) -> String {
-        let (sign_in, left) = (alerts::sign_in_key(&self.visit), alerts::millis_until_expiry(&self.visit));
+        let sign_in = alerts::sign_in_key(&self.visit);
+        let left = alerts::millis_until_expiry(&self.visit);
         encode_sse_event(
             &json!({ "signIn": sign_in, "millisLeft": left, "seats": self.seats, "isListed": self.is_listed }),
         )

@@ -69,7 +69,8 @@ pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxS
             ProblemKind::Failed => (json!({ "trouble": format::text(&errors::explain(&problem)).0 }), true),
             _ => (json!({ "end": render_access_lost(&problem) }), false),
         };
-        let (seat, update) = (Some(json!({ "isUnknown": will_retry })), watcher.has_page.then_some(update));
+        let seat = Some(json!({ "isUnknown": will_retry }));
+        let update = watcher.has_page.then_some(update);
         Some((LiveUpdate::Table { seat, update }, will_retry.then_some(watcher)))
     });
     item.boxed()

@@ -66,7 +66,8 @@ impl Tls {
     /// old ones stay in use.
     pub async fn watch_files(&self) {
         let (mut validity, digest) = self.initial;
-        let (mut used, mut seen) = (Some(digest), Some(digest));
+        let mut used = Some(digest);
+        let mut seen = Some(digest);
         let mut reminded = Stopwatch::start();
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;

@@ -49,7 +49,8 @@ pub(in crate::grpc) fn start(
         .with_tables(format.needs_table_details())
         .with_actors(sees_actors && format.has_actors());
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);
-    let (dealer, output) = (Arc::clone(dealer), PartSender { filter, sender });
+    let dealer = Arc::clone(dealer);
+    let output = PartSender { filter, sender };
     tokio::spawn(async move {
         let result = tokio::select! {
             result = contain(export_and_send(&dealer, export, format, PartSplitter::new(&head, cursor), &output)) => {
@@ -90,7 +91,8 @@ async fn export_and_send(
     mut parts: PartSplitter,
     output: &PartSender,
 ) -> Result<(), Status> {
-    let (mut listed, mut cause) = (Vec::from_iter(parts.skipped().map(|skipped| skipped.first)), None);
+    let mut listed = Vec::from_iter(parts.skipped().map(|skipped| skipped.first));
+    let mut cause = None;
     while let Some(hands) = dealer.export_batch(&mut export).await? {
         for (end, hand) in hands {
             let full = match hand {

@@ -45,7 +45,8 @@ impl PartSplitter {
     /// Adds the next hand, whose `text` is `None` if the format omits it. Returns the parts that are full, or `None` if
     /// the resume position belongs to a different text.
     pub fn add(&mut self, end: HandEnd, text: Option<String>) -> Option<Vec<Part>> {
-        let (is_written, text) = (text.is_some(), text.unwrap_or_default());
+        let is_written = text.is_some();
+        let text = text.unwrap_or_default();
         let length = text.len();
         let mut rest = match self.cursor.partial {
             Some(cut) => text.get(cut.sent..).filter(|_| cut.length == length)?,
@@ -99,7 +100,8 @@ mod tests {
     use super::*;
 
     fn split_into_parts(hands: &[String], from: ExportCursor) -> Option<Vec<Part>> {
-        let (mut parts, mut all) = (PartSplitter::new("", from), Vec::new());
+        let mut parts = PartSplitter::new("", from);
+        let mut all = Vec::new();
         for (number, text) in (1..).zip(hands).filter(|(number, _)| *number > from.after.number) {
             all.extend(parts.add(HandEnd { number, ..HandEnd::default() }, Some(text.clone()))?);
         }

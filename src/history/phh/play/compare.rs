@@ -7,7 +7,8 @@ use crate::history::phh::{ParsedHand, RecordedHand, Show};
 
 /// Compares what the engine offers next with `_legal`.
 pub(super) fn diff_legal_actions(parsed: &ParsedHand, seat: Seat, game: &Game) -> Option<String> {
-    let (expected, decisions) = (parsed.recorded.expected.legal.as_ref()?, game.turns.len());
+    let expected = parsed.recorded.expected.legal.as_ref()?;
+    let decisions = game.turns.len();
     let offered =
         format!("{}: {}", player_name(&parsed.recorded, seat), parsed.unit.format_legal_actions(&game.hand.legal()));
     match expected.get(decisions) {

@@ -109,7 +109,8 @@ impl Game {
         if parsed.recorded.players[next.player].seat != seat || next.street != self.hand.street() {
             return Err(self.describe_next_turn(&parsed.recorded));
         }
-        let (legal, unit) = (self.hand.legal(), parsed.unit);
+        let legal = self.hand.legal();
+        let unit = parsed.unit;
         let action = action_for_move(next.kind, &legal);
         if let (MoveKind::WagerTo(to), Some(offer)) = (next.kind, legal.offer(action))
             && to != offer.to.units()

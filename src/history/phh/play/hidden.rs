@@ -163,7 +163,8 @@ impl<'a> Showdown<'a> {
     /// Lists the ranks of unknown cards with which `seat` loses. Low cards come first, because the other losers need
     /// them least.
     fn losing_choices(&self, seat: Seat) -> Vec<(RankCounts, Low)> {
-        let (bound, mut choices) = (self.losing_threshold(seat), Vec::new());
+        let bound = self.losing_threshold(seat);
+        let mut choices = Vec::new();
         add_choices(
             &self.fillers,
             self.unknown_positions(seat).len(),

@@ -11,7 +11,8 @@ use crate::history::phh::{ParsedHand, RecordedRake, Unit};
 /// Builds the hand's `Opening`, or returns the reason why the rules reject it. `preset` applies if the hand specifies
 /// no rules.
 pub(super) fn build(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, String> {
-    let (hand, unit) = (&parsed.recorded, parsed.unit);
+    let hand = &parsed.recorded;
+    let unit = parsed.unit;
     let rake = hand.rake.map(|recorded| build_rake(recorded, unit)).transpose()?;
     let rules = HouseRules { rake, ..hand.rules.unwrap_or(preset.rules()) };
     let stakes = Stakes::new(
@@ -20,7 +21,8 @@ pub(super) fn build(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>,
         checked_chips(hand.small_bet, unit)?,
     );
     let stakes = stakes.map_err(|error| {
-        let (ante, bring_in) = (unit.format(hand.ante), unit.format(hand.bring_in));
+        let ante = unit.format(hand.ante);
+        let bring_in = unit.format(hand.bring_in);
         let below = format!("less than small_bet, {} (R7)", unit.format(hand.small_bet));
         match error {
             StakesError::Ante { .. } => format!("the ante is {ante}; expected {below}"),
@@ -63,7 +65,8 @@ fn build_rake(rake: RecordedRake, unit: Unit) -> Result<Rake, String> {
     let cap = rake.cap.map(|cap| checked_chips(cap, unit)).transpose()?;
     Rake::new(checked_chips(rake.amount, unit)?, checked_chips(rake.step, unit)?, [cap; 7], rake.none_on_third_street)
         .map_err(|_| {
-            let (amount, step) = (unit.format(rake.amount), unit.format(rake.step));
+            let amount = unit.format(rake.amount);
+            let step = unit.format(rake.step);
             format!("_rake_amount is {amount}; expected more than 0, and at most _rake_step, {step} (R37)")
         })
 }

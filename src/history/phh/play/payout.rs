@@ -46,7 +46,8 @@ pub(super) struct Payout {
 /// Whether the file ends after the betting but before all players have shown, so that its stacks do not include the pot
 /// yet.
 pub(super) fn ends_before_showdown(parsed: &ParsedHand, game: &Game) -> bool {
-    let (live, recorded) = (game.hand.live(), &parsed.recorded);
+    let live = game.hand.live();
+    let recorded = &parsed.recorded;
     let lacks_show = live.len() > 1 && live.iter().any(|seat| shows_of(recorded, seat).next().is_none());
     let agree = |is_unfinished| Payout::compute(parsed, game, is_unfinished).stacks_agree(parsed);
     // Require that all stacks are known and differ from the full payout, because the pot may have gone to an unknown

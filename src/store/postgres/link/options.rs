@@ -83,7 +83,8 @@ pub(super) const CLIENT_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// Returns the SQL that makes the server abort a statement when its client disconnects. The setting is applied only on
 /// Linux, macOS and BSD, because Postgres rejects it elsewhere.
 pub(super) fn client_check_sql(settings: &PostgresSettings) -> String {
-    let (interval, is_local) = (CLIENT_CHECK_INTERVAL.as_millis(), settings.pooler);
+    let interval = CLIENT_CHECK_INTERVAL.as_millis();
+    let is_local = settings.pooler;
     format!(
         "SELECT set_config('client_connection_check_interval', '{interval}', {is_local}) \
          WHERE version() ~ 'linux|darwin|bsd'"

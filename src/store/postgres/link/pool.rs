@@ -151,7 +151,8 @@ impl Pool {
     /// connection would be closed, and opening a new one costs the server more than a quick read.
     async fn try_read(self: &Arc<Pool>, query: Statement, mode: ReadMode) -> Result<Vec<PgRow>, Failure> {
         let share = self.acquire_share_permits().await?;
-        let (pool, borrowed) = (Arc::clone(self), self.borrow(false).await?);
+        let pool = Arc::clone(self);
+        let borrowed = self.borrow(false).await?;
         let (_caller, caller_gone) = oneshot::channel::<()>();
         let read = async move {
             let abandoned = async {
@@ -185,7 +186,8 @@ impl Pool {
     ) -> Result<Vec<T>, StoreError> {
         let _share = self.acquire_share_permits().await.map_err(Failure::into_read_error)?;
         let mut borrowed = self.borrow_checked().await.map_err(Failure::into_read_error)?;
-        let (settings, session) = (&self.servers.settings, &mut borrowed.session);
+        let settings = &self.servers.settings;
+        let session = &mut borrowed.session;
         let result = with_warning(async {
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
             for statement in first {
@@ -211,7 +213,9 @@ impl Pool {
         query: Statement,
         mode: ReadMode,
     ) -> Result<Vec<PgRow>, Failure> {
-        let (settings, session, is_share) = (&self.servers.settings, &mut borrowed.session, !self.limits.is_empty());
+        let settings = &self.servers.settings;
+        let session = &mut borrowed.session;
+        let is_share = !self.limits.is_empty();
         let result = self.servers.with_timeout(session.server, mode.timeout(settings), async {
             if is_share && !settings.pooler && !std::mem::replace(&mut session.checks_client, true) {
                 sqlx::raw_sql(AssertSqlSafe(client_check_sql(settings))).execute(&mut session.conn).await?;

@@ -170,7 +170,8 @@ mod tests {
             &[([1, -1], Some(0)), ([1, 0], Some(0))],
         ];
         for case in cases {
-            let (mut cluster, mut in_use) = (ClusterState::new(2), None);
+            let mut cluster = ClusterState::new(2);
+            let mut in_use = None;
             for (step, (timelines, expected)) in case.iter().enumerate() {
                 cluster.servers = probe_results(*timelines);
                 in_use = cluster.choose_primary(in_use);

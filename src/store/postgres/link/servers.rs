@@ -73,7 +73,8 @@ impl Servers {
         let budgets = endpoints.iter().map(|_| SessionBudget::new(settings.max_sessions())).collect();
         let cluster = Mutex::new(ClusterState::new(endpoints.len()));
         let (in_use, _) = watch::channel((!settings.needs_primary).then(Primary::default));
-        let (probe_now, last_connect_error) = (Notify::new(), Mutex::default());
+        let probe_now = Notify::new();
+        let last_connect_error = Mutex::default();
         Ok(Servers { settings, endpoints, budgets, cluster, in_use, probe_now, last_connect_error })
     }
 
@@ -107,7 +108,8 @@ impl Servers {
 
     /// Probes a server for as long as the store is open.
     pub async fn monitor(self: Arc<Servers>, index: usize) {
-        let (mut probe, mut in_use) = (self.new_probe(index), self.in_use.subscribe());
+        let mut probe = self.new_probe(index);
+        let mut in_use = self.in_use.subscribe();
         if !self.settings.needs_primary {
             return self.monitor_single(probe).await;
         }
@@ -116,8 +118,8 @@ impl Servers {
             self.cluster.lock().servers[index] = Some(result);
             self.update_primary();
             let interval = if in_use.borrow_and_update().is_none() { RETRY_INTERVAL } else { PROBE_INTERVAL };
-            let (mut pause, mut probe_requested) =
-                (pin!(tokio::time::sleep(interval)), pin!(self.probe_now.notified()));
+            let mut pause = pin!(tokio::time::sleep(interval));
+            let mut probe_requested = pin!(self.probe_now.notified());
             loop {
                 tokio::select! {
                     biased;

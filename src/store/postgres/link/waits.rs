@@ -30,7 +30,9 @@ pub(crate) async fn warn_if_slow<T>(notice: &str, work: impl Future<Output = T>)
 /// Waits for all transactions that may currently be writing to the SQL table `table`. A statement locks its table
 /// before it takes its snapshot, so all later writers see what was committed before this call.
 pub(crate) async fn wait_for_writers(pool: &Arc<Pool>, table: &'static str) -> Result<(), StoreError> {
-    let (waiting, mut pending, mut has_warned) = (Stopwatch::start(), current_writers(pool, table).await?, false);
+    let waiting = Stopwatch::start();
+    let mut pending = current_writers(pool, table).await?;
+    let mut has_warned = false;
     while let Some((_, hint)) = pending.first() {
         if waiting.elapsed() > NOTICE_AFTER && !std::mem::replace(&mut has_warned, true) {
             tracing::warn!("waiting for a transaction that writes to the table `{table}`: {hint}");

@@ -107,10 +107,8 @@ async fn run_step(conn: &mut PgConnection, finish: bool) -> Result<UpgradeOutcom
     let begin = warn_if_slow("waiting for another `migrate` of this database", conn.begin_with(BEGIN_STEP));
     let mut transaction = begin.await.map_err(migration_error)?;
     let schema = run_migrations(&mut transaction).await?;
-    let (known, (oldest,)) = (
-        migrations::newest_version(&MIGRATIONS),
-        oldest_dealer_query().fetch_one(&mut *transaction).await.map_err(migration_error)?,
-    );
+    let known = migrations::newest_version(&MIGRATIONS);
+    let (oldest,) = oldest_dealer_query().fetch_one(&mut *transaction).await.map_err(migration_error)?;
     let finishes = oldest < known && schema.to >= known && (finish || schema.from == 0);
     if finishes {
         let sql = format!(

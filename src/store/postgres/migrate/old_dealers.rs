@@ -19,7 +19,8 @@ pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u
     let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
     servers.find_primary().await?;
     let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::into_read_error)?.conn;
-    let (mut remaining, mut reported) = (seconds, Vec::new());
+    let mut remaining = seconds;
+    let mut reported = Vec::new();
     loop {
         // Use `raw_sql`, because a prepared statement would not work through a pooler.
         let rows = sqlx::raw_sql(include_str!("old_dealers.sql")).fetch_all(&mut conn).await.map_err(store_error)?;

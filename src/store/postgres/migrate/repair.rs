@@ -25,7 +25,8 @@ pub(super) fn missing_guards_query() -> TypedQuery<(String,)> {
 
 /// Formats the result of [`missing_guards_query`] as an error message. Returns `None` if nothing is missing.
 pub(super) fn incomplete_schema_message(missing: &[(String,)]) -> Option<String> {
-    let ((first,), count) = (missing.first()?, missing.len());
+    let (first,) = missing.first()?;
+    let count = missing.len();
     Some(format!(
         "the schema is not complete: {first} is missing or disabled ({count} in all). If a restore failed, \
          restore again into an empty database"

@@ -102,7 +102,8 @@ impl ContentRow {
         let mut results = Vec::new();
         let amounts = zip_arrays(self.put_in, self.won).zip(self.rake.unwrap_or_default());
         for ((seat, name), ((put_in, won), rake)) in zip_arrays(self.seats, self.players).zip(amounts) {
-            let (player, seat) = (decode_player(&name)?, decode_seat(seat)?);
+            let player = decode_player(&name)?;
+            let seat = decode_seat(seat)?;
             results.push(PlayerResult {
                 player,
                 seat,

@@ -136,8 +136,8 @@ impl HandIndexes for Arc<Pool> {
         limit: u32,
     ) -> ScanResult<HandEnd> {
         // Widen the ID range to whole months, because rows that a filter drops would not count towards the limit.
-        let (first, end) =
-            (first_id_of_month(ids.start, 0).unwrap_or(ids.start), first_id_of_month(ids.end, 1).unwrap_or(ids.end));
+        let first = first_id_of_month(ids.start, 0).unwrap_or(ids.start);
+        let end = first_id_of_month(ids.end, 1).unwrap_or(ids.end);
         let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN $1 AND $2 AND hand >= $3 AND hand < $4 \
                    ORDER BY ended LIMIT $5";
         let query = || query_as(sql).bind(to_bigint(*numbers.start())).bind(to_bigint(*numbers.end()));

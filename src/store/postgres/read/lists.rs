@@ -54,7 +54,8 @@ pub(crate) fn lobby_query(filter: &LobbyFilter, before: Option<(Micros, TableId)
 impl LobbyRow {
     /// Decodes the table, keyed by its creation time and ID. The key is available even if the table cannot be decoded.
     pub fn into_keyed_row(self) -> Row<(Micros, TableId), ListedTable> {
-        let (created_at, id) = (Micros(self.created), TableId(self.id.into_bytes()));
+        let created_at = Micros(self.created);
+        let id = TableId(self.id.into_bytes());
         let last = decode_last_record(self.id, self.seq, self.hash, self.bytes, self.previous);
         let row = last.map(|(previous, record)| ListedTable { created_at, previous, record });
         Row { key: (created_at, id), row }
@@ -112,7 +113,8 @@ impl TransferRow {
             None if gains => TransferKind::Deposit,
             None => TransferKind::Withdrawal,
             Some(((table, seq), seat)) => {
-                let (table, seq) = (TableId(table.into_bytes()), Seq(from_i32(seq)?));
+                let table = TableId(table.into_bytes());
+                let seq = Seq(from_i32(seq)?);
                 match (seat, gains) {
                     (0, _) => TransferKind::Rake { table, seq },
                     (seat, true) => TransferKind::CashOut { table, seq, seat: decode_seat(seat)? },

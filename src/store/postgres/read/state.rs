@@ -113,7 +113,8 @@ pub(crate) fn progress_query(table: TableId, hand: HandId, seen: Seq) -> TypedQu
 
 pub(crate) fn decode_progress(mut rows: Vec<ProgressRow>) -> Result<Option<Progress>, StoreError> {
     rows.sort_unstable_by_key(|(.., hand_seq, _, _, _)| *hand_seq);
-    let (mut last, mut added) = (None, StoredHand::default());
+    let mut last = None;
+    let mut added = StoredHand::default();
     for (epoch, seq, hash, hand, hand_open, hand_seq, hand_hash, bytes, age) in rows {
         let position = decode_position((epoch, seq, hash, hand, hand_open, hand_seq, hand_hash))?;
         if let Some(bytes) = bytes {

@@ -38,7 +38,8 @@ pub(super) struct Writers {
 
 impl Writers {
     pub fn start(servers: &Arc<Servers>) -> Writers {
-        let (mut tasks, lost) = (Vec::new(), Arc::default());
+        let mut tasks = Vec::new();
+        let lost = Arc::default();
         let mut start = |kind: WriterKind, count: u32| {
             let (queue, received) = mpsc::channel(QUEUE_CAPACITY);
             let received = Arc::new(Mutex::new(received));

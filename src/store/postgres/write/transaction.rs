@@ -35,7 +35,8 @@ pub(super) async fn commit_in_transaction(pool: &Pool, epoch: Epoch, commit: &Co
 
 /// Makes one attempt to commit. `Conflict` means that the stored state has changed since the command was decided.
 async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<CommitResult, Failure> {
-    let (servers, settings) = (&pool.servers, &pool.servers.settings);
+    let servers = &pool.servers;
+    let settings = &pool.servers.settings;
     let mut borrowed = pool.borrow_checked().await?;
     let prepared = !settings.pooler;
     let session = &mut borrowed.session;
@@ -94,7 +95,8 @@ async fn write_table_change(
     change: &TableChange,
     prepared: bool,
 ) -> Result<bool, sqlx::Error> {
-    let (is_new, seat_count) = (change.record.seq.0 == 1, i16::from(change.seat_count));
+    let is_new = change.record.seq.0 == 1;
+    let seat_count = i16::from(change.seat_count);
     let guests = change.guests.as_deref().map(encode_guests);
     let (lock, update) = if is_new {
         (include_str!("sql/new_table.sql"), None)
@@ -149,7 +151,8 @@ async fn write_transfer(
     new_transfer: &NewTransfer,
     prepared: bool,
 ) -> Result<bool, sqlx::Error> {
-    let (wallet, kind) = (new_transfer.transfer.wallet(), new_transfer.transfer.kind);
+    let wallet = new_transfer.transfer.wallet();
+    let kind = new_transfer.transfer.kind;
     let (table, seq) = kind.table().unzip();
     let seat = table.map(|_| kind.seat().map_or(0, |seat| i16::from(seat.number())));
     let query = sqlx::query(include_str!("sql/transfer.sql"))

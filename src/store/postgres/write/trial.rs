@@ -28,7 +28,8 @@ pub(super) async fn check_server_state(pool: &Arc<Pool>) -> Result<(), StoreErro
 /// Inserts trial records and rolls them back, which still needs disk space. The session is closed if this fails.
 pub(super) async fn try_write(pool: &Pool) -> Result<(), StoreError> {
     let mut borrowed = pool.borrow_checked().await.map_err(Failure::into_read_error)?;
-    let (settings, session) = (&pool.servers.settings, &mut borrowed.session);
+    let settings = &pool.servers.settings;
+    let session = &mut borrowed.session;
     // A rollback does not wait for a standby, so the session cannot be left waiting.
     session.permit.is_committing = false;
     let written = pool.servers.with_timeout(session.server, settings.statement_timeout, async {

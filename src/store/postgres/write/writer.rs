@@ -125,7 +125,8 @@ async fn try_write(
     let servers = Arc::clone(&connection.servers);
     let settings = &servers.settings;
     let session = connection.session().await?;
-    let (server, conn) = (session.server, &mut session.conn);
+    let server = session.server;
+    let conn = &mut session.conn;
     let done = with_warning(Box::pin(async {
         if !settings.pooler {
             return run_statement(kind, conn, commits, true).await;

@@ -150,7 +150,8 @@ fn build_inserts(batch: &Batch) -> Inserts {
         json!([index, at.0, table, table_seq.0, currency.as_str(), player.as_str(), row.change as i64, row.chips])
     });
     let sums = batch.sums.iter().map(|(key, sum)| {
-        let (scope, rake) = (key.scope as i64, saturating_i64(sum.rake));
+        let scope = key.scope as i64;
+        let rake = saturating_i64(sum.rake);
         json!([key.currency.as_str(), scope, key.is_day, key.start.0, key.name, rake, sum.hands])
     });
     [(ADD_HANDS, json_array(hands)), (ADD_SEATS, json_array(seats)), (ADD_SUMS, json_array(sums))]

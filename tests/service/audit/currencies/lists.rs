@@ -69,7 +69,8 @@ async fn export_csv(client: &mut Client, filter: &pb::HandFilter, token: &str) -
         ..Default::default()
     };
     let mut parts = client.histories.export_hands(request).await?.into_inner();
-    let (mut text, mut token) = (String::new(), String::new());
+    let mut text = String::new();
+    let mut token = String::new();
     while let Some(part) = parts.message().with_timeout("a message").await? {
         assert_eq!(part.currency, filter.currency);
         text.push_str(&part.text);
@@ -93,7 +94,8 @@ async fn check_filters(client: &mut Client) {
     for (currency, all_currencies, table, expected) in CASES {
         // `player` is only a prefix of the real player IDs, so it must match nothing.
         for (player_id, expected) in [(String::new(), expected), (player(1), expected), ("player".to_owned(), &[])] {
-            let (currency, table_filter) = (currency.to_owned(), table.map(table_id).unwrap_or_default());
+            let currency = currency.to_owned();
+            let table_filter = table.map(table_id).unwrap_or_default();
             let filter =
                 pb::HandFilter { player_id, table_id: table_filter, currency, all_currencies, ..Default::default() };
             if table.is_none() {
@@ -146,7 +148,8 @@ async fn lists_and_exports_filter_by_currency(db: &TestDb) {
         check_csv(&csv(source, &["--all-currencies"]).out, true, &[0, 1, 2, 3]);
         assert_eq!(csv(source, &["--currency", "play", "--all-currencies"]).code, Some(2));
     };
-    let (address, url) = (serve.addr().to_string(), db.dealer_url());
+    let address = serve.addr().to_string();
+    let url = db.dealer_url();
     check_command(["--connect", &address]);
     drop(client);
     assert_eq!(serve.terminate(), Some(0));

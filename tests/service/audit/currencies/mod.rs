@@ -25,7 +25,8 @@ async fn populate_tables(client: &mut Client) {
             let deposit =
                 pb::DepositRequest { currency: currency.clone(), reference: "a bonus".into(), ..deposit(number, 500) };
             client.wallets.deposit(deposit).await.expect("a deposit");
-            let (table_id, display_name) = (table_id.clone(), format!("Jürgen {number}"));
+            let table_id = table_id.clone();
+            let display_name = format!("Jürgen {number}");
             let sit = pb::TakeSeatRequest { table_id, display_name, ..take_seat(number, 200) };
             client.tables.take_seat(sit).await.expect("a seat");
         }

@@ -33,8 +33,10 @@ impl AuditedDb {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn acknowledged_finding_passes_until_damage_changes() {
-    let (early, zeros) = ("stored_at = stored_at - 9000000", "bytes = zeroblob(9)");
-    let (of_hand, of_ann) = (format!("{LAST_HAND} AND seq = 2"), "player = 'ann' AND seq = 1");
+    let early = "stored_at = stored_at - 9000000";
+    let zeros = "bytes = zeroblob(9)";
+    let of_hand = format!("{LAST_HAND} AND seq = 2");
+    let of_ann = "player = 'ann' AND seq = 1";
     // The further damage changes the text of the finding only in the first case.
     for (table, rows, damage, further) in [
         ("wallets", "player = 'cy'", "balance = 301", "balance = 302"),
@@ -69,7 +71,8 @@ async fn acknowledged_finding_passes_until_damage_changes() {
 
 #[tokio::test]
 async fn acknowledged_hand_allows_later_play_but_not_more_damage() {
-    let (mut audited, mut steps) = (AuditedDb::new().await, history());
+    let mut audited = AuditedDb::new().await;
+    let mut steps = history();
     let damage = format!("UPDATE hand_records SET bytes = zeroblob(9) WHERE {LAST_HAND} AND seq = 2");
     audited.owner.run(&damage).await;
     assert_exit(&audited.acknowledge(&audited.finding_ids()), 0, &[]);
@@ -89,7 +92,8 @@ async fn rejected_acknowledgement_leaves_state_file_unchanged() {
         ("DELETE FROM report_rake; DELETE FROM tlog_leaves WHERE n = 3", "it is about the signed log or a checkpoint"),
     ] {
         audited.owner.run(damage).await;
-        let (ids, before) = (audited.finding_ids(), audited.saved_state());
+        let ids = audited.finding_ids();
+        let before = audited.saved_state();
         assert!(!ids.is_empty());
         for id in ids.chunks(1) {
             assert_exit(&audited.acknowledge(id), 2, &["is unchanged", why]);
@@ -110,7 +114,8 @@ async fn rejected_acknowledgement_leaves_state_file_unchanged() {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn findings_beyond_state_file_limit_still_fail_the_check() {
-    let (mut audited, mut steps) = (AuditedDb::new().await, history());
+    let mut audited = AuditedDb::new().await;
+    let mut steps = history();
     steps.extend((100..1_101).map(|id| Step { id, operation: Operation::Deposit(player("dee"), 1) }));
     audited.owner.write_and_sign(&audited.owner.books(&steps)).await;
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at - 9000000 WHERE player = 'dee'").await;

@@ -30,7 +30,9 @@ fn reconcile_against(owner: &DbOwner, checkpoint: &str, more: &[&str]) -> RunOut
 /// Applies `forgery` and checks that it is detected. If the log is untouched, the finding identifies the record. If the
 /// log is rehashed too, only a saved checkpoint reveals the forgery.
 async fn assert_forgery_detected(forgery: impl FnOnce(&mut Vec<Step>), name: &str, finding: &str) {
-    let (mut owner, mut steps, folder) = (DbOwner::sqlite().await, history(), tempfile::tempdir().expect("a folder"));
+    let mut owner = DbOwner::sqlite().await;
+    let mut steps = history();
+    let folder = tempfile::tempdir().expect("a folder");
     let honest = owner.books(&steps);
     let checkpoint = write_file(folder.path(), "kept", &owner.write_and_sign(&honest).await);
     assert_exit(
@@ -91,8 +93,11 @@ async fn changed_and_rehashed_record_is_detected() {
 
 #[tokio::test]
 async fn checkpoint_folder_narrows_down_where_log_changed() {
-    let (mut owner, mut steps, folder) = (DbOwner::sqlite().await, history(), tempfile::tempdir().expect("a folder"));
-    let (honest, path) = (owner.books(&steps), folder.path().display().to_string());
+    let mut owner = DbOwner::sqlite().await;
+    let mut steps = history();
+    let folder = tempfile::tempdir().expect("a folder");
+    let honest = owner.books(&steps);
+    let path = folder.path().display().to_string();
     for size in [0, 8, 11, 14, 18] {
         let note = Checkpoint::sign(honest.head(size), &[signer(1)]).expect("a note");
         write_file(folder.path(), &format!("{size}.checkpoint"), &note);
@@ -125,7 +130,8 @@ async fn checkpoint_folder_narrows_down_where_log_changed() {
 
 #[tokio::test]
 async fn unverifiable_checkpoint_is_an_input_error() {
-    let (mut owner, folder) = (DbOwner::sqlite().await, tempfile::tempdir().expect("a folder"));
+    let mut owner = DbOwner::sqlite().await;
+    let folder = tempfile::tempdir().expect("a folder");
     let books = owner.books(&history());
     let note = owner.write_and_sign(&books).await;
     assert_exit(

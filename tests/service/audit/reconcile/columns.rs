@@ -42,7 +42,8 @@ const UNCHECKED: &[(&str, &str, &str)] = &[
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn every_column_is_audited_or_documented_as_unchecked() {
-    let (file, server) = (TestDb::sqlite(), TestDb::postgres().await);
+    let file = TestDb::sqlite();
+    let server = TestDb::postgres().await;
     let (in_file, in_server) = tokio::join!(change_each_column(&file), change_each_column(&server));
     let listed =
         UNCHECKED.iter().flat_map(|(table, names, _)| names.split(' ').map(move |name| format!("{table}.{name}")));
@@ -61,7 +62,8 @@ async fn every_column_is_audited_or_documented_as_unchecked() {
 /// Changes each column in the first row of its table, and then deletes that row. Returns the names of all columns.
 async fn change_each_column(db: &TestDb) -> BTreeSet<String> {
     let mut filled = PopulatedDb::new(db).await;
-    let (all, mut wrong) = (filled.columns().await, Vec::new());
+    let all = filled.columns().await;
+    let mut wrong = Vec::new();
     for columns in all.chunk_by(|one, next| one.table == next.table) {
         let table = &columns[0].table;
         let key: Vec<&str> = columns.iter().filter(|column| column.is_key).map(|column| &*column.name).collect();

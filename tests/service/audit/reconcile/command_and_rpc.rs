@@ -121,7 +121,8 @@ async fn reconcile_by_rpc(
     let mut client = serve.client().await;
     let request = pb::ReconcileRequest { table_id: table_id.to_owned(), ..pb::ReconcileRequest::default() };
     let mut responses = client.audits.reconcile(request).await?.into_inner();
-    let (mut findings, mut summary) = (Vec::new(), None);
+    let mut findings = Vec::new();
+    let mut summary = None;
     while let Some(response) = responses.message().with_timeout("a message").await? {
         assert_eq!(summary, None, "something comes after the summary");
         assert!(response.records_checked <= response.records_total, "{response:?}");

@@ -39,7 +39,8 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
     let store = db.store().await;
     let tables: Vec<_> = (1..=3).map(|number| tokio::spawn(play_hands(Arc::clone(&store), number))).collect();
     // Keep moving leaves from the queue to the log, and advancing the head, while the audits run.
-    let (log, audited) = (Log::new(Arc::clone(&store), vec![signer(1)]), Arc::new(AtomicBool::new(false)));
+    let log = Log::new(Arc::clone(&store), vec![signer(1)]);
+    let audited = Arc::new(AtomicBool::new(false));
     log.start().await.expect("started");
     let should_stop = Arc::clone(&audited);
     let turns = tokio::spawn(async move {
@@ -48,7 +49,9 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     });
-    let (mut hands, mut moved, mut marks) = (0, 0, Marks::default());
+    let mut hands = 0;
+    let mut moved = 0;
+    let mut marks = Marks::default();
     while !tables.iter().all(JoinHandle::is_finished) {
         let reconciled = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
         assert_eq!(reconciled.findings, [], "after {hands} hands");

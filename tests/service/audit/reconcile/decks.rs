@@ -41,8 +41,8 @@ async fn check_deck_audit(mut owner: DbOwner) {
     ];
     owner.write(&books, &books, &books).await;
     for (sealer, deck, expected, opened) in cases {
-        let (key_id, deck) =
-            (owner.dialect().bytes_literal(&sealing_key(sealer).id().0), owner.dialect().bytes_literal(&deck));
+        let key_id = owner.dialect().bytes_literal(&sealing_key(sealer).id().0);
+        let deck = owner.dialect().bytes_literal(&deck);
         owner.run(&format!("UPDATE hands SET key_id = {key_id}, sealed = {deck} WHERE number = 2")).await;
         let without_keys = owner.audit(&Scope::default()).await;
         assert_eq!((without_keys.records.findings, without_keys.coverage.opened_decks), (vec![], 0));
@@ -70,7 +70,8 @@ async fn audit_with_keys_detects_altered_decks_on_postgres() {
 async fn seed_reused_across_tables_is_reported_after_hand_ends(db: &TestDb) {
     let store = db.store().await;
     let mut models = [Model::with_open_hand(&*store, 1).await, Model::with_open_hand(&*store, 2).await];
-    let (scope, mut marks) = (Scope { keys: Some(models[0].key.clone().into()), ..Scope::default() }, Marks::default());
+    let scope = Scope { keys: Some(models[0].key.clone().into()), ..Scope::default() };
+    let mut marks = Marks::default();
     for (model, expected) in
         models.iter_mut().zip([&[][..], &["table * hand 1 (*): its deck has the same seed as hand "]])
     {
@@ -87,7 +88,8 @@ async fn seed_reused_across_tables_is_reported_after_hand_ends(db: &TestDb) {
 
 #[tokio::test]
 async fn seed_reused_at_one_table_is_a_finding() {
-    let (mut owner, mut steps) = (DbOwner::sqlite().await, history());
+    let mut owner = DbOwner::sqlite().await;
+    let mut steps = history();
     steps[13].operation = Operation::Hand { table: 1, seed: 1, calls: 2 };
     owner.write_and_sign(&owner.books(&steps)).await;
     let expected =

@@ -47,18 +47,22 @@ async fn forge(path: &Path, forgery: Forgery) {
             Stream::Hand(hand) => ("hand_records", format!("hand = {}", blob_literal(&hand.0))),
             Stream::Wallet(player) => ("wallet_records", format!("player = '{player}'")),
         };
-        let (bytes, hash, seq) = (blob_literal(&record.bytes), blob_literal(&record.hash.0), record.seq.0);
+        let bytes = blob_literal(&record.bytes);
+        let hash = blob_literal(&record.hash.0);
+        let seq = record.seq.0;
         sql.push(format!("UPDATE {table} SET bytes = {bytes}, hash = {hash} WHERE {row} AND seq = {seq}"));
         *tip = record.tip();
     };
-    let (mut tip, mut tips) = (Tip::default(), vec![Tip::default()]);
+    let mut tip = Tip::default();
+    let mut tips = vec![Tip::default()];
     for stored in records {
         let mut record = TableRecord::decode(&stored.record.bytes).expect("a record");
         forgery(Record::Table(&mut record));
         write(&Stream::Table(TABLE), &mut tip, record.encode());
         tips.push(tip);
     }
-    let (mut last_hand, mut last_hash) = (Hash::default(), Hash::default());
+    let mut last_hand = Hash::default();
+    let mut last_hash = Hash::default();
     for hand in hands {
         let mut tip = Tip::default();
         for stored in hand.records {
@@ -79,8 +83,9 @@ async fn forge(path: &Path, forgery: Forgery) {
         forgery(Record::Wallet(&mut record));
         write(&Stream::Wallet(wallet.clone()), &mut wallet_tip, record.encode());
     }
-    let (hash, last_hash, wallet_tip) =
-        (blob_literal(&tip.hash.0), blob_literal(&last_hash.0), blob_literal(&wallet_tip.hash.0));
+    let hash = blob_literal(&tip.hash.0);
+    let last_hash = blob_literal(&last_hash.0);
+    let wallet_tip = blob_literal(&wallet_tip.hash.0);
     sql.push(format!("UPDATE tables SET hash = {hash}, last_hash = {last_hash} WHERE id = {}", blob_literal(&TABLE.0)));
     sql.push(format!("UPDATE wallets SET hash = {wallet_tip} WHERE player = '{wallet}'"));
     tamper(path, &sql.join("; ")).await;
@@ -306,7 +311,8 @@ async fn hand_marked_as_scripted_is_counted_in_summary() {
     let played = PlayedDb::new().await;
     let path = played.copy();
     forge(&path, |record| edit_opening(4, record, |opening| opening.bond.origin = DeckOrigin::Scripted)).await;
-    let (url, keys) = (format!("sqlite:{}", path.display()), write_key_file(path.parent().expect("a folder")));
+    let url = format!("sqlite:{}", path.display());
+    let keys = write_key_file(path.parent().expect("a folder"));
     let reconcile = |more: &[&str]| run(&[&["reconcile", "--database", &url], more].concat());
     assert_exit(&reconcile(&[]), 0, &["\nnot random: 1 hand with a scripted deck\n"]);
     assert_exit(&reconcile(&["--json"]), 0, &[r#""scripted_hands":1"#]);
@@ -348,8 +354,8 @@ async fn forged_records_with_valid_hashes_are_detected() {
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_with_keys_detects_wrong_action_after_timeout() {
     let played = PlayedDb::new().await;
-    let (path, scope) =
-        (played.copy(), Scope { keys: Some(support::test_dealer::sealing_key(1).into()), ..Scope::default() });
+    let path = played.copy();
+    let scope = Scope { keys: Some(support::test_dealer::sealing_key(1).into()), ..Scope::default() };
     assert_eq!(record_findings(&played, &path, &scope).await, [""; 0]);
     let forgery: Forgery = |record| {
         edit_hand(2, record, |record| {

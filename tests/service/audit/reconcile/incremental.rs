@@ -45,7 +45,8 @@ fn findings_text(report: Report) -> String {
 async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
     let shared = db.store().await;
     let store = &*shared;
-    let (mut model, mut splits) = (Model::new(store, 1).await, vec![Marks::default()]);
+    let mut model = Model::new(store, 1).await;
+    let mut splits = vec![Marks::default()];
     let until_played_out: BuildCommit = Model::act;
     let script: [Option<BuildCommit>; 17] = [
         Some(|it, id| it.deposit(1, id, 900)),
@@ -165,12 +166,14 @@ async fn incremental_audit_reads_do_not_grow_with_old_hands() {
         play(&store, &mut model, 5).await;
         store.close().await;
         run(&db.url(), "VACUUM FULL tables, tlog_queue, tlog_head, wallets").await;
-        let (before, store) = (db.read_count().await, db.store().await);
+        let before = db.read_count().await;
+        let store = db.store().await;
         assert_eq!(assert_clean_audit(&*store, &marks, Extent::New).await.hands(), u64::from(old) + 5);
         store.close().await;
         db.read_count().await - before
     };
-    let (few, many) = (cost(24).await, cost(240).await);
+    let few = cost(24).await;
+    let many = cost(240).await;
     println!("{few} and {many} rows");
     assert!((1..=few).contains(&many), "{few} and {many} rows");
 }

@@ -13,7 +13,8 @@ use super::owner::{DbOwner, history};
 async fn late_row_is_a_warning_and_early_row_is_a_finding() {
     let mut owner = DbOwner::sqlite().await;
     owner.start.0 = 1_800_000_000_000_000;
-    let (books, url) = (owner.books(&history()), owner.url());
+    let books = owner.books(&history());
+    let url = owner.url();
     for (table, column, rows) in [
         ("hand_records", "stored_at", "seq = 1"),
         ("table_records", "stored_at", "seq = 2"),
@@ -39,7 +40,8 @@ async fn late_row_is_a_warning_and_early_row_is_a_finding() {
 async fn every_late_transfer_is_listed_as_a_warning() {
     let mut owner = DbOwner::sqlite().await;
     let steps: Vec<Step> = (0..1_100).map(|id| Step { id, operation: Operation::Deposit(player("ann"), 1) }).collect();
-    let (books, url) = (owner.books(&steps), owner.url());
+    let books = owner.books(&steps);
+    let url = owner.url();
     owner.write(&books, &books, &support::forged_db::ForgedDb::default()).await;
     owner.run("UPDATE wallet_records SET stored_at = stored_at + 86400000000").await;
     let serve = ServeProcess::start(url.trim_start_matches("sqlite:").as_ref());

@@ -153,8 +153,10 @@ async fn log_damage_is_reported_on_postgres() {
 /// The dealer has no archive feature, so hands that the owner has moved elsewhere count as missing.
 #[tokio::test]
 async fn erased_hands_beyond_first_100_are_only_counted() {
-    let (mut owner, history) = (DbOwner::sqlite().await, long_history());
-    let (honest, forged) = (owner.books(&history), owner.books(&history[..history.len() - 150]));
+    let mut owner = DbOwner::sqlite().await;
+    let history = long_history();
+    let honest = owner.books(&history);
+    let forged = owner.books(&history[..history.len() - 150]);
     owner.write_and_sign(&honest).await;
     owner.write(&forged, &honest, &honest).await;
     for only in [None, Some(table_id(1))] {

@@ -134,7 +134,8 @@ impl PopulatedDb {
             let warnings = report.warnings.iter().map(|text| format!("warning: {text}")).collect();
             [self.names.describe(&Reconciled::from(report).findings), warnings].concat()
         };
-        let (full, start) = (found(&self.marks, Extent::Full).await, Marks::default());
+        let full = found(&self.marks, Extent::Full).await;
+        let start = Marks::default();
         let before = match table {
             // The tests change the first rows of these tables, so the audit must start from the beginning.
             "table_records" | "tlog_leaves" => &start,

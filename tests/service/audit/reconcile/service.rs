@@ -34,10 +34,13 @@ fn run_with_env(name: &str, value: &str, args: &[&str]) -> RunOutput {
 #[tokio::test]
 #[ignore = "needs Postgres: tests/run"]
 async fn reconcile_via_connect_matches_direct_output() {
-    let (mut owner, folder) = (DbOwner::postgres().await, tempfile::tempdir().expect("a folder"));
-    let (url, keys, honest) = (owner.url(), write_key_file(folder.path()), owner.books(&history()));
-    let (checkpoint, key) =
-        (write_file(folder.path(), "kept", &owner.write_and_sign(&honest).await), signer(1).verifier().to_string());
+    let mut owner = DbOwner::postgres().await;
+    let folder = tempfile::tempdir().expect("a folder");
+    let url = owner.url();
+    let keys = write_key_file(folder.path());
+    let honest = owner.books(&history());
+    let checkpoint = write_file(folder.path(), "kept", &owner.write_and_sign(&honest).await);
+    let key = signer(1).verifier().to_string();
     let mut steps = history();
     steps.remove(11);
     let forged = owner.books(&steps);
@@ -70,8 +73,10 @@ async fn reconcile_via_connect_matches_direct_output() {
 
 #[tokio::test]
 async fn unreadable_key_file_fails_only_when_explicitly_requested() {
-    let (mut owner, folder) = (DbOwner::sqlite().await, tempfile::tempdir().expect("a folder"));
-    let (url, books) = (owner.url(), owner.books(&history()));
+    let mut owner = DbOwner::sqlite().await;
+    let folder = tempfile::tempdir().expect("a folder");
+    let url = owner.url();
+    let books = owner.books(&history());
     owner.write(&books, &books, &books).await;
     let reconcile = ["reconcile", "--database", &url];
     let with = |more: &[&str]| run(&[&reconcile, more].concat());
@@ -106,8 +111,8 @@ impl AuditService for OldAuditService {
 #[tokio::test(flavor = "multi_thread")]
 async fn old_service_shows_progress_and_reports_skipped_checks() {
     let incoming = TcpIncoming::bind("127.0.0.1:0".parse().expect("an address")).expect("a port");
-    let (address, (sender, mut calls)) =
-        (incoming.local_addr().expect("an address").to_string(), mpsc::unbounded_channel());
+    let address = incoming.local_addr().expect("an address").to_string();
+    let (sender, mut calls) = mpsc::unbounded_channel();
     tokio::spawn(
         tonic::transport::Server::builder()
             .serve_with_incoming(AuditServiceServer::new(OldAuditService(sender)), incoming),

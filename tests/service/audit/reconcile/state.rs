@@ -27,9 +27,11 @@ pub struct AuditedDb {
 
 impl AuditedDb {
     pub async fn new() -> AuditedDb {
-        let (mut owner, folder) = (DbOwner::sqlite().await, tempfile::tempdir().expect("a folder"));
+        let mut owner = DbOwner::sqlite().await;
+        let folder = tempfile::tempdir().expect("a folder");
         owner.write_and_sign(&owner.books(&history()[..12])).await;
-        let (honest, state) = (owner.books(&history()), folder.path().join("audit.state"));
+        let honest = owner.books(&history());
+        let state = folder.path().join("audit.state");
         let mut audited = AuditedDb { owner, honest, folder, state };
         assert_exit(
             &audited.check(&[]),
@@ -122,7 +124,8 @@ async fn deck_finding_clears_only_after_all_decks_are_checked() {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn truncated_or_rewritten_log_never_replaces_saved_state() {
-    let (mut audited, mut steps) = (AuditedDb::new().await, history());
+    let mut audited = AuditedDb::new().await;
+    let mut steps = history();
     let shorter = audited.owner.books(&steps[..8]);
     steps[0].operation = Operation::Deposit(player("ann"), 2_000);
     for (books, finding) in [(shorter, "it had 17 hashed leaves"), (audited.owner.books(&steps), "The first 17 were")] {
@@ -139,12 +142,15 @@ async fn truncated_or_rewritten_log_never_replaces_saved_state() {
 
 #[tokio::test]
 async fn incremental_check_verifies_largest_old_checkpoint() {
-    let (audited, mut steps, folder) = (AuditedDb::new().await, history(), tempfile::tempdir().expect("a folder"));
+    let audited = AuditedDb::new().await;
+    let mut steps = history();
+    let folder = tempfile::tempdir().expect("a folder");
     let save_checkpoint = |books: &ForgedDb, size: usize| {
         let note = Checkpoint::sign(books.head(size), &[signer(1)]).expect("a note");
         write_file(folder.path(), &format!("{size}.checkpoint"), &note);
     };
-    let (path, key) = (folder.path().display().to_string(), signer(1).verifier().to_string());
+    let path = folder.path().display().to_string();
+    let key = signer(1).verifier().to_string();
     let full = ["--full", "--checkpoint", &path, "--verifier-key", &key];
     for size in [3, 7, 11, 19] {
         save_checkpoint(&audited.honest, size);
@@ -205,7 +211,8 @@ async fn crash_during_save_leaves_old_state_file_intact() {
     let start = std::mem::replace(&mut audited.owner, DbOwner::postgres().await).start;
     audited.owner.start = start;
     audited.owner.write_and_sign(&audited.honest).await;
-    let (before, link) = (audited.saved_state(), audited.folder.path().join("link"));
+    let before = audited.saved_state();
+    let link = audited.folder.path().join("link");
     std::os::unix::fs::symlink(&audited.state, &link).expect("a link");
     let script = "ulimit -c 0; ulimit -f 1; exec \"$0\" reconcile --database \"$1\" --state \"$2\"";
     let limited = command_for("sh", &["-c", script, &program(), &audited.owner.url(), link.to_str().expect("a path")]);

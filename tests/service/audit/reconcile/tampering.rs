@@ -54,7 +54,8 @@ const fn target_of(what: &Operation) -> Target {
 }
 
 fn random_step(dice: &mut Dice, target: Target) -> Operation {
-    let (table, amount) = (1 + random_byte(dice, 2), 1 + i64::from(random_byte(dice, 40)));
+    let table = 1 + random_byte(dice, 2);
+    let amount = 1 + i64::from(random_byte(dice, 40));
     let name = ["ann", "bob", "cy", "thief"][random_index(dice, 4)];
     match (target, dice.below(3)) {
         (Target::Hand, _) => Operation::Hand { table, seed: random_byte(dice, 255), calls: 1 + random_byte(dice, 2) },
@@ -90,7 +91,8 @@ fn mutate_step(dice: &mut Dice, step: &mut Step) {
 fn tampered_history(dice: &mut Dice, operation: TamperKind, target: Target) -> Vec<Step> {
     let mut steps = history();
     let candidates: Vec<usize> = (0..steps.len()).filter(|&at| target_of(&steps[at].operation) == target).collect();
-    let (victim, position) = (candidates[random_index(dice, candidates.len())], random_index(dice, steps.len()));
+    let victim = candidates[random_index(dice, candidates.len())];
+    let position = random_index(dice, steps.len());
     match operation {
         TamperKind::Change => mutate_step(dice, &mut steps[victim]),
         TamperKind::Erase => drop(steps.remove(victim)),
@@ -160,7 +162,8 @@ impl<'a> Round<'a> {
         let by_key = |books: &ForgedDb| -> BTreeMap<Vec<u8>, Leaf> {
             books.leaves.iter().map(|leaf| (leaf.subject.key(), leaf.clone())).collect()
         };
-        let (honest, forged) = (by_key(self.honest), by_key(&self.forged));
+        let honest = by_key(self.honest);
+        let forged = by_key(&self.forged);
         let erased = honest.iter().filter(|(key, _)| !forged.contains_key(*key));
         let changed_or_added = forged.iter().filter(|(key, leaf)| honest.get(*key) != Some(leaf));
         erased.chain(changed_or_added).map(|(_, leaf)| leaf.subject.to_string()).collect()

@@ -16,7 +16,8 @@ use crate::reports::compare::wait_for_reports;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn show_prints_who_cut_and_card_positions() {
-    let (db, cut_time) = (TestDb::sqlite(), Some(Duration { seconds: 0, nanos: 100_000_000 }));
+    let db = TestDb::sqlite();
+    let cut_time = Some(Duration { seconds: 0, nanos: 100_000_000 });
     let mut s = start_with_players(db.store().await, pb::TableSettings { cut_time, ..settings() }).await;
     let hand = s.deal().await;
     send_cuts(&mut s, &hand, &[6, 2]).await;
@@ -61,7 +62,8 @@ async fn show_prints_who_cut_and_card_positions() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn exports_feed_and_reports_handle_cut_and_voided_hands() {
-    let (db, folder) = (TestDb::sqlite(), tempfile::tempdir().expect("a folder"));
+    let db = TestDb::sqlite();
+    let folder = tempfile::tempdir().expect("a folder");
     let mut s = start_with_players(db.store().await, settings()).await;
     let first = play_whole_hand(&mut s).await;
     s.update_table(pb::TableSettings { open_decks: true, ..settings() }, &["open_decks"]).await;
@@ -93,7 +95,8 @@ async fn exports_feed_and_reports_handle_cut_and_voided_hands() {
     assert_contains(&run_against(&s, "hands --player player-2"), "voided");
     assert_contains(&run_against(&s, "tables --csv"), ",open,,10,7,");
 
-    let (mut pledged, mut pots) = (Vec::new(), Vec::new());
+    let mut pledged = Vec::new();
+    let mut pots = Vec::new();
     for entry in feed::all_entries(&s).await {
         match entry.kind.expect("a known kind") {
             Kind::TableChange(change) if change.r#type() == pb::TableChangeType::CutPledged => {

@@ -28,7 +28,8 @@ async fn cut_hand_proofs_are_sorted_by_position_and_verify() {
     let db = TestDb::sqlite();
     let mut s = start_with_players(db.store().await, pb::TableSettings { open_decks: true, ..settings() }).await;
     let hand = play_whole_hand(&mut s).await;
-    let (opened, response) = (open_deck(&mut s, &hand.hand_id).await, get_proofs(&mut s, &hand.hand_id, "").await);
+    let opened = open_deck(&mut s, &hand.hand_id).await;
+    let response = get_proofs(&mut s, &hand.hand_id, "").await;
     assert_eq!(response.commitment, opened.commitment, "open_decks shows seed and positions to everybody");
     let mut expected = Vec::new();
     for (index, player) in hand.players.iter().enumerate() {
@@ -45,7 +46,8 @@ async fn cut_hand_proofs_are_sorted_by_position_and_verify() {
 
     let voided = s.deal().await;
     s.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
-    let (address, url) = (s.address().to_string(), db.url());
+    let address = s.address().to_string();
+    let url = db.url();
     let sources: [(&[&str], usize, i32); 3] = [
         (&["--connect", &address], expected.len(), 1),
         (&["--database", &url], 2, 1),
@@ -69,9 +71,11 @@ async fn cut_hand_proofs_are_sorted_by_position_and_verify() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sealed_cards_stay_in_deal_order_after_cut() {
-    let (db, folder) = (TestDb::sqlite(), tempfile::tempdir().expect("a folder"));
+    let db = TestDb::sqlite();
+    let folder = tempfile::tempdir().expect("a folder");
     let mut s = start_with_players(db.store().await, settings()).await;
-    let (key, public) = (folder.path().join("key").display().to_string(), CardSecret::new([9; 32]).card_key());
+    let key = folder.path().join("key").display().to_string();
+    let public = CardSecret::new([9; 32]).card_key();
     fs::write(&key, hex(&[9; 32])).expect("written");
     for seat in SEATS {
         s.client.fairness.set_card_key(set_card_key(seat, public.bytes())).await.expect("a key");
@@ -92,7 +96,8 @@ async fn sealed_cards_stay_in_deal_order_after_cut() {
     let hand = play_to_end(&mut s, hand).await;
     let opened = open_deck(&mut s, &id).await;
     for (index, bytes) in sealed {
-        let (seat, cards) = (SEATS[index].to_string(), assigned_cards(&opened, index));
+        let seat = SEATS[index].to_string();
+        let cards = assigned_cards(&opened, index);
         let text = run_expecting(
             &["cards", "open", "--key", &key, "--hand", &id, "--seat", &seat, "--sealed", &hex(&bytes)],
             0,
@@ -120,7 +125,8 @@ async fn responses_for(s: &mut TestServer, id: &str, viewer: &str) -> String {
 async fn cut_hand_shows_each_viewer_exactly_their_visible_cards() {
     let db = TestDb::sqlite();
     let mut s = start_with_players(db.store().await, settings()).await;
-    let (mut hand, mut seen) = (s.deal().await, Vec::new());
+    let mut hand = s.deal().await;
+    let mut seen = Vec::new();
     loop {
         for (own, viewer) in [(0, String::new()), (SEATS[0], player(SEATS[0])), (SEATS[1], player(SEATS[1]))] {
             seen.push((own, hand.players.clone(), responses_for(&mut s, &hand.hand_id, &viewer).await));
@@ -152,7 +158,8 @@ async fn cut_hand_shows_each_viewer_exactly_their_visible_cards() {
 
     let deck: Vec<Card> = opened.deck.iter().map(|card| card.parse().expect("a card")).collect();
     let card_at = |&position: &i32| deck[usize::try_from(position).expect("a position")];
-    let (dealt, mut secrets) = (commitment.positions.iter().map(card_at).collect::<Vec<_>>(), Secrets::default());
+    let dealt = commitment.positions.iter().map(card_at).collect::<Vec<_>>();
+    let mut secrets = Secrets::default();
     for row in deck.windows(8).chain(dealt.windows(8)) {
         secrets.add_cards(row, 1);
     }

@@ -52,7 +52,8 @@ impl Watcher {
 #[ignore = "needs Postgres: tests/run"]
 async fn watchers_see_every_cut_across_resumes_and_dealers() {
     let db = TestDb::postgres().await;
-    let (mut s, other) = (start_with_players(db.store().await, settings()).await, serve(db.store().await).await);
+    let mut s = start_with_players(db.store().await, settings()).await;
+    let other = serve(db.store().await).await;
     let mut watchers = vec![Watcher::start(&s, "").await, Watcher::start(&other, "").await];
     let hand = s.deal().await;
     let request = pb::WatchHandRequest { hand_id: hand.hand_id.clone(), ..Default::default() };
@@ -71,7 +72,8 @@ async fn watchers_see_every_cut_across_resumes_and_dealers() {
         watchers.push(Watcher { events: watchers[0].events.clone(), ..resumed });
     }
     pledge(&mut s, SEATS[0], 9).await;
-    let (now, events) = (s.table().await, watched_events(&mut s, &hand).await);
+    let now = s.table().await;
+    let events = watched_events(&mut s, &hand).await;
     for watcher in &mut watchers {
         watcher.read_until(|table| table.players == now.players).await;
         assert_eq!(watcher.events, events);
@@ -96,7 +98,8 @@ async fn spectator_view(s: &mut TestServer, hand: Option<&pb::Hand>) -> pb::Tabl
 
 #[tokio::test(flavor = "multi_thread")]
 async fn pledges_and_errors_do_not_reveal_delayed_hand() {
-    let (db, spectator_delay) = (TestDb::sqlite(), Some(Duration { seconds: 600, nanos: 0 }));
+    let db = TestDb::sqlite();
+    let spectator_delay = Some(Duration { seconds: 600, nanos: 0 });
     let store = Arc::new(FaultyStore::new(db.store().await, Fault::Block, 0));
     let mut s = start_with_players(store.clone(), pb::TableSettings { spectator_delay, ..settings() }).await;
     let before = spectator_view(&mut s, None).await;

@@ -21,7 +21,8 @@ async fn tampered_deck_is_reported_as_unreadable(db: &TestDb) {
     let decks = store.decks(None, 10).await.expect("decks");
     store.close().await;
     let [earlier, own] = [1, 2].map(|number| decks.iter().find(|deck| deck.number == number).expect("a deck").clone());
-    let (hand, own) = (own.hand, own.deck);
+    let hand = own.hand;
+    let own = own.deck;
     let other_seed = DeckSecret::Seed(Seed::new([7; 32]));
     let sealed_with = |byte: u8| razz_dealer::fairness::seal(&sealing_key(byte), [3; 24], hand.0, 2, &other_seed);
     let mut bit = own.sealed.clone();

@@ -56,8 +56,10 @@ async fn proof_files_verify_in_rust_and_python() {
     play_out(&mut client, hand).await;
     let help = run(&["serve", "--help"]).out;
     assert!(["--seed", "--deck", "--script", "--entropy"].iter().all(|option| !help.contains(option)), "{help}");
-    let (addr, out) = (serve.addr().to_string(), folder.path().join("proofs"));
-    let (place, own) = (out.display().to_string(), player(1));
+    let addr = serve.addr().to_string();
+    let out = folder.path().join("proofs");
+    let place = out.display().to_string();
+    let own = player(1);
     let proof = |hand: &str, more: &[&str]| {
         run(&[&["proof", "--connect", &addr, "--hand", hand, "--out", &place], more].concat())
     };
@@ -90,7 +92,8 @@ async fn proof_files_verify_in_rust_and_python() {
 
     // The records alone prove the cards that were face up, without the key file.
     let alone = folder.path().join("alone");
-    let (url, place) = (path.display().to_string(), alone.display().to_string());
+    let url = path.display().to_string();
+    let place = alone.display().to_string();
     fs::remove_file(format!("{url}.key")).expect("no key is needed");
     let ended = run(&["proof", "--database", &url, "--hand", &id, "--out", &place]);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
@@ -121,7 +124,9 @@ fn check_tampered_proofs(folder: &Path, root: &str) {
     };
     let card = fs::read_dir(folder).expect("lists").map(|entry| entry.expect("a file").file_name());
     let card = card.map(|name| name.to_string_lossy().into_owned()).find(|name| name.starts_with("card-"));
-    let (card, hand, deck) = (load(&card.expect("a card")), load("hand.json"), load("deck.json"));
+    let card = load(&card.expect("a card"));
+    let hand = load("hand.json");
+    let deck = load("deck.json");
     let flip = |text: &serde_json::Value| {
         let text = text.as_str().expect("a text");
         let first = if text.starts_with('0') { "1" } else { "0" };

@@ -104,7 +104,8 @@ async fn open_decks_setting_publishes_deck_at_settlement(db: &TestDb) {
     let opened = published_decks(&dealer).await;
     let [(record, OpenDeck::Seed(seed))] = &opened[..] else { panic!("{opened:?}") };
     assert!(record.events.iter().any(|event| matches!(event, Event::HandSettled { .. })));
-    let (cards, seed) = (recorded_cards(&dealer, 1).await, Seed::new(*seed));
+    let cards = recorded_cards(&dealer, 1).await;
+    let seed = Seed::new(*seed);
     let deck = OpenedDeck { order: order(&seed).order().to_vec(), from: OpenedFrom::Seed(seed) };
     assert_eq!(deck.verify(cards.of, Root(cards.bond.root)), Ok(()));
     verify_table(&*dealer.store, TABLE).await.expect("whole");
@@ -171,7 +172,8 @@ async fn check_proofs_for_all_viewers(dealer: &TestDealer, number: u64) {
     for viewer in (1..=4).map(viewer).chain([Viewer::Public, stranger]) {
         let HandAnswer { id, view: seen, .. } = dealer.hand_as(number, &viewer).await;
         let proofs = dealer.dealer.card_proofs(id, &viewer).await.expect("proofs");
-        let (of, root) = (HandRef(proofs.hand.0), Root(seen.deck_root));
+        let of = HandRef(proofs.hand.0);
+        let root = Root(seen.deck_root);
         assert_eq!(proofs.bond.root, seen.deck_root);
         for proof in &proofs.cards {
             assert_eq!(proof.verify(of, root), Ok(()));

@@ -65,7 +65,8 @@ impl Run {
         };
         let table = TableId(uuid::Uuid::parse_str(TABLE).expect("an id").into_bytes());
         let hands = store.hands_of(table, 0, u32::MAX).await.expect("the hands");
-        let (mut opened, mut events) = (Vec::new(), Vec::new());
+        let mut opened = Vec::new();
+        let mut events = Vec::new();
         for (number, hand) in (1..).zip(hands) {
             let bytes = hand.records.iter().map(|stored| &stored.record.bytes);
             let records: Vec<_> =
@@ -83,7 +84,8 @@ impl Run {
             secrets.push((format!("the salts key of hand {}", deck.number), salts.bytes().to_vec()));
         }
         store.close().await;
-        let (log, telemetry) = (folder.join("log"), folder.join("told"));
+        let log = folder.join("log");
+        let telemetry = folder.join("told");
         Run { responses, dump, log, telemetry, files, secrets, opened, hands: events }
     }
 
@@ -184,7 +186,8 @@ fn compare_dumps(one: &dump::Dump, other: &dump::Dump) -> Vec<String> {
 /// Masks the parts of a row that may differ: times, hashes, ciphertext, and the roots, salts and proof nodes in
 /// records.
 fn mask_row(table: &str, row: &str) -> String {
-    let (mut out, server_clock) = (row.to_owned(), row.starts_with('{'));
+    let mut out = row.to_owned();
+    let server_clock = row.starts_with('{');
     for name in ["last_hash", "hash", "root", "sealed", "bytes", "leaf"] {
         for (begin, end) in [(format!("{name}=X'"), '\''), (format!("\"{name}\":\"\\\\x"), '"')] {
             replace_between(&mut out, &begin, end, |value| match (name, table) {

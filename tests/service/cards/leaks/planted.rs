@@ -118,7 +118,8 @@ pub fn assert_all_detected(mut pair: RunPair) {
         assert!(found.iter().any(|leak| leak.contains(expected)), "{name} is not found: {found:?}");
         pair.runs[1] = original;
     }
-    let (log, files) = (pair.runs[1].log.clone(), pair.runs[1].files[0].clone());
+    let log = pair.runs[1].log.clone();
+    let files = pair.runs[1].files[0].clone();
     let logs = [log, pair.runs[1].telemetry.join("lines")];
     for (name, leak_bytes, expected) in FILE_LEAKS {
         let leaked = leak_bytes(&deck, &pair.runs[1]);

@@ -119,7 +119,8 @@ impl RunDriver {
 
     /// Fetches the hand's history and records the response.
     async fn fetch_history(&mut self, name: &str, hand_id: &str, as_player: &str) {
-        let (hand_id, as_player) = (hand_id.to_owned(), as_player.to_owned());
+        let hand_id = hand_id.to_owned();
+        let as_player = as_player.to_owned();
         let response = self.client.histories.get_hand_history(pb::GetHandHistoryRequest { hand_id, as_player }).await;
         self.record(name, "history", response);
     }
@@ -151,12 +152,15 @@ impl RunDriver {
             let nanos = start_time.nanos + millis * 1_000_000;
             Some(prost_types::Timestamp { nanos, ..start_time }.normalized())
         };
-        let (start_time, end_time) = (later(-10), later(1));
+        let start_time = later(-10);
+        let end_time = later(1);
         let filter = Some(pb::HandFilter { start_time, end_time, ..pb::HandFilter::default() });
         let keyed = (format!("player {KEYED_SEAT}"), player(KEYED_SEAT));
         for (name, as_player) in viewers().into_iter().take(2).chain([keyed]) {
             for format in FORMATS {
-                let (format, filter, as_player) = (format.into(), filter.clone(), as_player.clone());
+                let format = format.into();
+                let filter = filter.clone();
+                let as_player = as_player.clone();
                 let export = pb::ExportHandsRequest { format, filter, as_player, resume_token: String::new() };
                 let mut parts = self.client.histories.export_hands(export).await.expect("an export").into_inner();
                 let part = parts.message().with_timeout("a message").await.expect("a part").expect("the hand");
@@ -199,7 +203,8 @@ impl RunDriver {
         let open = pb::OpenDeckRequest { quiet, ..requests::open_deck(hand_id) };
         self.client.audits.open_deck(numbered!(self, open)).await.expect("the deck");
         self.service.catch_up();
-        let (opened_by, reason) = ("board".to_owned(), "a second look".to_owned());
+        let opened_by = "board".to_owned();
+        let reason = "a second look".to_owned();
         let open = numbered!(self, pb::OpenDeckOptions { opened_by, reason, quiet: !quiet, request_id: String::new() });
         let get = pb::GetEvidenceRequest { open_deck: Some(open), ..requests::evidence(hand_id, "") };
         self.client.log.get_evidence(get).await.expect("evidence with the deck");
@@ -298,7 +303,8 @@ impl RunDriver {
 pub async fn run(folder: &Path, plan: &Plan) -> Vec<RecordedResponse> {
     let (service, address) = Service::start(folder, plan);
     let client = Client::connect(address).await.expect("a client");
-    let (bots, with_streams) = (Bots::new(plan.seed), !plan.is_postgres());
+    let bots = Bots::new(plan.seed);
+    let with_streams = !plan.is_postgres();
     let mut driver = RunDriver { client, service, bots, with_streams, responses: Vec::new(), request_count: 0 };
     driver.set_up().await;
     for number in (1..).take(plan.decks.len()) {

@@ -62,7 +62,8 @@ fn has_secrets(hand: &pb::Hand) -> bool {
 /// Returns the response body with two things masked: the bytes that may differ between runs, and the hidden cards that
 /// the viewer may see.
 fn mask_response(response: &RecordedResponse, known: &mut VisibilityByViewer) -> Body {
-    let (viewer, mut body) = (response.viewer.as_str(), response.body.clone());
+    let viewer = response.viewer.as_str();
+    let mut body = response.body.clone();
     if let Some(hand) = body.hand() {
         known.insert(viewer.to_owned(), visibility_of(hand));
     }

@@ -83,7 +83,8 @@ fn records_in(evidence: &Value) -> impl Iterator<Item = Vec<u8>> {
 /// Masks the fields of an evidence file that may differ between the runs. `may_see` returns whether the viewer may see
 /// a seat's down cards.
 pub fn mask_evidence(evidence: &mut Value, may_see: impl Fn(i32) -> bool) {
-    let (mut masked, mut visible) = (Vec::new(), Vec::new());
+    let mut masked = Vec::new();
+    let mut visible = Vec::new();
     for bytes in records_in(evidence) {
         let record = HandRecord::decode(&bytes[..]).expect("a record");
         visible.extend(record.events.iter().filter_map(|event| match &event.kind {

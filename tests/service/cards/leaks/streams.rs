@@ -28,14 +28,16 @@ impl Streams {
     /// Opens a table stream, deals the hand, and then opens a hand stream.
     pub async fn watch_and_deal(driver: &mut RunDriver, number: i32) -> Streams {
         let mut client = driver.client.clone();
-        let ((name, as_player), table_id) = (viewer_for_hand(number), TABLE.to_owned());
+        let (name, as_player) = viewer_for_hand(number);
+        let table_id = TABLE.to_owned();
         let request = pb::WatchTableRequest { table_id, as_player, resume_token: String::new() };
         let mut table = client.watch.watch_table(request.clone()).await.expect("a stream").into_inner();
         let first = table.message().with_timeout("a message").await.expect("a message").expect("the table");
         let resume = pb::WatchTableRequest { resume_token: first.resume_token.clone(), ..request };
         driver.record(&name, "table stream", Ok(Response::new(first)));
         let hand_id = driver.deal(number).await;
-        let (table_stream, (name, as_player)) = ((name, table), viewer_for_hand(number + 3));
+        let table_stream = (name, table);
+        let (name, as_player) = viewer_for_hand(number + 3);
         let request = pb::WatchHandRequest { hand_id, as_player, resume_token: String::new() };
         let mut hand = client.watch.watch_hand(request).await.expect("a stream").into_inner();
         let first = hand.message().with_timeout("a message").await.expect("a message").expect("the hand");

@@ -156,7 +156,8 @@ async fn cut_commands_reject_invalid_files_and_options() {
 
 /// Waits for a hand whose deck is cut by exactly the given seats.
 async fn wait_for_cut_by(client: &Client, table_id: &str, seats: &str) {
-    let (mut updates, text) = (follow(client, table_id, ""), format!("The deck is cut by {seats}"));
+    let mut updates = follow(client, table_id, "");
+    let text = format!("The deck is cut by {seats}");
     let is_expected_cut = |event: &pb::GameEvent| event.text.trim_end_matches('.') == text;
     while !updates.recv().await.expect("a stream").expect("an update").events.iter().any(is_expected_cut) {}
 }

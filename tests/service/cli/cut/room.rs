@@ -76,7 +76,8 @@ impl Room {
 
     /// Starts a command in the background, and redirects its output to the file that [`Room::wait_for_output`] reads.
     pub fn start(&self, line: &str) -> Process {
-        let (mut command, output) = (self.command(line), File::create(self.path("output")).expect("a file"));
+        let mut command = self.command(line);
+        let output = File::create(self.path("output")).expect("a file");
         command.stderr(output.try_clone().expect("a file")).stdout(output);
         Process::spawn(command)
     }

@@ -87,7 +87,8 @@ fn table_update(words: &str) -> pb::WatchTableResponse {
     let ann_unless = |is_bob: bool| if is_bob { "bob" } else { "ann" }.to_owned();
     let hand = value("hand=").map(|hand_number| {
         let id = format!("0198c0de-0000-7000-8000-{:012}", value("id=").unwrap_or(hand_number));
-        let (seat, player_id) = (value("seat=").unwrap_or(3), ann_unless(has("out")));
+        let seat = value("seat=").unwrap_or(3);
+        let player_id = ann_unless(has("out"));
         let cut = value("awaits=").map(|cut| pb::HandCut {
             opening: vec![byte(value("opening=").unwrap_or(hand_number)); if has("short") { 31 } else { 32 }],
             deadline: None,
@@ -97,7 +98,8 @@ fn table_update(words: &str) -> pb::WatchTableResponse {
         let players = vec![pb::HandPlayer { seat, player_id, ..Default::default() }];
         pb::Hand { hand_id, hand_number, players, cut, ..Default::default() }
     });
-    let (player_id, cut_pledge) = (ann_unless(has("unseated")), value("held=").map(pledge).unwrap_or_default());
+    let player_id = ann_unless(has("unseated"));
+    let cut_pledge = value("held=").map(pledge).unwrap_or_default();
     let table = pb::Table {
         status: if has("closed") { pb::TableStatus::Closed } else { pb::TableStatus::Open }.into(),
         settings: Some(pb::TableSettings { cut_time: super::CUT_TIME.filter(|_| !has("off")), ..Default::default() }),
@@ -139,7 +141,8 @@ fn describe_effects(effects: &Effects) -> String {
 #[test]
 fn cutter_produces_expected_effects_for_each_update() {
     for (name, start, steps) in CASES {
-        let (mut program, mut file) = (cutter(), String::new());
+        let mut program = cutter();
+        let mut file = String::new();
         for (number, (words, expected)) in (1..).zip(start.iter().chain(*steps)) {
             if words.starts_with("restart") {
                 program = cutter();

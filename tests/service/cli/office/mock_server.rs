@@ -73,7 +73,8 @@ async fn endless_list_stops_at_limit_or_write_failure() {
         Ok(pb::ListWalletsResponse { wallets, next_page_token: (page + 1).to_string() })
     });
     assert_eq!(office.column("wallets --limit 3", "balance"), [1, 3, 5]);
-    let (mut closed, mut full) = (office.command("wallets --csv"), office.command("wallets --json"));
+    let mut closed = office.command("wallets --csv");
+    let mut full = office.command("wallets --json");
     closed.stdout(std::io::pipe().expect("a pipe").1);
     assert_eq!(run_expecting(closed, 0).err, "");
     full.stdout(std::fs::File::create("/dev/full").expect("a full disk"));
@@ -102,7 +103,9 @@ async fn suspicious_pairs_show_caveat_and_gaps_in_every_format() {
             hand_ids: vec!["h1".to_owned(), "h2".to_owned()],
             ..Default::default()
         };
-        let (player_id, other_player_id, suspicions) = ("-ann".to_owned(), "bob".to_owned(), vec![suspicion]);
+        let player_id = "-ann".to_owned();
+        let other_player_id = "bob".to_owned();
+        let suspicions = vec![suspicion];
         let pairs = vec![pb::PlayerPair { player_id, other_player_id, net_flow: -7, suspicions, ..Default::default() }];
         let coverage = Some(pb::ReportCoverage { entry_count: 9, pending_count: 4, unreadable_count: 2 });
         Ok(pb::ListSuspiciousPairsResponse { pairs, coverage, ..Default::default() })

@@ -25,7 +25,8 @@ fn token_option(server: &AuthServer, role: Role) -> String {
 async fn suspensions_and_revocations_take_effect_and_are_listed() {
     let server = AuthServer::start().await;
     server.deal().await;
-    let (office, mut bob) = (OfficeCli(server.address()), server.client(&[Role::Player], "bob").await);
+    let office = OfficeCli(server.address());
+    let mut bob = server.client(&[Role::Player], "bob").await;
     let [operator, manager, player] =
         [Role::Operator, Role::TableManager, Role::Player].map(|role| token_option(&server, role));
     for (line, who, words) in [
@@ -83,7 +84,8 @@ async fn watch_shows_tournament_pause_and_resume() {
     };
     let mut client = server.client(&[Role::TableManager], "eve").await;
     client.tables.create_table(requests::create(UNKNOWN_ID, settings)).await.expect("a table");
-    let (office, manager) = (OfficeCli(server.address()), token_option(&server, Role::TableManager));
+    let office = OfficeCli(server.address());
+    let manager = token_option(&server, Role::TableManager);
     let mut watcher = office.command(&format!("watch {manager}")).stdout(Stdio::piped()).spawn().expect("it starts");
     let mut levels = lines_with_timeout(watcher.stdout.take().expect("a pipe")).filter(|line| line.contains("Level 1"));
     let mut seen = vec![levels.next()];
@@ -102,7 +104,8 @@ async fn watch_shows_tournament_pause_and_resume() {
 #[tokio::test(flavor = "multi_thread")]
 async fn reinstating_one_case_lists_remaining_open_cases() {
     let server = AuthServer::start().await;
-    let (office, operator) = (OfficeCli(server.address()), token_option(&server, Role::Operator));
+    let office = OfficeCli(server.address());
+    let operator = token_option(&server, Role::Operator);
     for (line, code, words) in [
         ("suspend zoe --reason stolen --case-id card --block-withdrawals --allow-no-wallet", 0, "cannot withdraw"),
         ("suspend zoe --reason asked", 0, "cannot withdraw\n  open case (shared): asked\n  open case card, blocks"),

@@ -130,7 +130,8 @@ fn setting_lines(printed: &str) -> Vec<&str> {
 #[ignore = "needs an optimised build: tests/run"]
 fn printed_config_values_round_trip() {
     for text in ["007", "7", "1e3", "true", "0x10", "+5", "-0", "1_000", "", "two\nlines", "a # b"] {
-        let (audience, issuer) = (format!("--token-audience={text}"), format!("--token-issuer={text}"));
+        let audience = format!("--token-audience={text}");
+        let issuer = format!("--token-issuer={text}");
         let out = run_expecting(&["config", "print", &audience, &issuer, "--cache-mib", "007", "--log="], 0).out;
         if !text.contains('\n') {
             assert_contains(&out, &[&format!("\ntoken-audience = \"{text}\" # from")]);

@@ -70,7 +70,9 @@ impl WorkDir {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn wrong_port_error_suggests_a_fix() {
-    let (folder, console, metrics) = (WorkDir::new(), free_address(), free_address());
+    let folder = WorkDir::new();
+    let console = free_address();
+    let metrics = free_address();
     let _dealer = folder.serve(&format!("--console {console} --metrics-listen {metrics}"));
     folder.expect_hint(&CLIENT_COMMANDS, &free_address().to_string(), 3, "start it with `razz-dealer serve`");
     folder.expect_hint(&CLIENT_COMMANDS, &console.to_string(), 3, "console and metrics ports");
@@ -193,7 +195,8 @@ fn export_accepts_the_same_time_formats_as_lists() {
     run_client(LOAD);
     let hands = run_client("hands --csv --time-zone UTC").out;
     let start = hands.lines().nth(1).and_then(|hand| hand.split(',').nth(1)).expect("a start time");
-    let (day, minute) = (&start[..10], &start[..16]);
+    let day = &start[..10];
+    let minute = &start[..16];
     for (period, has_hand) in [
         ("--from yesterday --until now", true),
         ("--until yesterday", false),

@@ -79,7 +79,8 @@ async fn health_reports_status_through_exit_code() {
 fn serve_disables_core_dumps() {
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).expect("its mode");
-    let (program, data_dir) = (folder.path().join("razz-dealer"), folder.path().join("place"));
+    let program = folder.path().join("razz-dealer");
+    let data_dir = folder.path().join("place");
     // Copy with `cp`. If this process wrote the file, another test's child could inherit the open descriptor, and the
     // copy could not be executed.
     assert!(Command::new("cp").arg(support::command::program()).arg(&program).status().expect("cp").success());

@@ -11,7 +11,9 @@ use super::{assert_contains, run_expecting};
 #[test]
 fn help_lists_every_command_under_a_heading() {
     let help = run_expecting(&["--help"], 0).out;
-    let (mut names, mut headings, mut heading) = (Vec::new(), Vec::new(), "");
+    let mut names = Vec::new();
+    let mut headings = Vec::new();
+    let mut heading = "";
     for line in help.lines().take_while(|line| *line != "Options:") {
         if let Some(name) = line.strip_suffix(':') {
             heading = name;

@@ -69,7 +69,8 @@ fn usage_errors_exit_with_code_2() {
 #[test]
 fn unreadable_or_uncreatable_file_exits_with_code_2() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (here, none) = (folder.path().display().to_string(), folder.path().join("none").display().to_string());
+    let here = folder.path().display().to_string();
+    let none = folder.path().join("none").display().to_string();
     let hand = "abababab-abab-abab-abab-abababababab";
     let cards = ["cards", "open", "--hand", hand, "--seat", "1", "--sealed", "00", "--key"];
     let proof = ["proof", "--hand", hand, "--out", &here, "--database"];
@@ -153,7 +154,8 @@ async fn newer_database_format_exits_with_code_2() {
 #[tokio::test]
 async fn serve_reads_options_from_environment_variables() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (database, key) = (folder.path().join("env.db"), folder.path().join("env.key"));
+    let database = folder.path().join("env.db");
+    let key = folder.path().join("env.key");
     run_expecting(&["keys", "new", &key.display().to_string()], 0);
     // Find a port that is currently free.
     let addr = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port");

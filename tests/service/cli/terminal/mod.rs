@@ -290,7 +290,8 @@ async fn wait_until_empty(client: &mut Client, table_id: &str) {
 async fn bots_report_full_or_closed_table() {
     let folder = tempfile::tempdir().expect("a folder");
     let service = serve("127.0.0.1:0", &folder.path().join("bots.db"));
-    let (address, mut client) = (service.addr().to_string(), service.client().await);
+    let address = service.addr().to_string();
+    let mut client = service.client().await;
     let mut six_max = SixMaxTable::new(1, 100, NO_DELAY);
     for request in six_max.setup_requests() {
         request.send(&mut client).await.expect("seated");
@@ -298,7 +299,8 @@ async fn bots_report_full_or_closed_table() {
     let seats = async |client: &mut Client, seat_count: i32| {
         let settings = Some(pb::TableSettings { seat_count, ..pb::TableSettings::default() });
         let update_mask = Some(prost_types::FieldMask { paths: vec!["seat_count".to_owned()] });
-        let (table_id, request_id) = (six_max.id.clone(), format!("{seat_count} seats"));
+        let table_id = six_max.id.clone();
+        let request_id = format!("{seat_count} seats");
         let update = pb::UpdateTableRequest { table_id, settings, update_mask, request_id };
         client.tables.update_table(update).await.expect("updated");
     };
@@ -364,7 +366,8 @@ async fn bots_and_watchers_resume_after_dealer_crash() {
     let ended = bots.finish(TIMEOUT);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     wait_until_empty(&mut client, &table.table_id).await;
-    let (mut deposited, mut held) = (0, 0);
+    let mut deposited = 0;
+    let mut held = 0;
     for player_id in ["bot-ada", "bot-bela", "bot-chen"].map(str::to_owned) {
         let list = pb::ListTransfersRequest { player_id: player_id.clone(), page_size: 1000, ..Default::default() };
         let transfers = client.wallets.list_transfers(list).await.expect("transfers").into_inner().transfers;

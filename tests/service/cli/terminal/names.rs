@@ -53,8 +53,10 @@ async fn bots_and_watchers_find_table_in_non_default_currency() {
     let currency = Currency::new("play").expect("a currency");
     TestDealer::with_table(&db, TableSettings { currency, ..settings().into() }, 0).await.close().await;
     let service = db.serve();
-    let (address, folder) = (service.addr().to_string(), tempfile::tempdir().expect("a folder"));
-    let (mut watch, path) = (command(&["watch", "--connect", &address]), folder.path().join("output"));
+    let address = service.addr().to_string();
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut watch = command(&["watch", "--connect", &address]);
+    let path = folder.path().join("output");
     watch.stdout(std::fs::File::create(&path).expect("a file"));
     let mut watch = Process::spawn(watch);
     let mut bots = Process::start(&["bots", &TABLE.to_string(), "--connect", &address, "--players", "1"]);

@@ -15,7 +15,8 @@ use super::{seconds, serve, wait_for_hand};
 async fn bots_play_at_table_with_spectator_delay() {
     let folder = tempfile::tempdir().expect("a folder");
     let service = serve("127.0.0.1:0", &folder.path().join("late.db"));
-    let (mut client, address) = (service.client().await, service.addr().to_string());
+    let mut client = service.client().await;
+    let address = service.addr().to_string();
     let table_id = SixMaxTable::new(1, 1, NO_DELAY).id;
     let settings =
         pb::TableSettings { spectator_delay: Some(seconds(60)), ..SixMaxTable::new(1, 1, NO_DELAY).settings() };

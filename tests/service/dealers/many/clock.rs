@@ -40,12 +40,15 @@ async fn update_clock(
 fn turn_hours(hand: &pb::Hand) -> [i64; 3] {
     let turn = hand.turn.as_ref().expect("a turn");
     let whole = (micros(turn.deadline) - micros(hand.start_time)) / 1_000_000;
-    let (left, bank) = (turn.time_left.expect("time left"), turn.time_bank.expect("a time bank"));
+    let left = turn.time_left.expect("time left");
+    let bank = turn.time_bank.expect("a time bank");
     [whole, left.seconds, bank.seconds].map(|seconds| (seconds + 1800) / 3600)
 }
 
 async fn set_connected(client: &mut Client, table: &SixMaxTable, player: &str, connected: bool) {
-    let (table_id, player_id, request_id) = (table.id.clone(), player.to_owned(), format!("connected-{connected}"));
+    let table_id = table.id.clone();
+    let player_id = player.to_owned();
+    let request_id = format!("connected-{connected}");
     let request = pb::SetConnectedRequest { table_id, player_id, connected: Some(connected), request_id };
     client.tables.set_connected(request).await.expect("noted");
 }
@@ -64,7 +67,8 @@ async fn r38_both_dealers_show_the_same_clock() {
     let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
     set_up_table(&mut one, &mut table).await;
     // An update changes only the field in its mask.
-    let (clock, mut expected) = ([4 * HOUR, 2 * HOUR, HOUR], [None; 3]);
+    let clock = [4 * HOUR, 2 * HOUR, HOUR];
+    let mut expected = [None; 3];
     for (index, field) in FIELDS.into_iter().enumerate() {
         expected[index] = duration_ms(clock[index]);
         assert_eq!(update_clock(&mut other, &table, &[field], clock).await, expected, "{field}");

@@ -70,12 +70,16 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
         let sit = TableCommand::TakeSeat { seat: Some(seat), player, chips: chips(100_000) };
         dealer.change_table(TABLE, sit, &context(u32::from(number))).await.expect("a seat");
     }
-    let (mut bots, mut dice) = (Bots::new(5), Dice::new(5, 5));
+    let mut bots = Bots::new(5);
+    let mut dice = Dice::new(5, 5);
     let mut request = TableRequest::Deal { hand: 1 };
-    let (mut hung_up, mut committed_anyway) = (0, 0);
+    let mut hung_up = 0;
+    let mut committed_anyway = 0;
     for number in 100..100 + ACTS {
         let before = stored_position(&*store).await;
-        let (caller, sent, id) = (Arc::clone(&dealer), request.clone(), context(number));
+        let caller = Arc::clone(&dealer);
+        let sent = request.clone();
+        let id = context(number);
         let call = tokio::spawn(async move { caller.play(TABLE, &id, &sent, &Viewer::Public).await.map(drop) });
         let spins = dice.below(200);
         if dice.chance(50) {

@@ -19,7 +19,8 @@ const COPIES: usize = 50;
 async fn send_copies(clients: &[Client], store: &dyn Store, request: &Request) -> Reply {
     let before = read_request_stream(store, request).await;
     let copies = (0..COPIES).map(|number| {
-        let (mut client, request) = (clients[number % clients.len()].clone(), request.clone());
+        let mut client = clients[number % clients.len()].clone();
+        let request = request.clone();
         tokio::spawn(async move { request.send(&mut client).await })
     });
     let copies: Vec<_> = copies.collect();
@@ -43,8 +44,10 @@ async fn send_copies(clients: &[Client], store: &dyn Store, request: &Request) -
 async fn duplicate_requests_across_dealers_take_effect_once() {
     let fleet = Fleet::create().await;
     let (one, other) = (fleet.serve(), fleet.serve());
-    let (clients, store) = ([one.client().await, other.client().await], fleet.database.store().await);
-    let (mut table, mut bots) = (SixMaxTable::new(9, 20_000, HOUR_MS), Bots::new(4));
+    let clients = [one.client().await, other.client().await];
+    let store = fleet.database.store().await;
+    let mut table = SixMaxTable::new(9, 20_000, HOUR_MS);
+    let mut bots = Bots::new(4);
     let mut journal = Vec::new();
     for request in table.setup_requests() {
         let done = send_copies(&clients, &*store, &request).await;
@@ -72,7 +75,8 @@ async fn duplicate_requests_across_dealers_take_effect_once() {
     let late = [clients[0].clone(), clients[1].clone(), third.client().await];
     let recorded: Vec<ComparableRecord> = read_table_and_hands(&*store, table.table_id()).await;
     for (number, (request, first)) in journal.iter().rev().enumerate() {
-        let (mut client, mut other) = (late[number % late.len()].clone(), late[(number + 1) % late.len()].clone());
+        let mut client = late[number % late.len()].clone();
+        let mut other = late[(number + 1) % late.len()].clone();
         let now = expected_retry_reply(&mut other, request, first).await;
         assert_eq!(
             clear_settle_time(send_ok(&mut client, request).await),

@@ -69,7 +69,8 @@ impl Callers {
 async fn play_hands(fleet: &Fleet, dealers: usize, seed: u64) -> Observations {
     let members = fleet.start_members(dealers, seed).await;
     let mut callers = Callers { clients: clients(&members), dice: Dice::new(seed, 3), last: 0 };
-    let (mut table, mut bots) = (SixMaxTable::new(7, 150, HOUR_MS), Bots::new(seed));
+    let mut table = SixMaxTable::new(7, 150, HOUR_MS);
+    let mut bots = Bots::new(seed);
     let mut observed = Observations::default();
     for request in table.setup_requests() {
         callers.send(&mut observed, &table, request).await;
@@ -116,7 +117,8 @@ async fn play_hands(fleet: &Fleet, dealers: usize, seed: u64) -> Observations {
 
 /// Collects the rake, and reads all transfers of the table.
 async fn collect_rake_and_transfers(callers: &mut Callers, table: &SixMaxTable, observed: &mut Observations) {
-    let (table_id, request_id) = (table.id.clone(), "rake".to_owned());
+    let table_id = table.id.clone();
+    let request_id = "rake".to_owned();
     let collect = pb::CollectRakeRequest { table_id: table_id.clone(), request_id };
     callers.any().wallets.collect_rake(collect).await.expect("collected");
     let list = pb::ListTransfersRequest { table_id, page_size: 1000, ..pb::ListTransfersRequest::default() };
@@ -128,7 +130,8 @@ async fn collect_rake_and_transfers(callers: &mut Callers, table: &SixMaxTable, 
 #[ignore = "needs Postgres: tests/run"]
 async fn three_dealers_give_the_same_results_as_one() {
     for seed in [21, 22] {
-        let (alone, together) = (Fleet::create().await, Fleet::create().await);
+        let alone = Fleet::create().await;
+        let together = Fleet::create().await;
         let one = play_hands(&alone, 1, seed).await;
         let three = play_hands(&together, 3, seed).await;
         assert_eq!(one.responses.len(), three.responses.len());

@@ -75,7 +75,8 @@ async fn locked_table_does_not_delay_disconnects_at_other_tables() {
     let clock = Clock { time_to_act_ms: HOUR_MS, time_bank_ms: 0, reconnect_ms: HOUR_MS };
     let (test_dealer, store) = dealer_with_players(&db, Settings { clock, ..settings() }, 8).await;
     let held = hold_lock(&db, "BEGIN; SELECT FROM tables FOR UPDATE").await;
-    let (dealer, other) = (&test_dealer.dealer, TableId([4; 16]));
+    let dealer = &test_dealer.dealer;
+    let other = TableId([4; 16]);
     dealer.create_table(other, Settings { clock, ..settings() }.into(), &context()).await.expect("a table");
     let take = TableCommand::TakeSeat { seat: None, player: player(1), chips: chips(500) };
     dealer.change_table(other, take, &context()).await.expect("a seat");

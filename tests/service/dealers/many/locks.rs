@@ -74,8 +74,10 @@ impl Worker {
     }
 
     async fn send_random_request(&mut self) -> Result<(), DealerError> {
-        let (table, player) = (table_id(self.dice.below(TABLES.into())), self.random_player());
-        let (amount, context) = (chips(1 + self.dice.below(60)), self.context());
+        let table = table_id(self.dice.below(TABLES.into()));
+        let player = self.random_player();
+        let amount = chips(1 + self.dice.below(60));
+        let context = self.context();
         let dealer = Arc::clone(&self.dealer);
         let command = match self.dice.below(20) {
             0 => return dealer.deposit(player, amount, &context).await.map(drop),
@@ -127,7 +129,8 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
     let mut first =
         Worker { dealer: Arc::clone(&members[0].dealer), dice: Dice::new(12, 0), number: 999, request_count: 0 };
     for number in 0..PLAYERS {
-        let (context, player) = (first.context(), PlayerId::new(&format!("p{number}")).expect("a player id"));
+        let context = first.context();
+        let player = PlayerId::new(&format!("p{number}")).expect("a player id");
         first.dealer.deposit(player, chips(5_000), &context).await.expect("a deposit");
     }
     for number in 0..u64::from(TABLES) {
@@ -136,12 +139,15 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
     }
     let world = World::system();
     let until = world.now() + MIN_DURATION_MICROS;
-    let (done, busy) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
+    let done = Arc::new(AtomicU64::new(0));
+    let busy = Arc::new(AtomicU64::new(0));
     let mut workers = JoinSet::new();
     for number in 0..WORKERS {
         let dealer = Arc::clone(&members[usize::try_from(number).expect("small") % DEALERS].dealer);
         let mut worker = Worker { dealer, dice: Dice::new(12, 1 + number), number, request_count: 0 };
-        let (world, done, busy) = (world.clone(), Arc::clone(&done), Arc::clone(&busy));
+        let world = world.clone();
+        let done = Arc::clone(&done);
+        let busy = Arc::clone(&busy);
         workers.spawn(async move {
             while world.now() < until || done.load(Ordering::Relaxed) < MIN_COMMANDS {
                 match worker.send_random_request().await {
@@ -156,7 +162,8 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
         });
     }
     workers.join_all().await;
-    let (done, busy) = (done.load(Ordering::Relaxed), busy.load(Ordering::Relaxed));
+    let done = done.load(Ordering::Relaxed);
+    let busy = busy.load(Ordering::Relaxed);
     println!("{done} commands done, {busy} told to come again");
     // Allow two such errors per worker, because a stall of the machine can affect all workers at once.
     assert!(busy.saturating_sub(2 * WORKERS) * 20 < done, "{done} commands done, {busy} told to come again");
@@ -268,7 +275,8 @@ async fn deal_fails_as_unavailable_while_table_stays_locked() {
     let held = lock_table_row(&fleet, &stuck).await;
     let ended = Arc::new(AtomicBool::new(false));
     let neighbours = tables.into_iter().map(|mut busy| {
-        let (mut client, ended) = (client.clone(), Arc::clone(&ended));
+        let mut client = client.clone();
+        let ended = Arc::clone(&ended);
         tokio::spawn(async move {
             let mut hands = 0;
             // Keep dealing, so that the locked table's deal always shares its batch with other deals.

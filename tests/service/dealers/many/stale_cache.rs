@@ -18,7 +18,9 @@ fn expect_rejection<T: std::fmt::Debug>(result: Result<T, Status>, expected: &st
 
 /// Sits the player out or back in, and returns whether the response shows them as sitting out.
 async fn set_sitting_out(client: &mut Client, table: &SixMaxTable, seat: u8, sitting_out: bool, id: &str) -> bool {
-    let (table_id, player_id, request_id) = (table.id.clone(), table.player(seat), id.to_owned());
+    let table_id = table.id.clone();
+    let player_id = table.player(seat);
+    let request_id = id.to_owned();
     let shown = if sitting_out {
         let sit_out = pb::SitOutRequest { table_id, player_id, request_id };
         client.tables.sit_out(sit_out).await.expect("done").into_inner().table
@@ -45,10 +47,13 @@ async fn dealer_with_stale_cache_accepts_legal_actions() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(2, 6).await;
     let clients = clients(&members);
-    let (mut ahead, mut behind) = (clients[0].clone(), clients[1].clone());
-    let (mut table, mut bots) = (SixMaxTable::new(4, 20_000, HOUR_MS), Bots::new(6));
+    let mut ahead = clients[0].clone();
+    let mut behind = clients[1].clone();
+    let mut table = SixMaxTable::new(4, 20_000, HOUR_MS);
+    let mut bots = Bots::new(6);
     set_up_table(&mut ahead, &mut table).await;
-    let (mut late, mut hands) = (0, 0);
+    let mut late = 0;
+    let mut hands = 0;
     // The stale dealer gets every fourth request, and is not notified of the others.
     let mut done = send_ok(&mut behind, &table.deal(1)).await;
     for step in 1..120 {
@@ -73,8 +78,10 @@ async fn rejections_follow_stored_state_not_stale_cache() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(2, 6).await;
     let clients = clients(&members);
-    let (mut ahead, mut behind) = (clients[0].clone(), clients[1].clone());
-    let (mut table, mut bots) = (SixMaxTable::new(4, 20_000, HOUR_MS), Bots::new(6));
+    let mut ahead = clients[0].clone();
+    let mut behind = clients[1].clone();
+    let mut table = SixMaxTable::new(4, 20_000, HOUR_MS);
+    let mut bots = Bots::new(6);
     set_up_table(&mut ahead, &mut table).await;
 
     // The dealer has cached an open hand that has since ended.

@@ -34,8 +34,8 @@ async fn first_hand_events(dealer: &TestDealer) -> Vec<Event> {
 /// calling the completion is all-in and ends the hand.
 async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: bool) {
     let db = TestDb::postgres().await;
-    let (test_dealer, other) =
-        (TestDealer::open(&db, sealing_key(1)).await, TestDealer::open(&db, sealing_key(1)).await);
+    let test_dealer = TestDealer::open(&db, sealing_key(1)).await;
+    let other = TestDealer::open(&db, sealing_key(1)).await;
     test_dealer.set_up_table(with_clock(time_to_act_ms, 0), 0).await;
     for number in 1..=2 {
         test_dealer.dealer.deposit(player(number), chips(11), &context()).await.expect("a deposit");
@@ -88,7 +88,8 @@ async fn r40_action_overtakes_a_blocked_table_command() {
         acted.expect("it does not wait for the other command").tip
     };
     let (slow, tip) = tokio::join!(slow, action);
-    let (slow, now) = (slow.expect("the chips are added").table, dealer.table().await);
+    let slow = slow.expect("the chips are added").table;
+    let now = dealer.table().await;
     assert_eq!((now.tip, now.hand.expect("the hand").tip), (slow.tip, tip), "the table has both");
     dealer.dealer.do_due().await;
     set_clock(&store, i64::from(SHORT_TURN_MS));

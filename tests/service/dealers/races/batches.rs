@@ -24,7 +24,8 @@ async fn overlapping_batches_neither_deadlock_nor_lose_actions() {
         deal(&members[0].dealer, number, 1).await;
     }
     let mut results: Vec<ActionResults> = (1..=TABLES).map(|_| ActionResults::default()).collect();
-    let (mut bots, mut rounds) = (Bots::new(53), 0);
+    let mut bots = Bots::new(53);
+    let mut rounds = 0;
     loop {
         // All dealers read the same state of each hand before any of them acts.
         let mut acts = Vec::new();
@@ -62,7 +63,8 @@ async fn overlapping_batches_neither_deadlock_nor_lose_actions() {
         }
         rounds += 1;
     }
-    let (mut done, mut late) = (0, 0);
+    let mut done = 0;
+    let mut late = 0;
     for (number, results) in (1..).zip(&results) {
         let counts = results.check_records(&*members[0].store, table_id(number)).await;
         (done, late) = (done + counts.0, late + counts.1);

@@ -19,7 +19,8 @@ const HOUR: i64 = 3_600_000_000;
 /// Plays a hand until only its settlement remains.
 async fn play_out(dealer: &Dealer, number: u8, settle_after_ms: u32) {
     create_seated_table(dealer, number, Settings { settle_after_ms, ..settings() }).await;
-    let (mut hand, mut bots) = (deal(dealer, number, 1).await, Bots::new(3));
+    let mut hand = deal(dealer, number, 1).await;
+    let mut bots = Bots::new(3);
     while let Some(act) = next_action(&mut bots, &hand) {
         hand = dealer.play(table_id(number), &context(), &act, &Viewer::Public).await.expect("a legal action");
     }

@@ -31,8 +31,8 @@ async fn void_racing_with_actions_loses_no_action() {
         let dealers = [0, 1, 2].map(|member: usize| Arc::clone(&members[member].dealer));
         tables.spawn(async move {
             create_seated_table(&dealers[0], number, settled_at_once()).await;
-            let (mut results, mut dice) =
-                ([ActionResults::default(), ActionResults::default()], Dice::new(51, number.into()));
+            let mut results = [ActionResults::default(), ActionResults::default()];
+            let mut dice = Dice::new(51, number.into());
             let mut voided = 0;
             for hand in 1..=HANDS {
                 deal(&dealers[usize::try_from(hand % 3).expect("small")], number, hand).await;
@@ -48,7 +48,9 @@ async fn void_racing_with_actions_loses_no_action() {
             (number, results, voided)
         });
     }
-    let (mut done, mut late, mut voided) = (0, 0, 0);
+    let mut done = 0;
+    let mut late = 0;
+    let mut voided = 0;
     for (number, results, voids) in tables.join_all().await {
         voided += voids;
         for results in &results {
@@ -86,7 +88,8 @@ async fn concurrent_rebuys_never_force_a_settlement_retry() {
     let mut hands = Vec::new();
     for number in 1..=TABLES {
         create_seated_table(&test_dealer.dealer, number, settings()).await;
-        let (mut hand, mut bots) = (deal(&test_dealer.dealer, number, 1).await, Bots::new(number.into()));
+        let mut hand = deal(&test_dealer.dealer, number, 1).await;
+        let mut bots = Bots::new(number.into());
         while let Some(act) = next_action(&mut bots, &hand) {
             hand = test_dealer
                 .dealer

@@ -81,7 +81,8 @@ fn dealer_with_store(store: Arc<dyn Store>) -> TestDealer {
 async fn commits_never_build_on_records_lost_in_failover() {
     let cluster = Cluster::start();
     let database: Database = cluster.create_database().await;
-    let (data, saved) = (cluster.folder().join("data"), cluster.folder().join("saved"));
+    let data = cluster.folder().join("data");
+    let saved = cluster.folder().join("saved");
     let ahead = dealer_with_store(database.store().await);
     let mut opened = Vec::new();
     for number in [ACT, END, DEAL, CHANGE, RETRY, LATE_RETRY, LOST_HAND] {
@@ -96,7 +97,8 @@ async fn commits_never_build_on_records_lost_in_failover() {
     tokio::time::sleep(Duration::from_millis(2_500)).await;
     let lost = write_diverging_records(&ahead.dealer, &opened, Action::Call, "lost", 5).await;
     assert_eq!(lost[0].tip.seq.0, 3);
-    let (retry_context, mut calls) = (context(), Vec::new());
+    let retry_context = context();
+    let mut calls = Vec::new();
     for number in [RETRY, LATE_RETRY] {
         let hand = &opened[usize::from(number) - 1];
         let call = test_dealer::act(hand, hand.view.legal.seat.expect("somebody's turn"), Action::Call);

@@ -81,7 +81,8 @@ impl ActionResults {
     /// Checks that each accepted action has exactly one record, that no rejected action has any, and that no record
     /// follows the end of a hand. Returns the numbers of accepted and rejected actions.
     async fn check_records(&self, store: &dyn Store, table: TableId) -> (usize, usize) {
-        let (mut recorded, mut ended) = (BTreeMap::new(), BTreeMap::new());
+        let mut recorded = BTreeMap::new();
+        let mut ended = BTreeMap::new();
         for (origin, happened) in read_table_and_hands(store, table).await {
             let RecordEffect::Hand(number, events) = happened else { continue };
             assert!(!ended.contains_key(&number), "hand {number} goes on after its end");

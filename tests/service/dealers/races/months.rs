@@ -64,7 +64,8 @@ async fn missing_partition_blocks_only_hands_of_that_month() {
     }
     let mut calls = JoinSet::new();
     for (dealer, number, request) in requests {
-        let (dealer, context) = (Arc::clone(dealer), context());
+        let dealer = Arc::clone(dealer);
+        let context = context();
         calls.spawn(async move {
             let result = dealer.dealer.play(table_id(number), &context, &request, &Viewer::Public).await;
             (number, context, request, result.map(drop))

@@ -115,7 +115,8 @@ async fn all_write_statements(conn: &mut PgConnection) -> Vec<String> {
 async fn dealer_role_cannot_create_chips_or_alter_records() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(1, 55).await;
-    let (mut table, mut client) = (SixMaxTable::new(1, 20_000, NO_DELAY), members[0].client.clone());
+    let mut table = SixMaxTable::new(1, 20_000, NO_DELAY);
+    let mut client = members[0].client.clone();
     set_up_table(&mut client, &mut table).await;
     let mut bots = razz_dealer::lab::players::Bots::new(55);
     let mut done = send_ok(&mut client, &table.deal(1)).await;

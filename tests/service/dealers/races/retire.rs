@@ -19,7 +19,8 @@ async fn retiring_a_key_does_not_delay_deals() {
     let db = TestDb::postgres().await;
     let owner = db.owner_store().await;
     let dealer = TestDealer::with_table(&db, settings(), 3).await;
-    let (old, current) = (sealing_key(2).id().to_vec(), sealing_key(1).id().to_vec());
+    let old = sealing_key(2).id().to_vec();
+    let current = sealing_key(1).id().to_vec();
     // Register a key that was once in use, but that no deck is sealed with any more.
     let known = format!("INSERT INTO deck_keys VALUES (decode('{}', 'hex'), false)", sealing_key(2).id());
     run(&db.url(), &known).await;
@@ -58,7 +59,8 @@ async fn retiring_a_key_does_not_delay_deals() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn retiring_a_key_waits_only_for_deck_writers_and_lists_them() {
-    let (db, old) = (TestDb::postgres().await, sealing_key(2).id().to_string());
+    let db = TestDb::postgres().await;
+    let old = sealing_key(2).id().to_string();
     run(&db.url(), &format!("INSERT INTO deck_keys VALUES (decode('{old}', 'hex'), false)")).await;
     let mut sessions = Vec::new();
     for url in [Database::server_url(), db.url(), db.url()] {

@@ -19,7 +19,8 @@ enum Spending {
 }
 
 async fn spend(dealer: &Dealer, spending: Spending) -> Result<(), DealerError> {
-    let (player, chips) = (player(1), chips(100));
+    let player = player(1);
+    let chips = chips(100);
     match spending {
         Spending::Withdrawal => dealer.withdraw(player, chips, &context()).await.map(drop),
         Spending::Seat(number) => {
@@ -80,7 +81,8 @@ async fn table_id_cannot_collide_with_a_wallet() {
     let database = Database::create().await;
     let dealer = TestDealer::with_store(database.store().await, sealing_key(1), Decks::OsEntropy);
     let hash = Sha256::new().chain_update(b"razz.wallet.v1").chain_update("ann").finalize();
-    let (id, ann) = (TableId(hash[..16].try_into().expect("16 bytes")), PlayerId::new("ann").expect("an id"));
+    let id = TableId(hash[..16].try_into().expect("16 bytes"));
+    let ann = PlayerId::new("ann").expect("an id");
     dealer.dealer.create_table(id, settings().into(), &context()).await.expect("a table");
     let wallet = dealer.dealer.deposit(ann.clone(), chips(7), &context()).await.expect("a deposit");
     assert_eq!(wallet.balance, 7);

@@ -39,8 +39,8 @@ async fn failover_keeps_all_commits_and_avoids_former_primary() {
     let witness = Witness::start(&dealers.iter().map(ServeProcess::addr).collect::<Vec<_>>());
     let addrs = dealers.iter().map(|dealer| dealer.addr().to_string()).collect::<Vec<_>>().join(",");
     let journal_path = pair.fleet.path("journal");
-    let (path, hands) =
-        (journal_path.display().to_string(), std::env::var("RAZZ_FAILOVER_HANDS").unwrap_or_else(|_| "20".to_owned()));
+    let path = journal_path.display().to_string();
+    let hands = std::env::var("RAZZ_FAILOVER_HANDS").unwrap_or_else(|_| "20".to_owned());
     let load = ["load", "--connect", &addrs, "--tables", TABLES, "--hands", &hands, "--journal", &path, "--json"];
     let load = Process::start(&load);
     wait_for_journal_length(&journal_path, 40_000).await;

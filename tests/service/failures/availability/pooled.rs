@@ -15,8 +15,9 @@ async fn dealer_behind_poolers_follows_failover() {
     let one = poolers[0].proxied_url(&pair.url_on(&pair.first, "dealer"));
     poolers[0].open_sessions(&one).await;
     let dealer = pair.fleet.serve_with(&one.replace(&first, &format!("{first},{second}")), &["--database-pooler"]);
-    let (mut client, mut table, mut bots) =
-        (dealer.client().await, SixMaxTable::new(1, 20_000, NO_DELAY), Bots::new(3));
+    let mut client = dealer.client().await;
+    let mut table = SixMaxTable::new(1, 20_000, NO_DELAY);
+    let mut bots = Bots::new(3);
     set_up_table(&mut client, &mut table).await;
     let mut last = send_ok(&mut client, &table.deal(1)).await;
     for _ in 0..40 {

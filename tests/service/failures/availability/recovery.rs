@@ -40,7 +40,9 @@ async fn play_resumes_after_point_in_time_recovery() {
     let mut fleet = Fleet::with_database(cluster.create_database().await);
     cluster.start_archiving();
     let member = fleet.start_member(4).await;
-    let (mut client, mut table, mut bots) = (member.client.clone(), SixMaxTable::new(1, 20_000, HOUR_MS), Bots::new(4));
+    let mut client = member.client.clone();
+    let mut table = SixMaxTable::new(1, 20_000, HOUR_MS);
+    let mut bots = Bots::new(4);
     set_up_table(&mut client, &mut table).await;
     let dealt = send_ok(&mut client, &table.deal(1)).await;
     let then = play_requests(&mut client, &mut table, &mut bots, dealt, 40).await;

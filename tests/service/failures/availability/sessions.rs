@@ -49,7 +49,8 @@ async fn session_count_stays_bounded_while_standby_is_down() {
     let roles = "CREATE ROLE one LOGIN IN ROLE dealer; CREATE ROLE two LOGIN IN ROLE dealer; \
                  ALTER ROLE admin SET synchronous_commit = local";
     database::run(pair.first.url(), roles).await;
-    let (pooler, both) = (Pooler::start_for(pair.first.url()), pair.url_with_both().replace("dealer@", "two@"));
+    let pooler = Pooler::start_for(pair.first.url());
+    let both = pair.url_with_both().replace("dealer@", "two@");
     let setups = [
         ("one", pair.url_on(&pair.first, "one"), ""),
         ("two", both.clone(), ""),

@@ -30,7 +30,9 @@ async fn cancel_standby_waits(server: String) {
 async fn unreplicated_commit_is_not_acknowledged() {
     let pair = ReplicatedPair::start().await;
     let member = pair.fleet.start_member(3).await;
-    let (mut client, mut table, mut bots) = (member.client.clone(), SixMaxTable::new(1, 20_000, HOUR_MS), Bots::new(3));
+    let mut client = member.client.clone();
+    let mut table = SixMaxTable::new(1, 20_000, HOUR_MS);
+    let mut bots = Bots::new(3);
     set_up_table(&mut client, &mut table).await;
     let dealt = send_ok(&mut client, &table.deal(1)).await;
     let act = next_request(&mut table, &mut bots, &dealt);
@@ -60,10 +62,12 @@ async fn dealer_stuck_on_former_primary_stops_serving() {
     let mut pair = ReplicatedPair::start().await;
     let limits = ["--database-timeout-ms", "2000"];
     let only_first = format!("{}?target_session_attrs=read-write", pair.url_on(&pair.first, "dealer"));
-    let (free, cut_off) =
-        (pair.fleet.serve_with(&pair.url_with_both(), &limits), pair.fleet.serve_with(&only_first, &limits));
-    let (mut client, mut other) = (free.client().await, cut_off.client().await);
-    let (mut table, mut bots) = (SixMaxTable::new(1, 20_000, HOUR_MS), Bots::new(3));
+    let free = pair.fleet.serve_with(&pair.url_with_both(), &limits);
+    let cut_off = pair.fleet.serve_with(&only_first, &limits);
+    let mut client = free.client().await;
+    let mut other = cut_off.client().await;
+    let mut table = SixMaxTable::new(1, 20_000, HOUR_MS);
+    let mut bots = Bots::new(3);
     set_up_table(&mut client, &mut table).await;
     let dealt = send_ok(&mut other, &table.deal(1)).await;
 

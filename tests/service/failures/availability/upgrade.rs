@@ -36,7 +36,8 @@ const NEW_FIELD: [u8; 3] = [0x98, 0x06, 0x01];
 async fn old_dealers_keep_serving_during_compatible_migration() {
     let fleet = Fleet::create().await;
     let (first, second) = (fleet.serve(), fleet.serve());
-    let (addrs, journal_path) = (format!("{},{}", first.addr(), second.addr()), fleet.path("journal"));
+    let addrs = format!("{},{}", first.addr(), second.addr());
+    let journal_path = fleet.path("journal");
     let path = journal_path.display().to_string();
     let load = ["load", "--connect", &addrs, "--tables", "4", "--hands", "30", "--journal", &path, "--json"];
     let load = Process::start(&load);

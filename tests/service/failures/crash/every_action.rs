@@ -59,7 +59,8 @@ fn final_state(mut view: View, record: Vec<ComparableRecord>) -> FinalState {
 async fn run_without_restarts(seed: u64) -> FinalState {
     let service = Embedded::start(World::system(), decks(seed)).await.expect("a service");
     let mut client = Client::connect(service.addr()).await.expect("it listens");
-    let (mut table, mut bots) = (SixMaxTable::new(2, 200, HOUR_MS), Bots::new(seed));
+    let mut table = SixMaxTable::new(2, 200, HOUR_MS);
+    let mut bots = Bots::new(seed);
     for request in table.setup_requests() {
         request.send(&mut client).await.expect("seated");
     }
@@ -73,7 +74,8 @@ async fn run_without_restarts(seed: u64) -> FinalState {
 }
 
 fn run_with_restarts(storage: &Storage, seed: u64) -> (FinalState, u32) {
-    let (mut table, mut bots) = (SixMaxTable::new(2, 200, HOUR_MS), Bots::new(seed));
+    let mut table = SixMaxTable::new(2, 200, HOUR_MS);
+    let mut bots = Bots::new(seed);
     let begin = || Instance::start(storage, decks(seed), Fault::HangAfter, 0);
     let mut instance = begin();
     for request in table.setup_requests() {

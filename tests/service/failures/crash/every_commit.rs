@@ -96,7 +96,8 @@ struct FinalState {
 
 /// Runs the scenario at table `number`, and injects `fault` at the `nth` commit. If `nth` is 0, no fault is injected.
 fn run_scenario(storage: &Storage, number: u8, fault: Fault, nth: u64) -> FinalState {
-    let (mut scenario, mut requests) = (Scenario::new(number), 0);
+    let mut scenario = Scenario::new(number);
+    let mut requests = 0;
     let mut instance = Instance::start(storage, decks(), fault, nth);
     while let Some(request) = instance.runtime.block_on(scenario.next_request(&mut instance.client)) {
         requests += 1;
@@ -124,9 +125,11 @@ fn run_scenario(storage: &Storage, number: u8, fault: Fault, nth: u64) -> FinalS
 }
 
 async fn read_final_state(client: &mut Client, store: &dyn Store, table: &SixMaxTable, requests: u64) -> FinalState {
-    let (view, id) = (decode_view(&table.get_hand(client, "").await.expect("a hand")), table.table_id());
+    let view = decode_view(&table.get_hand(client, "").await.expect("a hand"));
+    let id = table.table_id();
     assert_eq!(view.status, Status::Settled);
-    let (mut records, mut balances) = (read_table_and_hands(store, id).await, Vec::new());
+    let mut records = read_table_and_hands(store, id).await;
+    let mut balances = Vec::new();
     for seat in seats() {
         let player = player_id(&table.player(seat.number()));
         balances.push(store.wallet(&player).await.expect("a wallet").1.balance);

@@ -123,11 +123,13 @@ async fn check_against_journal(database: &Path, journal: &Path) -> BTreeMap<Tabl
 #[tokio::test(flavor = "multi_thread")]
 async fn acknowledged_commands_survive_sigkill_exactly_once() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (database, journal_path) = (folder.path().join("load.db"), folder.path().join("journal"));
+    let database = folder.path().join("load.db");
+    let journal_path = folder.path().join("journal");
     let file = File::create(&journal_path).expect("the journal");
     let journal = Arc::new(Mutex::new(Journal { file, sent: BTreeMap::new() }));
     let mut callers: Vec<Caller> = (1..=TABLES).map(Caller::new).collect();
-    let (mut dice, mut retried) = (Dice::new(17, 0), 0);
+    let mut dice = Dice::new(17, 0);
+    let mut retried = 0;
     let kills = support::sample::size("RAZZ_CRASH_KILLS", 2, 10_u16);
     for round in 0..kills {
         let serve = ServeProcess::start(&database);

@@ -86,7 +86,9 @@ async fn play_one_action(
 async fn hand_resumes_after_sigkill_with_same_result() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("hand.db");
-    let (mut table, mut bots, mut journal) = (SixMaxTable::new(1, 300, HOUR_MS), Bots::new(9), Vec::new());
+    let mut table = SixMaxTable::new(1, 300, HOUR_MS);
+    let mut bots = Bots::new(9);
+    let mut journal = Vec::new();
 
     let serve = ServeProcess::start(&path);
     let mut client = serve.client().await;

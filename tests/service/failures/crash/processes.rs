@@ -86,7 +86,9 @@ impl Deployment {
     }
 
     fn serve(&self, addr: SocketAddr) -> ServeProcess {
-        let (addr, url, key) = (addr.to_string(), self.url(), self.path("key"));
+        let addr = addr.to_string();
+        let url = self.url();
+        let key = self.path("key");
         let mut serve = command(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]);
         serve.args(["--tlog-key-file", &self.path("tlog-key")]);
         ServeProcess::spawn(serve)
@@ -140,7 +142,9 @@ impl Deployment {
     async fn run_round(&mut self, victim: Victim, max_kills: u64) -> u64 {
         self.start();
         let addrs = self.addrs.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-        let (tables, hands, journal) = (TABLES.to_string(), HANDS.to_string(), self.path("journal"));
+        let tables = TABLES.to_string();
+        let hands = HANDS.to_string();
+        let journal = self.path("journal");
         let args = ["--connect", &addrs, "--tables", &tables, "--hands", &hands, "--journal", &journal, "--json"];
         let written = || std::fs::metadata(&journal).map_or(0, |file| file.len());
         let before = written();
@@ -180,7 +184,8 @@ impl Deployment {
         let journal = journal::read(&self.folder.path().join("journal"));
         records.assert_matches(&journal);
         println!("{} lines of the journal are in the record, in {} streams", journal.len(), records.stream_count());
-        let (mut after, mut tables) = (None, 0);
+        let mut after = None;
+        let mut tables = 0;
         loop {
             let page = store.tables(after, 100).await.expect("tables");
             let Some(last) = page.last() else { break };
@@ -203,7 +208,8 @@ impl Deployment {
 
     /// Plays rounds until the victim has been killed `total_kills` times, and checks the database after each round.
     async fn survive_kills(&mut self, victim: Victim, total_kills: u64) {
-        let (mut left, witness) = (total_kills, Witness::start(&self.addrs));
+        let mut left = total_kills;
+        let witness = Witness::start(&self.addrs);
         while left > 0 {
             let killed = self.run_round(victim, left).await;
             assert!(killed > 0, "load ended before anything was killed");

@@ -77,12 +77,14 @@ async fn check_staff_calls(release_schema: i64, dealers: [&ServeProcess; 2]) -> 
     }
     for index in 0..2 {
         let (mut one, mut other) = (dealers[index].client().await, dealers[1 - index].client().await);
-        let (credit, debit) = (deposit(1, 1), withdraw(1, 1));
+        let credit = deposit(1, 1);
+        let debit = withdraw(1, 1);
         requests.extend(
             [&credit.request_id, &debit.request_id].map(|id| (format!("wallet {}", debit.player_id), id.clone())),
         );
         one.wallets.deposit(credit).await.expect("a wallet");
-        let (freeze, end) = (pb::SuspendPlayerRequest { block_withdrawals: true, ..suspend(1) }, reinstate(1));
+        let freeze = pb::SuspendPlayerRequest { block_withdrawals: true, ..suspend(1) };
+        let end = reinstate(1);
         one.staff.suspend_player(freeze.clone()).await.expect("suspended");
         assert_eq!(error_reason(other.wallets.withdraw(withdraw(1, 1)).await), "PLAYER_SUSPENDED");
         other.staff.reinstate_player(end.clone()).await.expect("reinstated");
@@ -121,13 +123,16 @@ async fn open_a_case(dealer: &ServeProcess) -> String {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and a build of a release: tests/upgrade/release"]
 async fn rolling_upgrade_from_release_fails_no_calls() {
-    let (fleet, addrs) = (Fleet::create().await, [free_address(), free_address()]);
+    let fleet = Fleet::create().await;
+    let addrs = [free_address(), free_address()];
     let empty = "DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC";
     run(&fleet.database.owner_url(), empty).await;
     expect_success(&fleet, release, &["migrate"]);
     let release_schema = oldest_allowed_schema(&fleet).await;
     let serve = |version: Version, number: usize| {
-        let (addr, url, key) = (addrs[number].to_string(), fleet.database.dealer_url(), fleet.key_file());
+        let addr = addrs[number].to_string();
+        let url = fleet.database.dealer_url();
+        let key = fleet.key_file();
         let mut serve = version(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]);
         // The first release ignores this variable.
         serve.envs(Some(("RAZZ_TLOG_KEY_FILE", fleet.path("tlog-key"))).filter(|(_, file)| file.exists()));
@@ -140,7 +145,8 @@ async fn rolling_upgrade_from_release_fails_no_calls() {
         })
     };
     let (first, second) = (serve(release, 0), serve(release, 1));
-    let (both, journal_path) = (format!("{},{}", addrs[0], addrs[1]), fleet.path("journal").display().to_string());
+    let both = format!("{},{}", addrs[0], addrs[1]);
+    let journal_path = fleet.path("journal").display().to_string();
     let load = ["load", "--connect", &both, "--tables", "8", "--hands", "100", "--rate", "300", "--timed", "--json"];
     let mut load = Process::spawn(release(&[&load[..], &["--journal", &journal_path]].concat()));
 

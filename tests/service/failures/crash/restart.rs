@@ -57,7 +57,8 @@ impl Caller {
         for request in table.setup_requests() {
             self.send(&request).await;
         }
-        let (mut bots, mut last) = (Bots::new(3), self.send(&table.deal(1)).await);
+        let mut bots = Bots::new(3);
+        let mut last = self.send(&table.deal(1)).await;
         while !stop.load(Ordering::Relaxed) {
             last = self.send(&next_request(&mut table, &mut bots, &last)).await;
         }
@@ -79,7 +80,8 @@ async fn rolling_restart_fails_no_calls() {
     let backend = Backend::Postgres(cluster.create_database().await, cluster);
     let mut deployment = Deployment::new(backend, tempfile::tempdir().expect("a folder"), 2).await;
     deployment.start();
-    let (mut callers, stop) = (JoinSet::new(), Arc::new(AtomicBool::new(false)));
+    let mut callers = JoinSet::new();
+    let stop = Arc::new(AtomicBool::new(false));
     for number in 1..=TABLES {
         let table = SixMaxTable::new(number, 100_000, HOUR_MS);
         callers.spawn(Caller::new(deployment.addrs(), number).play(table, Arc::clone(&stop)));

@@ -43,7 +43,8 @@ async fn each_pot_is_paid_once_despite_crashes(db: &TestDb) {
     }
 
     // Settle the hand, retry that request, and then settle again with a different idempotency key.
-    let (first, played_out) = (settle(&hand.hand_id), hand.seq);
+    let first = settle(&hand.hand_id);
+    let played_out = hand.seq;
     for request in [first.clone(), first, settle(&hand.hand_id)] {
         (serve, client) = kill_and_restart(db, serve).await;
         let hand = client.dealer.settle(request).await.expect("a settlement").into_inner().hand.expect("a hand");

@@ -48,9 +48,12 @@ fn rename_request(table: &SixMaxTable) -> Request {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and a build of the next version: tests/upgrade/run"]
 async fn old_and_next_versions_serve_during_rolling_upgrade() {
-    let (fleet, addrs) = (Fleet::create().await, [free_address(), free_address()]);
+    let fleet = Fleet::create().await;
+    let addrs = [free_address(), free_address()];
     let serve = |version: fn(&[&str]) -> Command, number: usize| {
-        let (addr, url, key) = (addrs[number].to_string(), fleet.database.dealer_url(), fleet.key_file());
+        let addr = addrs[number].to_string();
+        let url = fleet.database.dealer_url();
+        let key = fleet.key_file();
         ServeProcess::spawn(version(&[
             "serve",
             "--listen",
@@ -67,7 +70,8 @@ async fn old_and_next_versions_serve_during_rolling_upgrade() {
         serve(next_version, number)
     };
     let (first, second) = (serve(command, 0), serve(command, 1));
-    let (mut callers, stop) = (JoinSet::new(), Arc::new(AtomicBool::new(false)));
+    let mut callers = JoinSet::new();
+    let stop = Arc::new(AtomicBool::new(false));
     for number in 1..=TABLES {
         callers.spawn(Caller::new(&addrs, number).play(SixMaxTable::new(number, 100_000, HOUR_MS), Arc::clone(&stop)));
     }

@@ -144,7 +144,7 @@ async fn libpq_variables_are_honoured_or_reported_as_ignored() {
     let primary = Cluster::start();
     let database = primary.create_database().await;
     // Rebind `database` so that it is dropped first, because dropping it is a commit that needs the standby.
-    let (standby, database) = (primary.start_standby(), database);
+    let standby = primary.start_standby();
     let [first, second] = [&primary, &standby].map(|one| host_and_port(one.url()).replace("127.0.0.1:", ""));
     let reconcile = |query: &str, variables: &[(&str, &str)]| {
         let url = format!("postgres://dealer@/{}?{query}", database.name());

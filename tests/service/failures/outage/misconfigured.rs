@@ -11,7 +11,8 @@ use support::test_dealer::player;
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn misconfiguration_and_outage_have_different_exit_codes() {
-    let (database, pooler) = (Database::create().await, Pooler::start());
+    let database = Database::create().await;
+    let pooler = Pooler::start();
     let server = Database::server_url();
     let stranger = "DO $$ BEGIN CREATE ROLE stranger LOGIN; EXCEPTION WHEN duplicate_object OR unique_violation THEN \
                     NULL; END $$";
@@ -51,7 +52,8 @@ async fn misconfiguration_and_outage_have_different_exit_codes() {
 #[ignore = "needs Postgres: tests/run"]
 async fn store_error_includes_cause_from_postgres() {
     let database = Database::create().await;
-    let (admin, name) = (url(&Database::server_url(), None, database.name()), database.name());
+    let admin = url(&Database::server_url(), None, database.name());
+    let name = database.name();
     let store = PostgresStore::open(PostgresSettings::of(&[database.dealer_url()], true)).await.expect("a store");
     let limit = format!("ALTER DATABASE {name} CONNECTION LIMIT 0");
     let end = "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity \

@@ -79,7 +79,8 @@ impl RelayedServer {
     }
 
     fn deposit(&self, id: &str) -> Request {
-        let (player_id, request_id) = (self.table.player(1), id.to_owned());
+        let player_id = self.table.player(1);
+        let request_id = id.to_owned();
         Request::Deposit(pb::DepositRequest { player_id, amount: 7, request_id, ..Default::default() })
     }
 
@@ -145,8 +146,10 @@ impl RelayedServer {
     async fn fail_twelve_calls(&self, act: &Request, deposit: &Request) -> Vec<i64> {
         let start = World::system().now();
         let calls = (0..12).map(|number| {
-            let (mut client, table) = (self.client.clone(), self.table.clone());
-            let (act, deposit) = (act.clone(), deposit.clone());
+            let mut client = self.client.clone();
+            let table = self.table.clone();
+            let act = act.clone();
+            let deposit = deposit.clone();
             tokio::spawn(async move {
                 let response = match number % 3 {
                     0 => act.send(&mut client).await.map(drop),
@@ -187,7 +190,8 @@ async fn unreachable_database_fails_calls_and_stores_nothing() {
     let mut server = RelayedServer::start(&[]).await;
     let before = server.record_counts().await;
     server.relay.cut();
-    let (act, deposit) = (server.next_request(), server.deposit("unreachable"));
+    let act = server.next_request();
+    let deposit = server.deposit("unreachable");
     // The writer may not have noticed yet that its connection is broken. In that case the outcome is reported as
     // unknown, although nothing was stored.
     let error_reason = reason(&act.send(&mut server.client).await.expect_err("the database is unreachable"));
@@ -274,7 +278,8 @@ async fn dealer_fails_calls_and_recovers_when_database_stalls() {
     }
     for resume_connections in [true, false, true] {
         server.relay.stall();
-        let (act, deposit) = (server.next_request(), server.deposit(&format!("silent-{resume_connections}")));
+        let act = server.next_request();
+        let deposit = server.deposit(&format!("silent-{resume_connections}"));
         // The service reports a missed deadline with a reason.
         let Request::Act(act_request) = &act else { panic!("the hand has just begun: {act:?}") };
         server.expect_missed_deadline(act_request).await;
@@ -301,7 +306,8 @@ async fn dealer_fails_calls_and_recovers_when_database_stalls() {
 async fn calls_time_out_promptly_when_database_stalls() {
     let mut server = RelayedServer::with_options(&["--database-timeout-ms", "400", "--database-wait-ms", "500"]).await;
     server.relay.stall();
-    let (act, deposit) = (server.next_request(), server.deposit("silent"));
+    let act = server.next_request();
+    let deposit = server.deposit("silent");
     let Request::Act(act_request) = &act else { panic!("the hand has just begun") };
     let millis = server.expect_missed_deadline(act_request).await;
     assert!((150..700).contains(&millis), "a deadline of 200 ms took {millis} ms");
@@ -315,7 +321,8 @@ async fn calls_time_out_promptly_when_database_stalls() {
 async fn command_beyond_max_commands_is_rejected_immediately() {
     let mut server = RelayedServer::start(&["--max-commands", "1"]).await;
     server.relay.stall();
-    let (act, mut client) = (server.next_request(), server.client.clone());
+    let act = server.next_request();
+    let mut client = server.client.clone();
     let first = {
         let act = act.clone();
         tokio::spawn(async move { act.send(&mut client).await })

@@ -16,7 +16,8 @@ use support::wait::TIMEOUT;
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn two_dealers_stay_consistent_through_pooler() {
-    let (fleet, pooler) = (Fleet::create().await, Pooler::start());
+    let fleet = Fleet::create().await;
+    let pooler = Pooler::start();
     let settings = pooler.settings(&fleet.database);
     let mut members = Vec::new();
     for _ in 0..2 {
@@ -28,9 +29,11 @@ async fn two_dealers_stay_consistent_through_pooler() {
         let mut clients = clients.clone();
         playing.spawn(async move {
             let settle_after = if number % 2 == 0 { NO_DELAY } else { HOUR_MS };
-            let (mut table, mut bots) = (SixMaxTable::new(number, 20_000, settle_after), Bots::new(u64::from(number)));
+            let mut table = SixMaxTable::new(number, 20_000, settle_after);
+            let mut bots = Bots::new(u64::from(number));
             set_up_table(&mut clients[0], &mut table).await;
-            let (mut hands, mut calls) = (0, 0);
+            let mut hands = 0;
+            let mut calls = 0;
             let mut done = send_ok(&mut clients[1], &table.deal(1)).await;
             while hands < 3 {
                 let request = next_request(&mut table, &mut bots, &done);
@@ -51,11 +54,13 @@ async fn two_dealers_stay_consistent_through_pooler() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn serve_works_with_database_pooler_option() {
-    let (fleet, pooler) = (Fleet::create().await, Pooler::start());
+    let fleet = Fleet::create().await;
+    let pooler = Pooler::start();
     let through = pooler.settings(&fleet.database).urls.remove(0);
     let serve = fleet.serve_with(&through, &["--database-pooler"]);
     let mut client = serve.client().await;
-    let (mut table, mut bots) = (SixMaxTable::new(1, 20_000, NO_DELAY), Bots::new(5));
+    let mut table = SixMaxTable::new(1, 20_000, NO_DELAY);
+    let mut bots = Bots::new(5);
     set_up_table(&mut client, &mut table).await;
     let mut done = send_ok(&mut client, &table.deal(1)).await;
     for _ in 0..60 {
@@ -73,7 +78,8 @@ async fn serve_works_with_database_pooler_option() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn repeated_migrations_through_pooler_leave_no_locks() {
-    let (fleet, pooler) = (Fleet::create().await, Pooler::start());
+    let fleet = Fleet::create().await;
+    let pooler = Pooler::start();
     run(&fleet.database.owner_url(), "DROP SCHEMA public CASCADE; CREATE SCHEMA public").await;
     let owner = pooler.proxied_url(&fleet.database.owner_url());
     pooler.open_sessions(&owner).await;
@@ -93,7 +99,8 @@ async fn repeated_migrations_through_pooler_leave_no_locks() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn maintenance_creates_future_partitions_through_pooler() {
-    let (database, pooler) = (Database::create().await, Pooler::start());
+    let database = Database::create().await;
+    let pooler = Pooler::start();
     let months = "SELECT relname FROM pg_class WHERE relispartition AND relkind = 'r' ORDER BY relname";
     let mut owner = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     let partitions: Vec<String> = sqlx::query_scalar(months).fetch_all(&mut owner).await.expect("the months");

@@ -31,7 +31,8 @@ async fn unresponsive_database_connections_are_replaced() {
     let relay = Relay::start(host_and_port(&database.dealer_url())).await;
     let settings = PostgresSettings::new(&relay.proxied_url(&database.dealer_url()));
     let settings = PostgresSettings { statement_timeout: Duration::from_secs(1), ..settings };
-    let (watching, playing) = (PostgresStore::open(settings).await.expect("a store"), database.connect().await);
+    let watching = PostgresStore::open(settings).await.expect("a store");
+    let playing = database.connect().await;
     wait_for_notification(&playing, &watching).await;
     let (epoch, _) = watching.wallet(&player(1)).await.expect("a wallet");
     relay.restore_for_new_connections();

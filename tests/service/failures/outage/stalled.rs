@@ -27,7 +27,8 @@ async fn check_stalled_session_is_ended(fleet: &Fleet, settings: PostgresSetting
     relay.stop_at(b"COMMIT\0");
     let rebuy = table.add_chips(1, 5);
     let call = tokio::spawn({
-        let (rebuy, mut client) = (rebuy.clone(), stalled.client.clone());
+        let rebuy = rebuy.clone();
+        let mut client = stalled.client.clone();
         async move { rebuy.send(&mut client).await }
     });
     eventually("the COMMIT", async || relay.has_stopped()).await;
@@ -60,7 +61,8 @@ async fn stalled_session_blocks_other_dealers_only_briefly() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres, pgbouncer and an idle machine: tests/run"]
 async fn stalled_session_behind_pooler_blocks_others_only_briefly() {
-    let (fleet, pooler) = (Fleet::create().await, Pooler::start());
+    let fleet = Fleet::create().await;
+    let pooler = Pooler::start();
     Box::pin(check_stalled_session_is_ended(&fleet, pooler.settings(&fleet.database))).await;
 }
 
@@ -70,7 +72,8 @@ async fn action_delayed_by_stall_is_only_an_audit_warning() {
     let mut server = super::RelayedServer::with_options(&super::LONG_TIMEOUTS).await;
     // Play first, so that both batch writers open their connections.
     server.keep_playing().await;
-    let (act, mut client) = (server.next_request(), server.client.clone());
+    let act = server.next_request();
+    let mut client = server.client.clone();
     server.relay.stall();
     let stall = async {
         tokio::time::sleep(Duration::from_secs(7)).await;

@@ -45,8 +45,8 @@ impl TlsPostgres {
 
     pub fn connect(&self, case: &str) -> RunOutput {
         let mut words = case.split(' ');
-        let (url, address) =
-            (format!("postgres://{}", words.next().expect("a URL")), host_and_port(self.cluster.url()));
+        let url = format!("postgres://{}", words.next().expect("a URL"));
+        let address = host_and_port(self.cluster.url());
         let mut reconcile = command(&["reconcile", "--database", &url, "--database-wait-ms", "30000"]);
         reconcile.current_dir(self.path("")).env("HOME", self.path("")).env("PGDATABASE", self.fleet.database.name());
         reconcile.env("PGPORT", address.split_once(':').expect("a port").1);
@@ -208,8 +208,9 @@ async fn database_login_follows_url_authentication_settings() {
     let url =
         format!("{}?sslmode=verify-full&sslrootcert={roots}&keepalives_idle=30", server.fleet.database.dealer_url());
     let member = server.fleet.start_member_with(PostgresSettings::new(&url), 3).await;
-    let (mut client, mut table, mut bots) =
-        (member.client.clone(), SixMaxTable::new(1, 20_000, NO_DELAY), Bots::new(3));
+    let mut client = member.client.clone();
+    let mut table = SixMaxTable::new(1, 20_000, NO_DELAY);
+    let mut bots = Bots::new(3);
     set_up_table(&mut client, &mut table).await;
     let mut last = send_ok(&mut client, &table.deal(1)).await;
     for _ in 0..30 {

@@ -64,9 +64,13 @@ fn url_secrets_are_never_printed() {
 async fn url_parameters_are_honoured_or_reported() {
     let cluster = Cluster::start();
     let fleet = Fleet::with_database(cluster.create_database().await);
-    let (url, name, address) = (fleet.database.dealer_url(), fleet.database.name(), host_and_port(cluster.url()));
-    let (port, socket) = (address.split_once(':').expect("a port").1, cluster.folder().join("socket"));
-    let (socket, silent) = (socket.display(), TcpListener::bind("127.0.0.1:0").expect("a port"));
+    let url = fleet.database.dealer_url();
+    let name = fleet.database.name();
+    let address = host_and_port(cluster.url());
+    let port = address.split_once(':').expect("a port").1;
+    let socket = cluster.folder().join("socket");
+    let socket = socket.display();
+    let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
     let with = |query: &str| format!("{url}?{query}");
     let harmless = "connect_timeout=10&channel_binding=prefer&gssencmode=disable&client_encoding=UTF8&sslcompression=0\
                     &load_balance_hosts=random&krbsrvname=postgres&replication=false&target_session_attrs=any";

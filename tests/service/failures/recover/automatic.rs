@@ -88,7 +88,8 @@ async fn running_dealers_settle_overdue_hand_exactly_once() {
     let fleet = Fleet::create().await;
     let serves = [fleet.serve(), fleet.serve(), fleet.serve()];
     let mut client = serves[0].client().await;
-    let (mut soon, mut later) = (BotTable::new(1, 300), BotTable::new(2, HOUR_MS));
+    let mut soon = BotTable::new(1, 300);
+    let mut later = BotTable::new(2, HOUR_MS);
     for table in [&mut soon, &mut later] {
         table.seat_players(&mut client).await;
         table.play_out(&mut client).await;

@@ -138,7 +138,8 @@ async fn voiding_hand_after_crash_restores_all_stacks(db: &TestDb) {
     let serve = db.serve();
     let mut client = serve.client().await;
     for (table, stacks) in tables.iter_mut().zip(&starting_stacks) {
-        let (hand_id, reason) = (table.latest_hand().hand_id.clone(), "again".to_owned());
+        let hand_id = table.latest_hand().hand_id.clone();
+        let reason = "again".to_owned();
         let output = run(&["void", &hand_id, "--reason", "a crash", "--connect", &serve.addr().to_string()]);
         assert_eq!(
             (output.out, output.code),

@@ -64,7 +64,8 @@ async fn control_characters_in_reasons_and_errors_are_escaped() {
     let serve = db.serve();
     let address = serve.addr().to_string();
     let run_remote = |args: &[&str]| run(&[args, &["--connect", &address]].concat());
-    let (reason, escaped) = ("a\u{2029}RESULT\u{2066}é", r"a\u{2029}RESULT\u{2066}é");
+    let reason = "a\u{2029}RESULT\u{2066}é";
+    let escaped = r"a\u{2029}RESULT\u{2066}é";
     for ended in [run_remote(&["void", &id, "--reason", reason]), run_remote(&["show", &id])] {
         assert!(ended.out.contains(escaped) && !ended.out.contains(reason), "{}{}", ended.out, ended.err);
     }

@@ -75,7 +75,8 @@ async fn export_exits_as_unavailable_when_database_is_lost() {
     let relay = Relay::start(host_and_port(&db.url())).await;
     relay.drop_response_to(b"JOIN hand_records USING");
     let folder = tempfile::tempdir().expect("a folder");
-    let (url, out) = (relay.proxied_url(&db.url()), folder.path().join("x.csv").display().to_string());
+    let url = relay.proxied_url(&db.url());
+    let out = folder.path().join("x.csv").display().to_string();
     let ended = run(&["export", "--database", &url, "--format", "csv", "--out", &out]);
     assert_eq!((ended.code, file_names(folder.path())), (Some(3), Vec::new()), "{}", ended.err);
 }
@@ -91,7 +92,8 @@ async fn commands_on_full_disk_leave_no_files() {
     let db = TestDb::sqlite();
     let hand = play_hands(&db, 1).await;
     let serve = db.serve();
-    let (address, folder) = (serve.addr().to_string(), tempfile::tempdir().expect("a folder"));
+    let address = serve.addr().to_string();
+    let folder = tempfile::tempdir().expect("a folder");
     let [new, all] = ["new", ""].map(|name| folder.path().join(name).display().to_string());
     let commands: [&[&str]; 3] = [
         &["export", "--connect", &address, "--format", "csv", "--out", &new],
@@ -122,7 +124,8 @@ fn killed_rng_report_keeps_existing_picture() {
 async fn export_preserves_symlinks_and_writes_to_pipes() {
     let db = TestDb::sqlite();
     let hand = play_hands(&db, 1).await;
-    let (url, folder) = (db.url(), tempfile::tempdir().expect("a folder"));
+    let url = db.url();
+    let folder = tempfile::tempdir().expect("a folder");
     let [old, link, nowhere] = ["old", "link", "nowhere"].map(|name| folder.path().join(name).display().to_string());
     fs::write(&old, "older").expect("written");
     std::os::unix::fs::symlink("old", &link).expect("a link");

@@ -24,11 +24,13 @@ async fn play_long_hand(db: &TestDb) -> String {
     settings.rules.heads_up_cap = HeadsUpCap::NotHeadsUp;
     dealer.set_up_table(settings, 0).await;
     for name in ["a", "b"] {
-        let (player, chips) = (PlayerId::new(&name.repeat(64)).expect("an id"), chips(1_000_000));
+        let player = PlayerId::new(&name.repeat(64)).expect("an id");
+        let chips = chips(1_000_000);
         dealer.dealer.deposit(player.clone(), chips, &context()).await.expect("a deposit");
         dealer.change(TableCommand::TakeSeat { seat: None, player, chips }).await.expect("a seat");
     }
-    let (mut hand, mut seats) = (dealer.deal().await, Vec::new());
+    let mut hand = dealer.deal().await;
+    let mut seats = Vec::new();
     for action in [Action::BringIn, Action::Complete] {
         let seat = hand.view.legal.seat.expect("a turn");
         hand = dealer.play(act(&hand, seat, action)).await.expect("a legal action");
@@ -36,7 +38,8 @@ async fn play_long_hand(db: &TestDb) -> String {
     }
     let mut record = dealer.hand_records(1).await.pop().expect("a record");
     dealer.close().await;
-    let (mut tip, mut rows) = (hand.tip, Vec::new());
+    let mut tip = hand.tip;
+    let mut rows = Vec::new();
     for (raise, &seat) in (1..=RAISES).zip(seats.iter().cycle()) {
         record.origin.request_id = format!("raise-{raise}");
         record.events = vec![Event::Raised { seat, to: chips(10 + 10 * raise), all_in: false }];
@@ -91,9 +94,11 @@ async fn very_long_hand_can_be_exported_shown_and_proved() {
     let channel = tonic::transport::Endpoint::new(format!("http://{}", serve.addr())).expect("an address");
     let mut client = HistoryServiceClient::new(channel.connect_lazy());
     let mut export = async |resume_token: &str| {
-        let (format, resume_token) = (ExportFormat::JsonLines.into(), resume_token.to_owned());
+        let format = ExportFormat::JsonLines.into();
+        let resume_token = resume_token.to_owned();
         let request = pb::ExportHandsRequest { format, resume_token, ..pb::ExportHandsRequest::default() };
-        let (mut stream, mut parts) = (client.export_hands(request).await.expect("an export").into_inner(), Vec::new());
+        let mut stream = client.export_hands(request).await.expect("an export").into_inner();
+        let mut parts = Vec::new();
         while let Some(part) = stream.message().with_timeout("a message").await.expect("a part") {
             parts.push(part);
         }
@@ -111,7 +116,8 @@ async fn very_long_hand_can_be_exported_shown_and_proved() {
     assert_eq!(too_long.await.err().map(|status| status.code()), Some(tonic::Code::OutOfRange));
     let shown = run(&["show", &id, "--connect", &serve.addr().to_string()]);
     assert_eq!(i64::try_from(shown.out.matches("raises to").count()), Ok(RAISES), "{}", shown.err);
-    let (file, key) = (format!("{}.json", db.url()), format!("{}.tlog-key.pub", db.url()));
+    let file = format!("{}.json", db.url());
+    let key = format!("{}.tlog-key.pub", db.url());
     let written = run(&["evidence", &id, "--connect", &serve.addr().to_string(), "--out", &file]);
     let verified = run(&["verify", &file, "--verifier-key", &key]);
     assert_eq!(verified.code, Some(0), "{}{}{}", written.err, verified.out, verified.err);

@@ -52,8 +52,8 @@ async fn export_parts(
     client: &mut Client,
     request: pb::ExportHandsRequest,
 ) -> (Vec<pb::ExportHandsResponse>, Option<tonic::Status>) {
-    let (mut stream, mut parts) =
-        (client.histories.export_hands(request).await.expect("an export").into_inner(), Vec::new());
+    let mut stream = client.histories.export_hands(request).await.expect("an export").into_inner();
+    let mut parts = Vec::new();
     loop {
         match stream.message().with_timeout("a message").await {
             Ok(Some(part)) => parts.push(part),
@@ -132,7 +132,8 @@ async fn abandoned_hands_do_not_block_export() {
     let world = World::scripted(1_750_000_000_000_000, 1_000_000, 1);
     let service = Embedded::start(world, Decks::OsEntropy).await.expect("a service");
     let mut client = Client::connect(service.addr()).await.expect("a client");
-    let (mut bots, mut resume_token) = (Bots::new(5), String::new());
+    let mut bots = Bots::new(5);
+    let mut resume_token = String::new();
     for number in 1..=70 {
         let mut table = SixMaxTable::new(number, 100, NO_DELAY);
         for request in table.setup_requests() {
@@ -197,7 +198,8 @@ async fn export_command_writes_each_format() {
         expected.push((name, text(format, &Viewer::Public).await, text(format, &viewer(2)).await));
     }
     dealer.close().await;
-    let (url, keys) = (db.url(), keys.display().to_string());
+    let url = db.url();
+    let keys = keys.display().to_string();
     let export = |format: &str, out: &str, rest: &[&str]| {
         let args = ["export", "--database", &url, "--key-file", &keys, "--format", format, "--out", out];
         run(&[&args[..], rest].concat())

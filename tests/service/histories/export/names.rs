@@ -15,7 +15,9 @@ async fn play_with_names(db: &TestDb, settings: TableSettings, names: &[&str]) -
     let currency = settings.currency.clone();
     let mut dealer = TestDealer::with_table(db, settings, 0).await;
     for (number, name) in (1..).zip(names) {
-        let (seat, player, chips) = (None, player(number), chips(500));
+        let seat = None;
+        let player = player(number);
+        let chips = chips(500);
         dealer.dealer.deposit(player.wallet_key(&currency), chips, &context()).await.expect("a deposit");
         let sit = match PlayerName::new(name) {
             Some(name) => TableCommand::TakeSeatAs { seat, player, chips, name },
@@ -111,7 +113,8 @@ async fn histories_name_custom_currency_instead_of_dollars() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn displayed_tournament_level_skips_breaks() {
-    let (db, stakes) = (TestDb::sqlite(), Some(settings().stakes));
+    let db = TestDb::sqlite();
+    let stakes = Some(settings().stakes);
     let levels = [None, stakes, None, None, stakes].map(|stakes| Level { stakes, length_ms: 1000 });
     let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels.into()).expect("a schedule")));
     let currency = Currency::new("cup").expect("a currency");

@@ -110,7 +110,8 @@ async fn r42_tournament_export_marks_players_sitting_out() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn exported_player_names_differ_within_32_characters() {
-    let (long, fits) = ("x".repeat(32), "é".repeat(28));
+    let long = "x".repeat(32);
+    let fits = "é".repeat(28);
     let (one, other) = (format!("{long}1"), format!("{long}2"));
     let counted = "00000000-0000-4000-8000-000000000001";
     let uuid = "9f1c2b7e-55a0-4c3d-8e21-7b6a5d4c3f10";
@@ -119,7 +120,9 @@ async fn exported_player_names_differ_within_32_characters() {
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 0).await;
     for (id, name) in players {
-        let (seat, player, chips) = (None, PlayerId::new(id).expect("an id"), chips(500));
+        let seat = None;
+        let player = PlayerId::new(id).expect("an id");
+        let chips = chips(500);
         dealer.dealer.deposit(player.clone(), chips + chips + chips, &context()).await.expect("a deposit");
         let sit = match PlayerName::new(name) {
             Some(name) => TableCommand::TakeSeatAs { seat, player, chips, name },

@@ -27,7 +27,8 @@ fn crlf_and_bom_do_not_change_line_numbers() {
         (format!("[1]\n{ANTE_STEAL}\n[2]\n{first}"), "phhs", "hand 2: line 19: variant is"),
         (format!("[1]\n{ANTE_STEAL}\n[2]\n{ANTE_STEAL}_rake = \n\n\n"), "phhs", "hand 2: line 34: not valid TOML: "),
     ];
-    let (mut files, mut expected) = (Files::new(), Vec::new());
+    let mut files = Files::new();
+    let mut expected = Vec::new();
     for (number, (text, kind, error)) in cases.iter().enumerate() {
         for (variant, text) in text_variants(text).iter().enumerate() {
             let name = format!("{number}-{variant}.{kind}");

@@ -12,7 +12,8 @@ use super::run::{Files, replay};
 
 #[test]
 fn oversized_hand_is_rejected_and_others_are_replayed() {
-    let (large, deep) = ("too large; expected at most", "nested too deeply; expected at most 32 levels");
+    let large = "too large; expected at most";
+    let deep = "nested too deeply; expected at most 32 levels";
     let cases = [
         (format!("_x = '{}'", "a".repeat(1_100_000)), format!("{large} 1 MiB")),
         (format!("_x = [{}]", "1,".repeat(110_000)), format!("{large} 150000 TOML tokens")),
@@ -60,7 +61,8 @@ fn replay_rejects_endless_input() {
     ];
     for (start, repeated, error) in cases {
         let mut child = command(&["replay", "/dev/stdin"]).stdin(Stdio::piped()).spawn().expect("it starts");
-        let (mut input, chunk) = (child.stdin.take().expect("a pipe"), repeated.repeat(64 * 1024));
+        let mut input = child.stdin.take().expect("a pipe");
+        let chunk = repeated.repeat(64 * 1024);
         input.write_all(start.as_bytes()).expect("written");
         let is_closed = (0..512).any(|_| input.write_all(chunk.as_bytes()).is_err());
         drop(input);

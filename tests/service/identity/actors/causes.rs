@@ -60,8 +60,8 @@ async fn fold_and_cash_out_show_who_caused_them() {
         seat_two_players(&server, cash_settings()).await;
         let (hand, seat) = deal_and_bring_in(&server).await;
         let id = player(seat);
-        let (mut desk, mut player_client) =
-            (staff_client(&server, "desk").await, server.client(&[Role::Player], &id).await);
+        let mut desk = staff_client(&server, "desk").await;
+        let mut player_client = server.client(&[Role::Player], &id).await;
         for step in steps.split(' ') {
             let client = if matches!(step, "fold" | "leave") { &mut player_client } else { &mut desk };
             let leave = pb::LeaveSeatRequest { after_hand: true, ..ask::leave_seat(seat) };
@@ -183,7 +183,8 @@ async fn cut_is_attributed_to_its_sender() {
     let server = AuthServer::start().await;
     let cut_time = Some(Duration { seconds: 10, nanos: 0 });
     seat_two_players(&server, pb::TableSettings { cut_time, time_to_act: ONE_HOUR, ..cash_settings() }).await;
-    let (mut desk, pledge) = (staff_client(&server, "desk").await, |byte| pledge_of(&Cut([byte; 32])).bytes().to_vec());
+    let mut desk = staff_client(&server, "desk").await;
+    let pledge = |byte| pledge_of(&Cut([byte; 32])).bytes().to_vec();
     let request = pb::PledgeCutRequest {
         table_id: TABLE.into(),
         player_id: player(1),

@@ -56,7 +56,8 @@ async fn deal_and_bring_in(server: &AuthServer) -> (pb::Hand, i32) {
 fn run_as(server: &AuthServer, role: Role, line: &str) -> RunOutput {
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, issue_token(&signing_key(1), &[role], &player(1), 3600)).expect("written");
-    let (address, path) = (server.address().to_string(), file.path().display().to_string());
+    let address = server.address().to_string();
+    let path = file.path().display().to_string();
     let args: Vec<_> = line.split(' ').chain(["--connect", &address, "--token-file", &path]).collect();
     tokio::task::block_in_place(|| run(&args))
 }

@@ -15,7 +15,8 @@ use super::{
 /// Folds for a player, increases the rake, withdraws chips and voids a hand, all as the caller `name`. Returns the IDs
 /// of the folded hand and the voided hand.
 async fn make_staff_changes(server: &AuthServer, name: &str) -> [String; 2] {
-    let (mut desk, (hand, seat)) = (staff_client(server, name).await, deal_and_bring_in(server).await);
+    let mut desk = staff_client(server, name).await;
+    let (hand, seat) = deal_and_bring_in(server).await;
     desk.dealer.act(ask::act(&hand, seat, Action::Fold)).await.expect("a fold");
     let rake = Some(pb::Rake { amount: 3, step: 10, ..Default::default() });
     desk.tables
@@ -30,8 +31,8 @@ async fn make_staff_changes(server: &AuthServer, name: &str) -> [String; 2] {
 
 async fn read_feed(server: &AuthServer, client: &mut Client) -> Result<String, Status> {
     server.dealer.log().catch_up().await.expect("hashed");
-    let (mut stream, mut entries) =
-        (client.log.watch_log(pb::WatchLogRequest::default()).await?.into_inner(), Vec::new());
+    let mut stream = client.log.watch_log(pb::WatchLogRequest::default()).await?.into_inner();
+    let mut entries = Vec::new();
     while (entries.len() as u64) < server.dealer.log().status().size {
         entries.extend(stream.message().with_timeout("entries").await?.expect("a message").entries);
     }
@@ -51,7 +52,8 @@ async fn only_auditors_and_operators_see_actors() {
         owner.audits.open_deck(pb::OpenDeckRequest { quiet, ..ask::open_deck(&folded) }).await.expect("a deck");
     }
     for (role, role_name) in Role::every() {
-        let (sees, mut client) = (matches!(role, Auditor | Operator), server.client(&[role], &player(1)).await);
+        let sees = matches!(role, Auditor | Operator);
+        let mut client = server.client(&[role], &player(1)).await;
         let cli = |line: &str| {
             Some(run_as(&server, role, line)).filter(|output| output.code == Some(0)).map(|output| output.out)
         };

@@ -40,7 +40,9 @@ async fn seat_player(server: &mut TestServer, number: i32, chips: i64) {
 }
 
 async fn watch_as(client: &mut Client, number: i32, token: &str) -> Result<Streaming<Message>, Status> {
-    let (table_id, as_player, resume_token) = (TABLE.to_owned(), player(number), token.to_owned());
+    let table_id = TABLE.to_owned();
+    let as_player = player(number);
+    let resume_token = token.to_owned();
     Ok(client.watch.watch_table(pb::WatchTableRequest { table_id, as_player, resume_token }).await?.into_inner())
 }
 
@@ -63,7 +65,9 @@ async fn check_streams(
     let position = |table: &pb::Table| (table.next_hand_number, table.hand.as_ref().map(|hand| hand.seq), table.seq);
     let mut event_lists = Vec::new();
     for mut stream in [live, watch_as(client, 1, &token).await.expect("a resumed stream")] {
-        let (mut last, mut events, mut dealt) = (Message::default(), Vec::new(), Vec::new());
+        let mut last = Message::default();
+        let mut events = Vec::new();
+        let mut dealt = Vec::new();
         let error = loop {
             match stream.message().with_timeout("a message").await {
                 Ok(Some(message)) => last = message,
@@ -99,7 +103,8 @@ async fn private_table_stream_ends_on_elimination(db: &TestDb) {
     for (number, chips) in [(1, 2), (2, 50_000), (3, 50_000)] {
         seat_player(&mut server, number, chips).await;
     }
-    let (stream, mut hands) = (open_stream(&mut client).await, Vec::new());
+    let stream = open_stream(&mut client).await;
+    let mut hands = Vec::new();
     while server.table().await.players.iter().any(|seated| seated.seat == 1 && seated.chips > 0) {
         let hand = server.deal().await;
         hands.push(finish_hand(&mut server, hand).await);
@@ -157,7 +162,8 @@ async fn forged_cursor_reveals_no_hand_outside_players_session() {
         async |club: &TestDealer| club.watch(&Viewer::Public, None).await.next().await.expect("the table").place;
     let before = place(&club).await;
     club.play_hand().await;
-    let (player, chips) = (test_dealer::player(3), test_dealer::chips(500));
+    let player = test_dealer::player(3);
+    let chips = test_dealer::chips(500);
     club.dealer.deposit(player.clone(), chips, &test_dealer::context()).await.expect("chips");
     club.change(TableCommand::TakeSeat { seat: None, player: player.clone(), chips }).await.expect("a seat");
     let table = place(&club).await.table;

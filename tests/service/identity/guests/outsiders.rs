@@ -66,15 +66,17 @@ fn describe_error(error: &Status) -> String {
 /// Returns the names of the calls that reveal the private table to player `number`. With the platform role, only calls
 /// that have `as_player` are made.
 async fn revealing_calls(server: &AuthServer, role: Role, number: i32, hand: &str) -> String {
-    let (channel, player, mut revealing) = (server.channel().await, player(number), Vec::new());
+    let channel = server.channel().await;
+    let player = player(number);
+    let mut revealing = Vec::new();
     let token = issue_token(&signing_key(1), &[role], &player, 3600);
     for (name, kind) in api_methods() {
         if role == Role::Platform && kind.get_field_by_name("as_player").is_none() {
             continue;
         }
         let [real, unknown] = [[TABLE, hand], [UNKNOWN_ID, LATEST_HAND]].map(|ids| build_request(&kind, ids, &player));
-        let (real, unknown) =
-            (call_method(&channel, &name, &real, &token).await, call_method(&channel, &name, &unknown, &token).await);
+        let real = call_method(&channel, &name, &real, &token).await;
+        let unknown = call_method(&channel, &name, &unknown, &token).await;
         assert!(!real.starts_with("InvalidArgument"), "{name}: {real}");
         let has_id = ["table_id", "hand_id", "filter"].iter().any(|field| kind.get_field_by_name(field).is_some());
         let differs = has_id && real.replace(TABLE, UNKNOWN_ID).replace(hand, LATEST_HAND) != unknown;
@@ -139,7 +141,8 @@ async fn lists_and_exports_hide_private_table_from_outsider(db: &TestDb) {
     host.void_hand(&public).await;
     let format = pb::ExportFormat::JsonLines.into();
     let export = pb::ExportHandsRequest { format, as_player: player(4), ..Default::default() };
-    let (mut stream, mut text) = (host.0.histories.export_hands(export).await.expect("begun").into_inner(), Vec::new());
+    let mut stream = host.0.histories.export_hands(export).await.expect("begun").into_inner();
+    let mut text = Vec::new();
     while let Some(part) = stream.message().await.expect("a part") {
         text.extend(part.encode_to_vec());
     }

@@ -13,8 +13,8 @@ use super::{AuthServer, Host, error_reason, player_client, private_settings};
 #[ignore = "needs Postgres: tests/run"]
 async fn removed_guest_can_access_only_own_hands() {
     let db = TestDb::postgres().await;
-    let (here, there) =
-        (AuthServer::with_store(db.store().await).await, AuthServer::with_store(db.store().await).await);
+    let here = AuthServer::with_store(db.store().await).await;
+    let there = AuthServer::with_store(db.store().await).await;
     let alone = AuthServer::start().await;
     tokio::join!(Box::pin(check_guest_removal(&here, &there)), Box::pin(check_guest_removal(&alone, &alone)));
     tokio::join!(here.stop(), there.stop(), alone.stop());
@@ -22,9 +22,10 @@ async fn removed_guest_can_access_only_own_hands() {
 }
 
 async fn check_guest_removal(host_server: &AuthServer, guest_server: &AuthServer) {
-    let (mut host, mut guest) =
-        (Host::open_table(host_server, private_settings(&[3])).await, player_client(guest_server, 3).await);
-    let (sit, leave) = (take_seat(3, 100), leave_seat(3));
+    let mut host = Host::open_table(host_server, private_settings(&[3])).await;
+    let mut guest = player_client(guest_server, 3).await;
+    let sit = take_seat(3, 100);
+    let leave = leave_seat(3);
     guest.tables.take_seat(sit.clone()).await.expect("a seat");
     let own = host.deal_hand(1).await;
     host.void_hand(&own).await;

@@ -19,7 +19,8 @@ async fn players_buy_in_only_for_themselves_at_self_service_tables(db: &TestDb) 
     let offers =
         |self_service| pb::TableSettings { self_service, guests: None, max_buy_in: 600, ..private_settings(&[]) };
     let mut host = Host::open_table(&server, offers(false)).await;
-    let (mut own, sit) = (player_client(&server, 3).await.tables, take_seat(3, 100));
+    let mut own = player_client(&server, 3).await.tables;
+    let sit = take_seat(3, 100);
     assert_eq!(error_reason(own.take_seat(sit.clone()).await), "NOT_ALLOWED");
 
     host.0.tables.update_table(update(offers(true), &["self_service"])).await.expect("on");

@@ -18,7 +18,8 @@ const LOG_NAME: &str = "poker.example/razz/1";
 #[test]
 fn new_log_key_is_private_and_never_overwritten() {
     let files = TestDir::new();
-    let (public, path) = (files.new_key("a", LOG_NAME), files.path_arg("a"));
+    let public = files.new_key("a", LOG_NAME);
+    let path = files.path_arg("a");
     let secret = files.read("a");
     assert_eq!(secret.trim_end().parse::<Signer>().expect("a key").verifier().to_string(), public);
     assert_eq!(fs::metadata(&path).expect("a file").permissions().mode() & 0o7777, 0o600);
@@ -63,9 +64,11 @@ fn key_option_errors_never_print_secret_keys() {
     files.copy("a", "open");
     fs::set_permissions(&open, PermissionsExt::from_mode(0o644)).expect("its mode");
     let [secret, deck_secret] = ["a", "deck"].map(|name| files.read(name).trim_end().to_owned());
-    let (both, database) = (format!("{key}:{other}"), files.path_arg("x.db"));
+    let both = format!("{key}:{other}");
+    let database = files.path_arg("x.db");
     let serve = ["serve", "--listen", "127.0.0.1:0", "--database", &database];
-    let (start, print) = (["tlog", "start", "--database", &database], ["config", "print"]);
+    let start = ["tlog", "start", "--database", &database];
+    let print = ["config", "print"];
     let checkpoint = ["tlog", "checkpoint", "--connect", "127.0.0.1:1"];
     let table: [(&[&str], &[&str], &str); 18] = [
         (&serve, &["--tlog-key-file", &secret], "not the key"),
@@ -116,7 +119,8 @@ fn log_key_file_can_be_set_in_config_file() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn log_start_and_key_rotation_work_while_dealers_run() {
-    let (fleet, files) = (Fleet::create().await, TestDir::new());
+    let fleet = Fleet::create().await;
+    let files = TestDir::new();
     let url = fleet.database.dealer_url();
     let [old, new] = ["old", "new"].map(|file| files.new_key(file, LOG_NAME));
     let start = |file: &str, code| {

@@ -30,7 +30,8 @@ fn keys_in_console_link(serve: &ServeProcess) -> Vec<String> {
         text.split_once(start).and_then(|(_, rest)| rest.split_once(end)).expect(start).0.to_owned()
     };
     let address = between(&serve.log(), "\"console\":\"http://", '/');
-    let (mut stream, mut page) = (TcpStream::connect(&address).expect("a console"), String::new());
+    let mut stream = TcpStream::connect(&address).expect("a console");
+    let mut page = String::new();
     stream.set_read_timeout(Some(TIMEOUT)).expect("a timeout");
     write!(stream, "GET / HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").expect("sent");
     stream.read_to_string(&mut page).expect("a page");
@@ -58,7 +59,8 @@ async fn sqlite_dealer_publishes_current_and_old_verifier_keys() {
         wait_until_signed(&serve, size).await;
         assert_eq!(files.read(PUBLIC_KEYS_FILE).lines().collect::<Vec<_>>(), keys);
         assert_eq!(keys_in_console_link(&serve), keys);
-        let (out, address) = (files.path_arg(&size.to_string()), serve.addr().to_string());
+        let out = files.path_arg(&size.to_string());
+        let address = serve.addr().to_string();
         let with = [&out, "--connect", &address, "--verifier-key", &files.path_arg(PUBLIC_KEYS_FILE)];
         run_expecting(&[&["tlog", "watch", "--once", "--out"], &with[..]].concat(), 0);
         run_expecting(&[&["reconcile", "--checkpoint"], &with[..]].concat(), 0);
@@ -84,9 +86,11 @@ async fn sqlite_dealer_publishes_current_and_old_verifier_keys() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn postgres_dealer_publishes_old_verifier_keys_from_option() {
-    let (fleet, files) = (Fleet::create().await, TestDir::new());
+    let fleet = Fleet::create().await;
+    let files = TestDir::new();
     let keys = ["new", "old", "older"].map(|name| files.new_key(name, name));
-    let (file, old) = (files.path_arg("new"), keys[1..].join(" "));
+    let file = files.path_arg("new");
+    let old = keys[1..].join(" ");
     for (old, count) in [(&old[..], 3), ("", 1)] {
         let options = ["--console", "127.0.0.1:0", "--tlog-key-file", &file, "--old-verifier-key", old];
         assert_eq!(keys_in_console_link(&fleet.serve_with(&fleet.database.dealer_url(), &options)), keys[..count]);

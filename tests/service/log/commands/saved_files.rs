@@ -92,8 +92,9 @@ impl AuditedDealer {
     }
 
     fn run_check(&self, args: &[&str], code: i32) -> RunOutput {
-        let (out, key, address) =
-            (self.files.path_arg("out"), self.files.path_arg("key"), self.serve.addr().to_string());
+        let out = self.files.path_arg("out");
+        let key = self.files.path_arg("key");
+        let address = self.serve.addr().to_string();
         run_expecting(&[args, &[&out, "--verifier-key", &key, "--connect", &address]].concat(), code)
     }
 
@@ -203,7 +204,8 @@ async fn each_skipped_checkpoint_file_is_reported() {
 async fn running_log_watcher_reads_each_new_file_once() {
     let dealer = AuditedDealer::with_leaves(1).await;
     dealer.save_file("notes.txt", "Call Bob.");
-    let (out, address) = (dealer.files.path_arg("out"), dealer.serve.addr().to_string());
+    let out = dealer.files.path_arg("out");
+    let address = dealer.serve.addr().to_string();
     let watcher = Process::spawn(command(&["tlog", "watch", "--out", &out, "--connect", &address, "--interval", "1"]));
     for size in 1..=2 {
         eventually("a poll", async || dealer.files.path(&format!("out/{size:020}.checkpoint")).exists()).await;
@@ -249,7 +251,8 @@ async fn reconcile_sends_added_checkpoint_when_not_all_fit() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn commented_out_or_ambiguous_verifier_keys_are_not_trusted() {
     let dealer = AuditedDealer::with_leaves(0).await;
-    let (key, other) = (dealer.files.read("key").trim().to_owned(), dealer.files.new_key("other", LOG_NAME));
+    let key = dealer.files.read("key").trim().to_owned();
+    let other = dealer.files.new_key("other", LOG_NAME);
     let table = [
         (format!("{other} {key}"), 0),
         (format!("\"{other}\",\"{key}\""), 0),
@@ -281,7 +284,8 @@ fn secret_keys_load_after_editor_reformats_them() {
         ("deck", &["config", "print", "--strict", "--database", &files.path_arg("x.db"), "--key-file", &deck]),
     ];
     for (file, args) in table {
-        let (text, expected) = (files.read(file), run_expecting(args, 0).out);
+        let text = files.read(file);
+        let expected = run_expecting(args, 0).out;
         for (name, reformat) in EDITOR_FORMATS {
             fs::write(files.path(file), reformat(&text)).expect("written");
             assert_eq!(run_expecting(args, 0).out, expected, "{name}");

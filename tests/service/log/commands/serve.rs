@@ -28,7 +28,8 @@ async fn create_signed_database() -> TestDir {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn new_database_is_signed_from_startup_to_shutdown() {
-    let (files, other) = (TestDir::new(), create_signed_database().await);
+    let files = TestDir::new();
+    let other = create_signed_database().await;
     let serve = files.serve();
     let key: Verifier = files.read(PUBLIC_KEYS_FILE).trim_end().parse().expect("a verifier key");
     assert!(latest_checkpoint(&serve).await.expect("signed before it serves").verify([&key]).is_ok());
@@ -81,10 +82,8 @@ async fn serve_starts_log_only_with_unused_key() {
             wait_for_log_line(&serve, "the checkpoint was erased").await;
             assert_eq!(latest_checkpoint(&serve).await, None, "{what}");
         }
-        let (key, old) = (
-            run_expecting(&["tlog", "verifier-key", &files.path_arg(KEY_FILE)], 0).out,
-            original.read(PUBLIC_KEYS_FILE),
-        );
+        let key = run_expecting(&["tlog", "verifier-key", &files.path_arg(KEY_FILE)], 0).out;
+        let old = original.read(PUBLIC_KEYS_FILE);
         assert_eq!(files.read(PUBLIC_KEYS_FILE), if key == old { key } else { key + &old }, "{what}");
     }
 }

@@ -28,7 +28,9 @@ fn consistency_proof(letters: &str, old_size: u64) -> Vec<Vec<u8>> {
 #[test]
 fn log_watcher_accepts_only_signed_consistent_checkpoints() {
     let key = |name, seed| Signer::new(name, &[seed; 32]).expect("a key");
-    let (own, next, stranger) = (key("a/1", 1), key("a/1", 2), key("a/2", 1));
+    let own = key("a/1", 1);
+    let next = key("a/1", 2);
+    let stranger = key("a/2", 1);
     let signed_by = |letters, keys: &[&Signer]| CheckpointResponse::Signed {
         note: signed_note(letters, keys),
         proof: consistency_proof(letters, 3),

@@ -14,7 +14,8 @@ fn checkpoint_file(size: u64) -> String {
 }
 
 fn watch_once(files: &TestDir, serve: &ServeProcess, more: &[&str], code: i32) -> RunOutput {
-    let (out, address) = (files.path_arg("out"), serve.addr().to_string());
+    let out = files.path_arg("out");
+    let address = serve.addr().to_string();
     run_expecting(&[&["tlog", "watch", "--once", "--out", &out, "--connect", &address], more].concat(), code)
 }
 
@@ -32,7 +33,8 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
     stop_dealer(serve_with_leaves(&files, 1, 1).await);
     files.copy("x.db", "older.db");
     let serve = serve_with_leaves(&files, 1, 2).await;
-    let (out, address) = (files.path_arg("out"), serve.addr().to_string());
+    let out = files.path_arg("out");
+    let address = serve.addr().to_string();
     let args = ["tlog", "watch", "--out", &out, "--connect", &address, "--interval", "1", "--grace", "600"];
     let mut watch = command(&args);
     watch.stderr(File::create(files.path("err")).expect("a file"));

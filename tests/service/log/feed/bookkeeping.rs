@@ -73,7 +73,8 @@ async fn platform_interrupted_at_any_step_books_correct_balances(db: &TestDb) {
     let schema = "CREATE TABLE bookings (account, amount); CREATE TABLE cursor AS SELECT '' AS token";
     raw_sql(schema).execute(&mut books).await.expect("a schema");
     // Allow one more step in each run until an entry is committed, so that every entry is interrupted at every step.
-    let (mut steps, mut saved) = (0, String::new());
+    let mut steps = 0;
+    let mut saved = String::new();
     while run_platform(&server.client, &mut books, size, steps).with_timeout("more entries").await.is_none() {
         let token: String = query_scalar("SELECT token FROM cursor").fetch_one(&mut books).await.expect("a token");
         steps = if token == saved { steps + 1 } else { 0 };

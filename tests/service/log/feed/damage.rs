@@ -81,7 +81,8 @@ async fn damaged_record_affects_only_its_own_feed_entry(db: &TestDb) {
 async fn record_too_new_is_reported_only_if_leaf_matches(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let newer = pb::record::WalletRecord { format: 99, ..Default::default() }.encode_to_vec();
-    let (mut sql, mut leaves) = (Vec::new(), vec![b"W\x01x".to_vec()]);
+    let mut sql = Vec::new();
+    let mut leaves = vec![b"W\x01x".to_vec()];
     leaves.extend(unknown_leaves(1));
     // Replace the record of each deposit, and append a second leaf that matches the new bytes.
     for (number, bytes) in [(1, &b"no record"[..]), (2, &newer)] {
@@ -108,9 +109,12 @@ async fn record_too_new_is_reported_only_if_leaf_matches(db: &TestDb) {
 async fn wallet_entries_include_their_currency(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     // Use the longest wallet key that a leaf can contain.
-    let (owner, currency) = ("p".repeat(64), "z".repeat(40));
+    let owner = "p".repeat(64);
+    let currency = "z".repeat(40);
     for reference in ["lost", "hand 7"] {
-        let (player_id, currency, reference) = (owner.clone(), currency.clone(), reference.to_owned());
+        let player_id = owner.clone();
+        let currency = currency.clone();
+        let reference = reference.to_owned();
         let request = pb::DepositRequest { player_id, currency, reference, ..deposit(1, 5) };
         server.client.wallets.deposit(request).await.expect("a deposit");
     }

@@ -49,7 +49,8 @@ fn without_cards(result: &str) -> String {
 /// `GetTable` return.
 async fn assert_equals_lists(mut client: Client, entries: &[pb::LogEntry]) {
     assert!(entries.iter().map(|entry| entry.index).eq((0..).take(entries.len())));
-    let (mut hands, mut transfers) = (Vec::new(), Vec::new());
+    let mut hands = Vec::new();
+    let mut transfers = Vec::new();
     for kind in entries.iter().filter_map(|entry| entry.kind.clone()) {
         match kind {
             Kind::Hand(hand) => hands.push(hand),
@@ -84,8 +85,8 @@ async fn assert_equals_lists(mut client: Client, entries: &[pb::LogEntry]) {
     let changes = table_changes(entries);
     for table_id in changes.iter().map(|change| &change.table_id).collect::<BTreeSet<_>>() {
         let table = client.tables.get_table(ask::get_table(table_id)).await.expect("a table").into_inner().table;
-        let (table, table_entries) =
-            (table.expect("a table"), changes.iter().filter(|change| change.table_id == *table_id));
+        let table = table.expect("a table");
+        let table_entries = changes.iter().filter(|change| change.table_id == *table_id);
         assert!(table_entries.clone().map(|change| change.seq).eq(1..=table.seq), "{table_id}");
         assert_eq!(table_entries.rev().find_map(|change| change.settings.clone()), table.settings);
     }
@@ -101,7 +102,9 @@ async fn make_every_table_change(server: &mut TestServer) {
     client.tables.sit_out(ask::sit_out(2)).await.expect("out");
     client.tables.sit_in(ask::sit_in(2)).await.expect("in");
     for connected in [Some(false), Some(true)] {
-        let (table_id, player_id, request_id) = (TABLE.to_owned(), player(3), ask::fresh_id());
+        let table_id = TABLE.to_owned();
+        let player_id = player(3);
+        let request_id = ask::fresh_id();
         let set = pb::SetConnectedRequest { table_id, player_id, connected, request_id };
         client.tables.set_connected(set).await.expect("set");
     }
@@ -128,7 +131,8 @@ async fn feed_delivers_each_entry_once_and_resumes_anywhere(db: &TestDb) {
     db.store().await.close().await;
     tamper(db, &append_leaves_sql(db, &unknown_leaves(PADDING as u64))).await;
     let mut server = TestServer::with_store(db.store().await).await;
-    let (mut live, mut entries) = (FeedReader::open(&server.client, "").await.expect("a stream"), Vec::new());
+    let mut live = FeedReader::open(&server.client, "").await.expect("a stream");
+    let mut entries = Vec::new();
     play_raked_hands(&mut server, 4).await;
     entries.extend(live.read_until(log_size(&server).await).await);
     make_every_table_change(&mut server).await;
@@ -166,7 +170,8 @@ async fn feed_includes_records_that_predate_the_log(db: &TestDb) {
         Command::new("gzip").arg("-dc").arg(file).output_with_timeout().expect("gzip").stdout
     };
     let store = if let TestDb::Postgres(fleet) = db {
-        let (url, dump) = (superuser_url(&fleet.database), unpack("postgres/database.sql.gz"));
+        let url = superuser_url(&fleet.database);
+        let dump = unpack("postgres/database.sql.gz");
         database::run(&url, "DROP SCHEMA public CASCADE; CREATE SCHEMA public").await;
         database::run(&url, str::from_utf8(&dump).expect("SQL")).await;
         migrate(&PostgresSettings::new(&url)).await.expect("migrated");

@@ -53,7 +53,8 @@ async fn malformed_or_unknown_resume_tokens_are_rejected(db: &TestDb) {
         change(&mut bytes);
         URL_SAFE_NO_PAD.encode(bytes)
     };
-    let (malformed, unknown) = ("is not from WatchLog", "Resume with an older token");
+    let malformed = "is not from WatchLog";
+    let unknown = "Resume with an older token";
     for (token, advice) in [
         ("2".to_owned(), malformed),
         (format!("{token} "), malformed),

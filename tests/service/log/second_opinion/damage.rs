@@ -101,7 +101,8 @@ fn rename_field(object: &mut Value, old: &str, new: &str) {
 /// Returns variants of the inclusion proof in the `ended` field, each with a name and the expected verdict.
 fn inclusion_proof_variants(ended: &str) -> Vec<(&'static str, String, &'static str)> {
     let inclusion: Inclusion = ended.parse().expect("a proof");
-    let (index, head) = (inclusion.index(), inclusion.checkpoint().head());
+    let index = inclusion.index();
+    let head = inclusion.checkpoint().head();
     let (path, note) = ended.split_once("\n\n").expect("a path and a note");
     let (_, signature) = note.rsplit_once(' ').expect("a signature");
     let mut false_signature = json!(signature.trim_end());

@@ -45,7 +45,8 @@ impl Table {
         let order = order.try_into().expect("52 cards");
         let script = Decks::Scripted(Arc::new(move |_, _| Deck::new(order)));
         let decks = if top.is_empty() { Decks::OsEntropy } else { script };
-        let (store, world) = (TestDb::sqlite().store().await, World::scripted(1_750_000_000_000_000, 1000, number));
+        let store = TestDb::sqlite().store().await;
+        let world = World::scripted(1_750_000_000_000_000, 1000, number);
         let dealer = Dealer::new(Arc::clone(&store), world, sealing_key(1), decks).with_log_keys(vec![signer(1)]);
         dealer.log().start().await.expect("the log starts");
         let mut server = TestServer::serve(store, Arc::new(dealer), Incoming::from).await;
@@ -86,8 +87,8 @@ impl Table {
     /// Returns the evidence with the opened deck, as an auditor would get it.
     fn evidence_with_deck(&self) -> Value {
         let folder = tempfile::tempdir().expect("a folder");
-        let (path, address) =
-            (folder.path().join("hand.json").display().to_string(), self.server.address().to_string());
+        let path = folder.path().join("hand.json").display().to_string();
+        let address = self.server.address().to_string();
         let options = ["--out", &path, "--connect", &address, "--open", "--reason", "a test"];
         let ended = run(&[&["evidence", &self.hand.hand_id], &options[..]].concat());
         assert_eq!(ended.code, Some(0), "{}", ended.err);

@@ -55,7 +55,8 @@ async fn webhook_recovers_from_invalid_stored_times_and_post_end(db: &TestDb) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
 async fn clock_jump_preserves_webhook_backoff_and_lag() {
-    let (db, mut receiver) = (TestDb::postgres().await, Receiver::start().await);
+    let db = TestDb::postgres().await;
+    let mut receiver = Receiver::start().await;
     let serve = receiver.start_dealer(&db, "/", &[]);
     let set_back = async |minutes: i32| {
         let step = format!("interval '{minutes} minutes'");

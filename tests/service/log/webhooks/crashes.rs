@@ -44,15 +44,19 @@ async fn webhook_delivers_entries_in_order_despite_failures(db: &TestDb) {
     let start = |receiver: &Receiver, path: &str| receiver.start_dealer(db, path, &["--webhook-timeout-ms", "1000"]);
     let paths: &[&str] = if matches!(db, TestDb::Postgres(_)) { &["/a", "/b"] } else { &["/a"] };
     let mut dealers: BTreeMap<_, _> = paths.iter().map(|path| ((*path).to_owned(), start(&receiver, path))).collect();
-    let (mut outcomes, mut total) = (shuffled_outcomes(seed), 0);
-    let (mut booked, mut bodies, mut unanswered) = (Vec::new(), BTreeMap::new(), Vec::new());
+    let mut outcomes = shuffled_outcomes(seed);
+    let mut total = 0;
+    let mut booked = Vec::new();
+    let mut bodies = BTreeMap::new();
+    let mut unanswered = Vec::new();
     while !outcomes.is_empty() || booked.len() < total {
         if !outcomes.is_empty() {
             add_entries(&dealers[paths[outcomes.len() % paths.len()]], 5).await;
             total += 5;
         }
         let (post, reply) = receiver.next_post().await;
-        let (entries, outcome) = (post.entries(), outcomes.pop().unwrap_or(PostOutcome::Accepted));
+        let entries = post.entries();
+        let outcome = outcomes.pop().unwrap_or(PostOutcome::Accepted);
         let is_next = usize::try_from(entries[0].index) == Ok(booked.len());
         match bodies.insert(post.id().to_owned(), post.body.clone()) {
             Some(earlier) => assert_eq!(earlier, post.body, "a retry has the same body"),
@@ -84,7 +88,8 @@ async fn webhook_delivers_entries_in_order_despite_failures(db: &TestDb) {
 
 async fn read_feed(serve: &ServeProcess, size: usize) -> Vec<pb::LogEntry> {
     let stream = serve.client().await.log.watch_log(pb::WatchLogRequest::default()).await;
-    let (mut stream, mut entries) = (stream.expect("a stream").into_inner(), Vec::new());
+    let mut stream = stream.expect("a stream").into_inner();
+    let mut entries = Vec::new();
     let wait = async {
         while entries.len() < size {
             entries.extend(stream.message().await.expect("no error").expect("a message").entries);

@@ -71,7 +71,8 @@ async fn unreadable_indexes(db: &TestDb) -> Vec<i64> {
     let coverage = wait_for_reports(&mut server.client).await.coverage.expect("a coverage");
     assert_eq!(usize::try_from(coverage.unreadable_count), Ok(found.len()));
     server.stop().await;
-    let (mut receiver, mut posted) = (Receiver::start().await, Vec::new());
+    let mut receiver = Receiver::start().await;
+    let mut posted = Vec::new();
     let _serve = receiver.start_dealer(db, "/", &[]);
     while posted.len() < entries.len() {
         posted.extend(receiver.reply_with(OK).await.entries());
@@ -81,7 +82,8 @@ async fn unreadable_indexes(db: &TestDb) -> Vec<i64> {
 }
 
 async fn damaged_column_affects_only_its_own_entry(db: &TestDb) {
-    let (mut server, assignments) = (TestServer::with_store(db.store().await).await, damaging_assignments(db));
+    let mut server = TestServer::with_store(db.store().await).await;
+    let assignments = damaging_assignments(db);
     play_raked_hands(&mut server, 0).await;
     for _ in 0..=assignments.len() {
         let hand = server.deal().await;
@@ -93,7 +95,8 @@ async fn damaged_column_affects_only_its_own_entry(db: &TestDb) {
     }
     let intact = all_entries(&server).await;
     server.stop().await;
-    let (mut sql, mut expected) = (Vec::new(), Vec::new());
+    let mut sql = Vec::new();
+    let mut expected = Vec::new();
     for entry in intact {
         // Damage only every second record of a table or wallet, so that an intact record follows each damaged one.
         let (table, key, row, case) = match Leaf::decode(&entry.leaf).expect("a leaf").subject {
@@ -126,7 +129,9 @@ async fn damaged_column_affects_only_its_own_entry(db: &TestDb) {
 async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     play_raked_hands(&mut server, 3).await;
-    let (mut sql, mut leaves, mut hands) = (Vec::new(), Vec::new(), Vec::new());
+    let mut sql = Vec::new();
+    let mut leaves = Vec::new();
+    let mut hands = Vec::new();
     for entry in all_entries(&server).await {
         match Leaf::decode(&entry.leaf).expect("a leaf").subject {
             Subject::Hand { hand, number: number @ 1..=2, .. } => {
@@ -137,8 +142,9 @@ async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
                 record.origin.as_mut().expect("an origin").at_us = time;
                 records[index] = record.encode_to_vec();
                 for record in forger::chain_records(hand, &records) {
-                    let (bytes, hash, seq) =
-                        (blob_literal(db, &record.bytes), blob_literal(db, &record.hash.0), record.seq.0);
+                    let bytes = blob_literal(db, &record.bytes);
+                    let hash = blob_literal(db, &record.hash.0);
+                    let seq = record.seq.0;
                     let row = format!("seq = {seq} AND hand = (SELECT hand FROM hands WHERE number = {number})");
                     sql.push(format!("UPDATE hand_records SET bytes = {bytes}, hash = {hash} WHERE {row};"));
                 }
@@ -192,8 +198,8 @@ async fn lists_and_evidence_tolerate_damaged_stored_time(db: &TestDb) {
         assert_eq!(server.store.open_hands(None, 9).await.expect(time).len(), 1);
         for (all_currencies, oldest_first) in [(false, false), (true, false), (true, true)] {
             let usual = pb::ListTransfersRequest { player_id: player(1), page_size: 1, ..Default::default() };
-            let (mut request, mut found) =
-                (pb::ListTransfersRequest { all_currencies, oldest_first, ..usual }, Vec::new());
+            let mut request = pb::ListTransfersRequest { all_currencies, oldest_first, ..usual };
+            let mut found = Vec::new();
             for _ in 0..3 {
                 let page = server.client.wallets.list_transfers(request.clone()).await.expect(time).into_inner();
                 found.extend(page.transfers.iter().map(|transfer| (transfer.seq, transfer.time.is_some())));

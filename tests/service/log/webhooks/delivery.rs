@@ -19,7 +19,8 @@ use super::{add_entries, webhook_secret};
 async fn fetch_metrics(serve: &ServeProcess) -> String {
     let log = serve.log();
     let address = log.split_once("/metrics").and_then(|(before, _)| before.rsplit('/').next()).expect("an address");
-    let (mut socket, mut page) = (tokio::net::TcpStream::connect(address).await.expect("it listens"), String::new());
+    let mut socket = tokio::net::TcpStream::connect(address).await.expect("it listens");
+    let mut page = String::new();
     socket.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.expect("sent");
     socket.read_to_string(&mut page).with_timeout("the end of the answer").await.expect("a page");
     page
@@ -37,7 +38,8 @@ pub async fn wait_for_metric(serve: &ServeProcess, metric: &str, predicate: fn(u
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
 async fn new_webhook_receives_platform_view_of_all_entries() {
-    let (db, mut receiver) = (TestDb::postgres().await, Receiver::start().await);
+    let db = TestDb::postgres().await;
+    let mut receiver = Receiver::start().await;
     let mut server = TestServer::with_store(db.store().await).await;
     server.seat_three(pb::RulesPreset::Pokerstars, true).await;
     let hand = server.deal().await;
@@ -49,7 +51,8 @@ async fn new_webhook_receives_platform_view_of_all_entries() {
     let cut_time = Some(prost_types::Duration { seconds: 1, nanos: 0 });
     let settings = pb::TableSettings { cut_time, time_to_act: ONE_HOUR, seat_count: 7, ..Default::default() };
     server.update_table(settings, &["cut_time", "time_to_act", "seat_count"]).await;
-    let (table_id, pledge) = (TABLE.to_owned(), vec![7; 32]);
+    let table_id = TABLE.to_owned();
+    let pledge = vec![7; 32];
     let request = pb::PledgeCutRequest { table_id, player_id: player(1), pledge, request_id: fresh_id() };
     server.client.fairness.pledge_cut(request).await.expect("pledged");
     for _ in 0..100 {
@@ -72,7 +75,8 @@ async fn new_webhook_receives_platform_view_of_all_entries() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl and Python: tests/run"]
 async fn webhook_secret_is_rotated_without_interruption() {
-    let (db, mut receiver) = (TestDb::sqlite(), Receiver::start().await);
+    let db = TestDb::sqlite();
+    let mut receiver = Receiver::start().await;
     let serve = receiver.start_dealer(&db, "/", &[]);
     let (old, new) = (webhook_secret(1), webhook_secret(2));
     for text in [old.as_str(), &format!("\u{feff}{old} \r\n\r\n# new\r\n{new}\r\n"), &new[..20], &new] {
@@ -89,7 +93,8 @@ async fn webhook_secret_is_rotated_without_interruption() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
 async fn webhook_retries_until_2xx_without_leaking_credentials() {
-    let (db, mut receiver) = (TestDb::sqlite(), Receiver::start().await);
+    let db = TestDb::sqlite();
+    let mut receiver = Receiver::start().await;
     let serve = receiver.start_dealer(&db, "/hidden?token=hidden", &[]);
     add_entries(&serve, 1).await;
     let first = receiver.reply_with("307 Moved\r\nlocation: /elsewhere\r\ncontent-length: 0").await;
@@ -112,7 +117,8 @@ async fn webhook_retries_until_2xx_without_leaking_credentials() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
 async fn hanging_receiver_blocks_no_command_and_all_dealers_report_lag() {
-    let (db, mut receiver) = (TestDb::postgres().await, Receiver::start().await);
+    let db = TestDb::postgres().await;
+    let mut receiver = Receiver::start().await;
     let holder = receiver.start_dealer(&db, "/old", &[]);
     add_entries(&holder, 1).await;
     let (hanging, _reply) = receiver.next_post().await;
@@ -135,8 +141,10 @@ async fn hanging_receiver_blocks_no_command_and_all_dealers_report_lag() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
 async fn restore_changes_post_ids_and_invalid_cursor_stops_only_its_webhook() {
-    let (db, mut receiver) = (TestDb::sqlite(), Receiver::start().await);
-    let (file, backup) = (db.url(), db.url() + ".backup");
+    let db = TestDb::sqlite();
+    let mut receiver = Receiver::start().await;
+    let file = db.url();
+    let backup = db.url() + ".backup";
     add_entries(&db.serve(), 2).await;
     assert_eq!(receiver.start_dealer(&db, "/", &["--webhook-from-now"]).terminate(), Some(0));
     std::fs::copy(&file, &backup).expect("copied");

@@ -7,7 +7,8 @@ use super::webhook_secret;
 
 #[test]
 fn webhook_option_errors_are_explained_without_leaking_credentials() {
-    let (folder, secret) = (tempfile::tempdir().expect("a folder"), webhook_secret(1));
+    let folder = tempfile::tempdir().expect("a folder");
+    let secret = webhook_secret(1);
     let many = format!("{secret}\n").repeat(9);
     for (name, text) in [("good", &secret[..]), ("short", &secret[..26]), ("empty", "# none\n"), ("many", &many[..])] {
         std::fs::write(folder.path().join(name), text).expect("written");

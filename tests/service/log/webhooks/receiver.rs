@@ -74,7 +74,8 @@ impl Receiver {
         let tls = tls.with_safe_default_protocol_versions().expect("TLS").with_no_client_auth();
         let tls = TlsAcceptor::from(Arc::new(tls.with_single_cert(vec![certificate], key).expect("TLS")));
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let (port, (sender, posts)) = (listener.local_addr().expect("an address").port(), mpsc::unbounded_channel());
+        let port = listener.local_addr().expect("an address").port();
+        let (sender, posts) = mpsc::unbounded_channel();
         tokio::spawn(async move {
             while let Ok((socket, _)) = listener.accept().await {
                 tokio::spawn(serve_connection(tls.clone(), socket, sender.clone()));
@@ -124,7 +125,8 @@ impl Receiver {
     /// Returns, for each post received so far, whether the `standardwebhooks` library accepts its signature with
     /// `secret`.
     pub fn verify_signatures(&self, secret: &str) -> Vec<bool> {
-        let (tests, file) = (support::root().join("tests"), self.folder.path().join("posts.json"));
+        let tests = support::root().join("tests");
+        let file = self.folder.path().join("posts.json");
         let posts: Vec<_> = self.received.iter().map(|post| (&post.headers, &post.body)).collect();
         std::fs::write(&file, serde_json::to_vec(&posts).expect("JSON")).expect("written");
         let mut python = Command::new(tests.join("compat/python"));

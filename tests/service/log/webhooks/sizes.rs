@@ -30,11 +30,13 @@ async fn backlog_is_split_into_smaller_posts_after_413(db: &TestDb) {
     // The receiver may have booked a post that got no response, so the dealer must retry it unchanged.
     let unanswered = receiver.next_post().await.0;
     assert_eq!(receiver.reply_with(TOO_LARGE).await.id(), unanswered.id());
-    let (mut booked, mut bodies) = (Vec::new(), BTreeMap::new());
+    let mut booked = Vec::new();
+    let mut bodies = BTreeMap::new();
     let receive = async {
         while booked.len() < 150 {
             let (post, reply) = receiver.next_post().await;
-            let (earlier, fits) = (bodies.insert(post.id().to_owned(), post.body.clone()), post.body.len() <= 3_000);
+            let earlier = bodies.insert(post.id().to_owned(), post.body.clone());
+            let fits = post.body.len() <= 3_000;
             assert!(earlier.as_ref().is_none_or(|body| *body == post.body), "an id has one body");
             booked.extend(post.indexes().into_iter().filter(|_| fits && earlier.is_none()));
             _ = reply.send(if fits { OK } else { TOO_LARGE });

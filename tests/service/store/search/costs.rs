@@ -87,7 +87,8 @@ async fn read_page(store: &dyn Store, page: &PageQuery, hands: &[SyntheticHand])
 }
 
 async fn check_page_costs(db: &TestDb, hands: &[SyntheticHand], max_cost: i64) {
-    let (mut before, mut costs) = (db.read_count().await, Vec::new());
+    let mut before = db.read_count().await;
+    let mut costs = Vec::new();
     for page in page_queries(hands) {
         let store = db.store().await;
         read_page(&*store, &page, hands).await;
@@ -104,7 +105,8 @@ async fn check_page_costs(db: &TestDb, hands: &[SyntheticHand], max_cost: i64) {
 #[ignore = "needs Postgres: tests/run"]
 async fn postgres_list_reads_few_rows_with_and_without_statistics() {
     for size in hand_counts() {
-        let (db, hands) = (TestDb::postgres().await, generate_hands(size));
+        let db = TestDb::postgres().await;
+        let hands = generate_hands(size);
         insert_hands(&db, &hands, size / 10).await;
         check_page_costs(&db, &hands, 1_500).await;
         run(&db.url(), "ANALYZE").await;
@@ -117,7 +119,8 @@ async fn postgres_list_reads_few_rows_with_and_without_statistics() {
 #[ignore = "needs an idle machine: tests/run"]
 async fn sqlite_list_reads_few_file_pages() {
     for size in hand_counts() {
-        let (db, hands) = (TestDb::sqlite(), generate_hands(size));
+        let db = TestDb::sqlite();
+        let hands = generate_hands(size);
         insert_hands(&db, &hands, size / 10).await;
         check_page_costs(&db, &hands, 250).await;
     }

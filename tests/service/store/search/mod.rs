@@ -93,7 +93,8 @@ async fn insert_hands(db: &TestDb, hands: &[SyntheticHand], tournaments: u32) {
 }
 
 async fn hand_filters_match_in_memory_search(db: &TestDb) {
-    let (rng, now) = (World::scripted(0, 0, 5), World::system().now());
+    let rng = World::scripted(0, 0, 5);
+    let now = World::system().now();
     let build_hand = |number: u8| {
         let [at, one, other, late]: [u8; 4] = rng.random().expect("dice");
         let table = u32::from(at % 3 + number / 20);
@@ -132,7 +133,8 @@ async fn hand_filters_match_in_memory_search(db: &TestDb) {
             assert!(found.iter().rev().eq(page), "{query:?} in pages of {limit}");
             before = found.last().copied();
         }
-        let (numbers, mut after) = (ends.chunk_by(|one, next| one.number == next.number).collect::<Vec<_>>(), 0);
+        let numbers = ends.chunk_by(|one, next| one.number == next.number).collect::<Vec<_>>();
+        let mut after = 0;
         for page in numbers.chunks(limit as usize).chain([&[][..]]) {
             let found = store.ends(&query, after, 230, limit).await.expect("a page");
             assert_eq!(found, page.concat(), "{query:?} in pages of {limit}");

@@ -77,12 +77,14 @@ async fn backup_keeps_schema_version_and_can_resume_play() {
     let old = folder.path().join("old.db");
     create_old_database(&old, 1, &path).await;
     for (source, expected) in [(&old, "not checked: the records"), (&path, "hands: 2")] {
-        let (copy, before) = (source.with_extension("it's a copy?"), fs::read(source).expect("the file"));
+        let copy = source.with_extension("it's a copy?");
+        let before = fs::read(source).expect("the file");
         let output = assert_exits(source, &["backup", "--out", path_str(&copy)], 0, expected);
         assert!(output.contains("NO FILE FOUND (see --key-file)"), "{output}");
         assert!(before == fs::read(source).expect("the file"), "the source was changed");
         assert_eq!(schema_version(&copy).await, schema_version(source).await);
-        let (store, mut model) = (open_store(&copy).await, model.clone());
+        let store = open_store(&copy).await;
+        let mut model = model.clone();
         model.commit(&store, model.act("act")).await.expect("the hand goes on");
         assert_matches_model(&store, &model).await;
     }

@@ -54,7 +54,8 @@ impl UnprivilegedUser {
     /// For each of `modes`, copies the database files that have the given `suffixes` and runs `commands` on the copy.
     /// Checks that the copy does not change.
     fn run_on_copy(&self, source: &Path, suffixes: &[&str], modes: &[(u32, u32)], commands: &[(&[&str], i32, &str)]) {
-        let (home, folder) = (self.home.path(), self.home.path().join("copy #1 %41"));
+        let home = self.home.path();
+        let folder = self.home.path().join("copy #1 %41");
         let set_access = |path: &Path, mode| {
             chown(path, self.user, self.user).expect("given away");
             fs::set_permissions(path, Permissions::from_mode(mode)).expect("set");
@@ -75,8 +76,8 @@ impl UnprivilegedUser {
                     command.uid(user).gid(user);
                 }
                 let ended = Process::spawn(command).finish(TIMEOUT);
-                let (output, case) =
-                    (ended.out + &ended.err, format!("{args:?} {suffixes:?} {folder_mode:o} {file_mode:o}"));
+                let output = ended.out + &ended.err;
+                let case = format!("{args:?} {suffixes:?} {folder_mode:o} {file_mode:o}");
                 assert!(ended.code == Some(*code) && output.contains(expected), "{case}: {:?} {output}", ended.code);
                 assert!(snapshot_folder(&folder) == before, "{case}: the folder was changed");
             }
@@ -91,11 +92,13 @@ impl UnprivilegedUser {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn write_protected_database_allows_readers_and_rejects_writers() {
-    let ((_folder, path), auditor) = (temp_db_path(), UnprivilegedUser::new());
+    let (_folder, path) = temp_db_path();
+    let auditor = UnprivilegedUser::new();
     // Create and close the database first, so that the main file is valid even without its write-ahead log.
     open_store(&path).await.close().await;
     let serve = ServeProcess::start(&path);
-    let (mut client, mut table) = (serve.client().await, SixMaxTable::new(1, 1000, NO_DELAY));
+    let mut client = serve.client().await;
+    let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
     set_up_table(&mut client, &mut table).await;
     send_ok(&mut client, &table.deal(1)).await;
     let hand = void_latest_hand(&mut client, &table).await.hand_id;
@@ -126,7 +129,8 @@ async fn write_protected_database_allows_readers_and_rejects_writers() {
 
 #[tokio::test]
 async fn older_schema_is_read_without_changing_the_file() {
-    let ((folder, path), auditor) = (temp_db_path(), UnprivilegedUser::new());
+    let (folder, path) = temp_db_path();
+    let auditor = UnprivilegedUser::new();
     populate(&path).await;
     let old = folder.path().join("old.db");
     create_old_database(&old, 1, &path).await;
@@ -166,7 +170,8 @@ async fn reader_opened_after_crash_sees_next_dealers_commits() {
     let (_folder, path) = temp_db_path();
     ServeProcess::start(&path).kill();
     let reader = SqliteStore::open_reader(&path).await.expect("a reader");
-    let (serve, mut table) = (ServeProcess::start(&path), SixMaxTable::new(1, 1000, NO_DELAY));
+    let serve = ServeProcess::start(&path);
+    let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
     assert!(reader.table(table.table_id()).await.expect("read").is_none());
     set_up_table(&mut serve.client().await, &mut table).await;
     assert!(reader.table(table.table_id()).await.expect("read").is_some());

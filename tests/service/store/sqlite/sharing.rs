@@ -64,7 +64,8 @@ async fn second_store_in_same_process_preserves_file_locks() {
 async fn release_0_1_and_current_version_lock_each_other_out() {
     let (folder, path) = temp_db_path();
     populate(&path).await;
-    let (old, copy) = (folder.path().join("old.db"), folder.path().join("copy.db"));
+    let old = folder.path().join("old.db");
+    let copy = folder.path().join("copy.db");
     create_old_database(&old, 1, &path).await;
     let _serve = ServeProcess::start(&path);
     assert!(open_like_release_0_1(&path).await.is_err_and(|error| error.to_string().contains("locked")));

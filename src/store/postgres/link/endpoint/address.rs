@@ -21,7 +21,8 @@ impl Address {
     pub fn new(parameters: &Parameters) -> Result<Address, String> {
         let port = u16::try_from(parameters.number("port").unwrap_or(5432));
         let port = port.map_err(|_| "the port must be between 1 and 65535")?;
-        let (name, address) = (parameters.get("host"), parameters.get("hostaddr"));
+        let name = parameters.get("host");
+        let address = parameters.get("hostaddr");
         if name.is_some_and(|name| name.contains(',')) {
             return Err("list multiple hosts in the URL itself, as in postgres://ROLE@HOST1,HOST2/NAME".to_owned());
         }

@@ -44,15 +44,18 @@ impl CredentialSources {
     pub fn load(&self) -> Result<Credentials, String> {
         let CredentialSources { address, parameters, role, .. } = self;
         let root_file = self.root_file.clone().or_else(|| TlsSettings::root_file(parameters));
-        let (tls, mut warnings) = (TlsSettings::new(parameters, root_file, address.is_socket())?, Vec::new());
+        let tls = TlsSettings::new(parameters, root_file, address.is_socket())?;
+        let mut warnings = Vec::new();
         let bytes = parameters.password.clone().or_else(|| self.read_passfile(&mut warnings)).unwrap_or_default();
-        let (mode, password) = (tls.mode, String::from_utf8_lossy(&bytes).into_owned());
+        let mode = tls.mode;
+        let password = String::from_utf8_lossy(&bytes).into_owned();
         let tunnel = Tunnel::new_if_needed(parameters, address, tls, Login::new(parameters, role, bytes)?);
         Ok(Credentials { mode, password, tunnel, warnings })
     }
 
     fn read_passfile(&self, warnings: &mut Vec<String>) -> Option<Vec<u8>> {
-        let (name, port) = (self.address.name.as_str(), self.address.port.to_string());
+        let name = self.address.name.as_str();
+        let port = self.address.port.to_string();
         let hosts = [name, if self.address.is_socket() { "localhost" } else { name }];
         let wanted: [&[&str]; 4] = [&hosts, &[&port], &[&self.database], &[&self.role]];
         let named = self.parameters.get("passfile").map(PathBuf::from);
@@ -83,7 +86,9 @@ pub(super) fn find_password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<
 
 /// Splits a line at its colons. A backslash escapes the next byte.
 fn split_fields(line: &[u8]) -> Vec<Vec<u8>> {
-    let (mut fields, mut field, mut bytes) = (Vec::new(), Vec::new(), line.iter().copied());
+    let mut fields = Vec::new();
+    let mut field = Vec::new();
+    let mut bytes = line.iter().copied();
     while let Some(next) = bytes.next() {
         match next {
             b':' => fields.push(std::mem::take(&mut field)),

@@ -76,9 +76,12 @@ impl Login {
         certificate: Option<&CertificateDer<'_>>,
     ) -> Result<(), sqlx::Error> {
         write_message(server, &[], &read_body(driver).await?).await?;
-        let (mut has_method, mut scram, mut is_proved) = (false, None, false);
+        let mut has_method = false;
+        let mut scram = None;
+        let mut is_proved = false;
         loop {
-            let (kind, body) = (server.read_u8().await?, read_body(server).await?);
+            let kind = server.read_u8().await?;
+            let body = read_body(server).await?;
             let (code, data) = match (kind, body.split_first_chunk()) {
                 (b'R', Some((code, data))) => (u32::from_be_bytes(*code), data),
                 (b'E', _) => return Ok(write_message(driver, &[kind], &body).await?),

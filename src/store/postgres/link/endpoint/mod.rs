@@ -55,7 +55,8 @@ impl Endpoint {
         let address = Address::new(&parameters)?;
         let options = driver_options(&parameters, &address)?;
         let options_for = |workload| with_settings(options.clone(), settings, workload);
-        let (reads, writes) = (options_for(Workload::Reads), options_for(Workload::Writes));
+        let reads = options_for(Workload::Reads);
+        let writes = options_for(Workload::Writes);
         let connect_timeout = parameters.seconds("connect_timeout").map(|limit| limit.max(MIN_CONNECT_TIMEOUT));
         let sources = Arc::new(CredentialSources::new(parameters, address, &options));
         let file_warnings = sources.load()?.warnings;

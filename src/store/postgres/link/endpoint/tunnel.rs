@@ -166,8 +166,8 @@ impl LocalListener {
 
 /// Copies data in both directions until either side closes or fails, and then closes the other side.
 async fn relay(mut driver: UnixStream, server: Box<dyn Stream>) {
-    let ((mut from_driver, mut to_driver), (mut from_server, mut to_server)) =
-        (driver.split(), tokio::io::split(server));
+    let (mut from_driver, mut to_driver) = driver.split();
+    let (mut from_server, mut to_server) = tokio::io::split(server);
     let ended = tokio::select! {
         ended = tokio::io::copy(&mut from_driver, &mut to_server) => ended,
         ended = tokio::io::copy(&mut from_server, &mut to_driver) => ended,

@@ -63,7 +63,8 @@ pub(super) fn card_proof_json(forged: &ForgedHand, position: u8) -> String {
 
 #[test]
 fn verify_explains_its_verdict_in_plain_language() {
-    let (dir, (mut forged, [own, other])) = (WorkDir::new(), plain_hand());
+    let dir = WorkDir::new();
+    let (mut forged, [own, other]) = plain_hand();
     dir.write("own.json", &forged.json(&viewer_in_seat(own)));
     dir.write("audit.json", &forged.json(&Viewer::Auditor));
     let (winner, won) = forged.replay().expect("a hand").awards()[0].shares[0];
@@ -108,7 +109,8 @@ fn verify_lists_what_evidence_does_not_prove() {
 
 #[test]
 fn verify_checks_sealed_cards_with_players_card_key() {
-    let (dir, (mut forged, [own, other])) = (WorkDir::new(), plain_hand());
+    let dir = WorkDir::new();
+    let (mut forged, [own, other]) = plain_hand();
     dir.write("secret", &"05".repeat(32));
     dir.write("wrong", &"06".repeat(32));
     let key = CardSecret::new([5; 32]).card_key();

@@ -44,7 +44,8 @@ fn each_change_to_evidence_gets_expected_verdict() {
     let mut undealt = forged.evidence(&Viewer::Public);
     undealt.cards.push(forged.commitment().card_proof(51).expect("a card"));
     let undealt = parse_json(&undealt.to_json(forged.commitment().root()))["cards"][0].clone();
-    let (other_id, zeros) = (json!("02020202-0202-0202-0202-020202020202"), json!("0".repeat(64)));
+    let other_id = json!("02020202-0202-0202-0202-020202020202");
+    let zeros = json!("0".repeat(64));
     let with_deck = |file: &mut Value, name: &str, value: &Value| {
         file["deck"] = deck.clone();
         file["deck"][name] = value.clone();

@@ -24,7 +24,8 @@ fn hand_count() -> usize {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn evidence_of_random_honest_hands_verifies() {
-    let (mut events, mut presets) = (BTreeSet::new(), BTreeSet::new());
+    let mut events = BTreeSet::new();
+    let mut presets = BTreeSet::new();
     let mut has_no_pot = false;
     for (index, mut forged) in (0..).filter_map(ForgedHand::random).take(hand_count()).enumerate() {
         let opening = forged.opening().clone();

@@ -149,7 +149,8 @@ fn conflicting_evidence_files_are_detected_in_either_order() {
 #[ignore = "needs Python: tests/run"]
 fn proof_file_is_checked_against_evidence_of_same_hand() {
     let [LoggedHand { mut hand, .. }, _] = two_hands();
-    let (honest, up) = (hand.json(&Viewer::Public), hand.records[0].revealed()[0].0);
+    let honest = hand.json(&Viewer::Public);
+    let up = hand.records[0].revealed()[0].0;
     assert_verdicts(&[&card_proof_json(&hand, 0)], &["UNCHECKED"]);
     assert_verdicts(
         &[&card_proof_json(&hand, 51), &card_proof_json(&hand, 0), &honest],
@@ -178,10 +179,12 @@ fn warnings_follow_verdict_and_are_counted_in_summary() {
         is_voided && times_out && it.replay().is_some_and(|hand| hand.awards().len() == 1)
     };
     let hand = ForgedHand::random_hands().find(is_voided_win).expect("a hand");
-    let (file, (seat, won)) = (hand.json(&Viewer::Public), hand.replay().expect("a hand").awards()[0].shares[0]);
+    let file = hand.json(&Viewer::Public);
+    let (seat, won) = hand.replay().expect("a hand").awards()[0].shares[0];
     assert_eq!(verdict(file.clone()), "PROVED");
     let key = signer(1).verifier().to_string();
-    let (won, key) = (format!("seat {seat} had won {won}"), format!("signed with the key {}.\n", &key[..29]));
+    let won = format!("seat {seat} had won {won}");
+    let key = format!("signed with the key {}.\n", &key[..29]);
     let expected = ["PROVED: 0.json\nWARNING: ", "WARNING: early time-out: record ", "0.1.0", &won, &key];
     for out in assert_verdicts(&[&file], &["PROVED"]) {
         assert!(expected.iter().all(|part| out.contains(part)), "{expected:?} in {out}");
