@@ -55,7 +55,7 @@ async fn count_records(url: &str) -> i64 {
     count
 }
 
-/// Returns the `host_and_port:port` part of a URL.
+/// Returns the `host:port` part of a URL.
 fn host_and_port(url: &str) -> String {
     let (_, rest) = url.split_once('@').expect("a URL with a role");
     rest.split('/').next().expect("a host").to_owned()
