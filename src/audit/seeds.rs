@@ -27,7 +27,7 @@ pub(super) struct RecentSeeds {
 }
 
 impl RecentSeeds {
-    /// Adds a seed, and returns the previous hand that used it, if any.
+    /// Adds a seed, and returns the previous hand that used it, if that hand is still remembered.
     fn insert(&mut self, seed: &Seed, hand: HandId, window: usize) -> Option<HandId> {
         if self.newer.len() >= window {
             self.older = std::mem::take(&mut self.newer);

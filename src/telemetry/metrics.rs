@@ -47,8 +47,8 @@ struct Metrics {
 /// Values that are sampled periodically.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Gauges {
-    /// The number of open hands in the whole database, and the chips in play in them. `None` while the database is not
-    /// responding.
+    /// The number of open hands in the whole database, and the players' chips at their tables, in the default currency
+    /// only. `None` while the database is not responding.
     pub in_play: Option<(u64, u64)>,
     /// The memory used by cached tables, in bytes.
     pub cache_bytes: u64,

@@ -27,7 +27,7 @@ impl Log {
         Ok(self.advance_and_record(SigningPolicy::Continue).await?.progress)
     }
 
-    /// Advances the log forever. Each problem is logged once when it appears and once when it is resolved.
+    /// Advances the log forever. Apart from outages, a problem is logged once when it appears, and so is the recovery.
     pub async fn run(&self) {
         if self.store.log().is_none() {
             return std::future::pending().await;

@@ -24,7 +24,7 @@ pub(crate) enum UncutReason {
     NotRecorded,
 }
 
-/// The reason why a hand does not count as fully cut. The variants are in the order in which the summary lists them.
+/// The reason why the summary does not count a hand as "full". The variants are in the order in which it lists them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Cause {
     False,
@@ -80,7 +80,7 @@ impl Receipts {
         }
     }
 
-    /// Returns the reason why the hand does not count as fully cut, judging by this file alone. Even after the cut, the
+    /// Returns the reason why the hand does not count as "full", judging by this file alone. Even after the cut, the
     /// house could undo a deal that it dislikes by voiding the hand, timing the player out, or showing the player
     /// different down cards.
     pub fn cause(&self, checked: &CheckedHand) -> Option<Cause> {
