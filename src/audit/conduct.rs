@@ -1,8 +1,8 @@
 //! Checks who requested each record, and whether the dealer's automatic time-outs, sit-outs and deals were justified.
 //!
-//! A hand and its table have separate streams, and clocks can jump, so the records do not show exactly when during a
-//! hand a player was away. A player counts as away if the table marked them as away at any point between that deal and
-//! the next.
+//! A hand and its table have separate streams, and clocks can jump, so the records do not show exactly when a player
+//! was away during a hand. A player therefore counts as away for the whole hand if the table marked them as away at any
+//! time between that hand's deal and the next deal.
 
 use super::context::Audit;
 use super::marks::ConductMark;
@@ -51,16 +51,16 @@ struct SuspectTimeout {
 
 enum TimeoutKind {
     Away,
-    /// The player still had time left. Version 0.1.0 wrote such a time-out if an absent player returned at that very
-    /// moment.
+    /// The player was timed out with time left. Version 0.1.0 wrote such a time-out if an absent player returned just
+    /// as they were being timed out.
     Early(TimingAnomaly),
-    /// The time-out is valid only if the player was connected, and so had no reconnect time.
+    /// The time-out left the player no extra time to reconnect, so it is valid only if the player was connected.
     Connected(TimingAnomaly),
 }
 
 impl ActivitySinceDeal {
-    /// Returns the state that a later audit needs from a finished hand. Add any new field here, unless it is used only
-    /// while that hand is checked.
+    /// Returns the state that the next incremental audit needs in order to resume after this finished hand. A new field
+    /// of this struct must be saved here too, unless it is needed only while the hand itself is checked.
     pub fn to_mark(&self) -> ConductMark {
         let micros = |time: Option<Micros>| time.map(|time| time.0);
         ConductMark {
@@ -89,7 +89,7 @@ impl ActivitySinceDeal {
         }
     }
 
-    /// Records which players are away or connected in this table state, and its `deal_after` setting.
+    /// Notes which players are away or connected in `table`, and keeps the shortest `deal_after` setting seen.
     pub fn observe_table(&mut self, table: &TableState) {
         self.pause_ms = self.pause_ms.into_iter().chain(table.settings.deal_after_ms).min();
         for (seat, occupant) in table.seats.iter() {
@@ -115,7 +115,7 @@ impl ActivitySinceDeal {
         }
     }
 
-    /// Marks the hand as damaged, which means that the rest of it is unknown.
+    /// Notes that one of the hand's records cannot be replayed, so the rest of the hand is unknown.
     pub const fn set_damaged(&mut self) {
         (self.is_damaged, self.last_record_at) = (true, None);
     }
@@ -207,8 +207,8 @@ impl Audit<'_> {
         before
     }
 
-    /// Reads the table records after `seq`. The latest hand was read after its table's row, so newer records may
-    /// justify its time-outs.
+    /// Reads the table's records after `seq`, because they may justify time-outs in the latest hand. That hand was read
+    /// later than the table's row, so it can be ahead of the row.
     pub(super) async fn observe_newer_records(
         &mut self,
         activity: &mut ActivitySinceDeal,

@@ -14,7 +14,8 @@ use crate::record::{Origin, Sealed, Stream, Tip};
 use crate::replay::Wrong;
 use crate::store::{LogAudit, Store, StoreError, StoredRecord};
 
-/// The maximum number of log differences listed per table or wallet. One modified record changes all later hashes.
+/// The maximum number of log differences listed per table or wallet. There is a limit because one modified record
+/// changes all later hashes.
 const MAX_LOG_FINDINGS: u64 = 100;
 
 /// The number of hands that an audit checks before it yields to other tasks.
@@ -28,11 +29,11 @@ pub(super) struct Audit<'a> {
     pub reads: Option<&'a dyn LogAudit>,
     /// The signed log. `None` if the store has no log, or its head cannot be read.
     pub log: Option<LogSnapshot<'a>>,
-    /// The earlier audit's marks and the new ones. `None` if this audit does not save marks.
+    /// The resume points that the earlier audit saved, and the new ones. `None` if this audit saves no resume points.
     pub incremental: Option<&'a IncrementalAudit<'a>>,
-    /// The totals that all jobs accumulate for checking the stored reports.
+    /// The expected report totals, which all jobs add to. They are later compared with the stored reports.
     pub comparison: Option<&'a Mutex<Option<Comparison>>>,
-    /// Adds to the progress of the whole audit.
+    /// A callback that adds to the progress of the whole audit.
     add_progress: &'a (dyn Fn(Progress) + Sync),
     /// The progress made since the last call to `add_progress`.
     pub unreported: Progress,
@@ -108,8 +109,8 @@ impl<'a> Audit<'a> {
         (self.add_progress)(std::mem::take(&mut self.unreported));
     }
 
-    /// Yields every few hands, so that other jobs can send their next reads, and a dealer's calls do not wait for a
-    /// whole page. Call this once per hand.
+    /// Yields to other tasks every few hands, so that other jobs can send their next reads, and so that calls to a
+    /// dealer need not wait until a whole page is checked. Call this once per hand.
     pub async fn yield_periodically(&mut self) {
         self.hands_since_yield = (self.hands_since_yield + 1) % HANDS_PER_YIELD;
         if self.hands_since_yield == 0 {
@@ -172,8 +173,8 @@ impl<'a> Audit<'a> {
         Ok(self.report_if_corrupt(at, highest)?.unwrap_or_default())
     }
 
-    /// Reports a record that failed to replay. If its hash chain is intact, it was invalid when it was written, which
-    /// is a `Replay` finding. Otherwise it is a `Record` finding.
+    /// Reports a record that failed to replay. If its hash chain is intact, the record was already invalid when it was
+    /// written, and the finding is `Replay`. Otherwise the finding is `Record`.
     pub fn report_invalid_record(&mut self, at: &Place, stream: &Stream, before: Tip, sealed: &Sealed, wrong: Wrong) {
         let at = at.record(wrong.seq);
         let what = wrong.what;
@@ -189,7 +190,7 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// Reports a finding if the stored tip of a stream differs from the replayed one.
+    /// Reports a finding if a stream's stored tip (its last sequence number and hash) differs from the replayed tip.
     pub fn compare_tip(&mut self, at: &Place, found: Tip, expected: Tip) {
         let describe = |tip: Tip| format!("{} with the hash {}", tip.seq.0, tip.hash);
         self.compare(at, "the last record", &describe(found), &describe(expected));

@@ -1,4 +1,4 @@
-//! Checks the encrypted decks. Without a deck's key, only its envelope can be checked.
+//! Checks the encrypted decks. Without a deck's key, the audit can check only the envelope around the ciphertext.
 
 use super::context::Audit;
 use super::rows::PAGE;
@@ -20,8 +20,8 @@ pub(super) struct PendingDeck {
 }
 
 impl<'a> Audit<'a> {
-    /// Returns the reader for decks if they are read table by table. That is the case if the audit has keys to decrypt
-    /// them, or is incremental.
+    /// Returns the reader for decks if this audit reads them table by table, and `None` otherwise. An audit reads decks
+    /// table by table if it has keys to decrypt them, or if it is incremental.
     pub(super) fn deck_reader(&self) -> Option<&'a dyn LogAudit> {
         self.reads.filter(|_| self.scope.keys.is_some() || self.start_marks().is_some())
     }
@@ -48,7 +48,8 @@ impl<'a> Audit<'a> {
         after: &mut Option<HandId>,
     ) -> Result<Option<Vec<StoredDeck>>, StoreError> {
         let page = self.store.decks(*after, 4 * PAGE).await;
-        // Reading past the last deck fails if a monthly partition is missing, which has already been reported.
+        // If a monthly partition is missing, reading past the last deck fails. Ignore that error, because the missing
+        // partition has already been reported.
         if let Err(error @ StoreError::Corrupt(_)) = &page
             && months::check_range(self.store, months::ALL_HANDS).await.as_ref() == Err(error)
         {
@@ -59,8 +60,8 @@ impl<'a> Audit<'a> {
         Ok(after.map(|_| page))
     }
 
-    /// Decrypts the decks of `hands`, and compares each with its commitment and its records. Returns the number of
-    /// decrypted decks whose hand has `is_marked` set.
+    /// Decrypts the deck of each hand in `hands`, and compares it with the hand's deck root and records. Returns how
+    /// many hands with `is_marked` had their deck decrypted.
     pub(super) async fn check_decks(&mut self, table: TableId, hands: Vec<PendingDeck>) -> Result<u64, StoreError> {
         let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
@@ -70,7 +71,8 @@ impl<'a> Audit<'a> {
         for PendingDeck { stored, bond, is_marked } in hands {
             let at = Place::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
-            // Compare seeds here only for a single table. An audit of all tables compares them in a separate job.
+            // Check for reused seeds here only in a single-table audit. An audit of all tables has a separate job for
+            // that.
             if let Ok((_, deck)) = deck
                 && self.scope.only.is_some()
                 && !stored.results.is_empty()
@@ -117,7 +119,7 @@ impl<'a> Audit<'a> {
     }
 }
 
-/// Checks that the deck has a valid envelope, whose key ID matches the one in the deck's row.
+/// Checks that the encrypted deck's envelope is well formed, and has the same key ID as the deck's row.
 fn check_envelope(deck: &SealedDeck) -> Result<(), String> {
     match sealed_with(&deck.sealed) {
         Ok(key) if key.0 == *deck.key_id => Ok(()),

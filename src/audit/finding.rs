@@ -10,14 +10,14 @@ use crate::store::{Stray, Total};
 /// The location of a finding. Only the fields that are known are set.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Place {
-    /// The table.
+    /// The ID of the affected table.
     pub table: Option<TableId>,
-    /// The hand, and its number at the table.
+    /// The ID of the affected hand, and its number at the table.
     pub hand: Option<(HandId, u64)>,
     /// The player in the affected seat, or the key of the affected wallet.
     pub player: Option<PlayerId>,
-    /// The record's sequence number. It refers to the hand if one is set, otherwise to the table, otherwise to the
-    /// wallet.
+    /// The sequence number of the affected record. The record belongs to the hand if `hand` is set, otherwise to the
+    /// table, and otherwise to the wallet.
     pub seq: Option<Seq>,
 }
 
@@ -94,10 +94,10 @@ pub enum Finding {
         .0.in_wallets, .0.at_tables, .0.deposited
     )]
     Total(Total),
-    /// A stored deck cannot be the deck that was stored when its hand began.
+    /// A hand's stored deck is missing or damaged, or is not the deck that the hand was dealt from.
     #[error("{at}: its deck cannot be read: {what}")]
     Deck {
-        /// The hand.
+        /// The hand that the deck belongs to.
         at: Place,
         /// A description of the problem.
         what: String,

@@ -69,7 +69,8 @@ impl Audit<'_> {
         self.compare(at, "the number", &stored.number, &played.hand.number());
         self.compare_id_time(at, stored, &played);
         self.report.coverage.scripted_hands += u64::from(played.hand.opening().bond.origin == DeckOrigin::Scripted);
-        // Skip the results of an open hand, because it may have ended before they were read.
+        // Skip the results if the replayed hand is still open, because the hand may have ended between reading its
+        // records and reading its results.
         if !played.hand.is_open() {
             let expected = results(&played.hand);
             if stored.results != expected {
@@ -101,7 +102,7 @@ fn check_card_proof(hand: &Hand, was_over: bool, record: &HandRecord, cards: Opt
     if !record.proof.nodes.is_empty() || record.proof.deck.is_some() {
         cards.verify(record).map_err(|why| format!("the proof of the cards does not hold: {why}"))?;
     }
-    // A voided hand needs no proof, because a hand can be voided without its deck's key.
+    // A voided hand needs no proof, because the dealer can void a hand without having the key to its deck.
     let is_voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
     if ends && !is_voided && record.proof.nodes.is_empty() {
         return Err("the play ends without the proof of the cards".to_owned());

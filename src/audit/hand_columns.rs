@@ -1,8 +1,8 @@
-//! Checks the columns that lists, exports and the dealer's timers use to find hands.
+//! Checks the database columns by which hands are looked up for listings, for exports and for the dealer's timers.
 //!
-//! The `ended` column numbers hands in the order in which they end. No record contains it, so this module checks only
-//! what an export needs to list each hand once: each hand has exactly one number, that number has been assigned, a
-//! table's numbers increase, and no two hands share a number.
+//! The `ended` column numbers hands in the order in which they end. No record contains that number, so this module
+//! checks only the properties that let an export list each hand once. Each hand must have exactly one number, which
+//! must already have been assigned. The numbers must increase within a table, and no two hands may share one.
 
 use std::collections::BTreeMap;
 
@@ -20,8 +20,8 @@ const RESULTS_PER_PAGE: u32 = 10 * PAGE;
 /// The expected `wake_after` of each hand at a table, computed from the records.
 #[derive(Default)]
 pub(super) struct WakeTimes {
-    /// Each value, keyed by the number of the first hand that has it. The value is `None` for hands that cannot be
-    /// replayed.
+    /// The expected values, keyed by the hand number at which the value changes. The value is `None` for hands that
+    /// cannot be replayed.
     changes: BTreeMap<u64, Option<u32>>,
     /// The number of the last hand that was replayed.
     last: u64,
@@ -42,8 +42,8 @@ impl WakeTimes {
 }
 
 impl Audit<'_> {
-    /// Checks the columns of all hands of a table, including hands whose number the replay does not reach. An
-    /// incremental audit starts at hand number `marked`, which must have the lowest `ended`.
+    /// Checks the columns of all hands of a table, including hands that the replay did not reach. An incremental audit
+    /// starts at hand number `marked`, so all later hands must have a higher `ended`.
     pub(super) async fn check_hand_columns(
         &mut self,
         table: TableId,

@@ -1,5 +1,5 @@
-//! Supports audits that continue from an earlier audit's marks. An incremental audit runs the same code as a full one
-//! from a later starting point, so every check applies to both.
+//! Supports audits that continue from the resume points (marks) that an earlier audit saved. An incremental audit runs
+//! the same code as a full one from a later starting point, so every check applies to both.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +13,8 @@ use crate::engine::PlayerId;
 use crate::evidence::Frontier;
 use crate::ledger::{HandId, TableId};
 
-/// How much an audit checks when it has marks from an earlier audit. In both cases, the log must extend the earlier
-/// audit's log.
+/// How much an audit checks when it continues from an earlier audit. With either variant, the signed log must extend
+/// the log that the earlier audit saw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Extent {
     /// Checks the data added since the earlier audit, and the rows of all tables and wallets.
@@ -23,17 +23,18 @@ pub enum Extent {
     Full,
 }
 
-/// The state that all jobs share in an audit that continues from earlier marks.
+/// The state that all jobs share in an audit that continues from an earlier audit.
 pub(super) struct IncrementalAudit<'a> {
     pub earlier: &'a Marks,
     pub extent: Extent,
     pub next_marks: Mutex<NextMarks>,
 }
 
-/// The positions that the current audit has reached, from which its new marks are built.
+/// The positions that the current audit has reached. They become the resume points of the next audit.
 #[derive(Default)]
 pub(super) struct NextMarks {
-    /// The log's frontier at the next audit's resume point. Set only if the log's hashes passed their check.
+    /// The frontier of the log's Merkle tree at the next audit's resume point. Set only if the log's hashes are
+    /// correct.
     pub log: Option<Frontier>,
     pub tables: BTreeMap<TableId, TableMark>,
     pub wallets: BTreeMap<PlayerId, WalletMark>,
@@ -49,7 +50,8 @@ pub(super) struct NextMarks {
 impl NextMarks {
     pub fn into_marks(self) -> Option<Marks> {
         let NextMarks { log, mut tables, mut wallets, staff, .. } = self;
-        // Drop the tables and wallets that have no leaf below the boundary, because a failover may still lose them.
+        // Drop the tables and wallets that have no leaf under the log's stored head yet, because a failover may still
+        // lose them.
         tables.retain(|_, mark| *mark != TableMark::default());
         wallets.retain(|_, mark| *mark != WalletMark::default());
         Some(Marks { log: log?, tables, wallets, staff })
@@ -57,7 +59,7 @@ impl NextMarks {
 }
 
 impl<'a> Audit<'a> {
-    /// Returns the marks from which this audit resumes, or `None` if it checks everything.
+    /// Returns the resume points from which this audit starts, or `None` if it checks everything.
     pub(super) fn start_marks(&self) -> Option<&'a Marks> {
         self.incremental.filter(|since| since.extent == Extent::New).map(|since| since.earlier)
     }
@@ -72,7 +74,7 @@ impl<'a> Audit<'a> {
         self.incremental.zip(self.log).map_or(0, |(since, log)| log.state.head.size.max(since.earlier.log.size()))
     }
 
-    /// Calls `visit` with the positions reached so far. Returns `None` if this audit does not save marks.
+    /// Calls `visit` with the positions reached so far. Returns `None` if this audit saves no resume points.
     pub(super) fn with_next_marks<T>(&self, visit: impl FnOnce(&mut NextMarks) -> T) -> Option<T> {
         self.incremental.map(|since| visit(&mut since.next_marks.lock()))
     }
@@ -98,7 +100,7 @@ impl<'a> Audit<'a> {
     }
 }
 
-/// Copies the marks that are missing from `new` out of `old`, and returns their keys.
+/// Copies each entry of `old` that is missing from `new` into `new`, and returns the keys of those entries.
 fn carry_over_missing<K: Ord + Clone, M: Copy>(old: &BTreeMap<K, M>, new: &mut BTreeMap<K, M>) -> Vec<K> {
     let lost: Vec<K> = old.keys().filter(|key| !new.contains_key(key)).cloned().collect();
     new.extend(lost.iter().map(|key| (key.clone(), old[key])));

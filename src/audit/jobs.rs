@@ -14,7 +14,7 @@ use crate::ledger::TableId;
 use crate::record::{Hash, TableRecord};
 use crate::store::{Row, Store, StoreError, StoredTable, StoredWallet, months};
 
-/// The maximum number of orphaned items reported per kind.
+/// The maximum number of orphans reported of each kind. An orphan is data whose hand, table or wallet is missing.
 const MAX_ORPHANS: u32 = 100;
 
 /// A check that can run independently of the others.
@@ -55,7 +55,7 @@ impl Audit<'_> {
                 hash = self.check_table(id, row.as_ref()).await?;
             }
         }
-        // Hash the tree only if there are checkpoints to compare, because its root needs the leaves of all tables.
+        // Computing the tree's root reads the leaves of all tables, so do it only if there are checkpoints to compare.
         let tree = (!self.scope.checkpoints.is_empty()).then_some(Job::Tree);
         self.run_jobs(tree.into_iter().chain([Job::Queue]).collect()).await?;
         self.report_unmatched_leaves().await?;
@@ -67,7 +67,8 @@ impl Audit<'_> {
         self.unreported.streams =
             count_streams(self.store).await.saturating_sub(self.start_marks().map_or(0, Marks::hands));
         self.report_progress();
-        // Check for missing monthly partitions first, because the other findings that they cause look like fraud.
+        // Report missing monthly partitions first, because a missing partition causes other findings that look like
+        // fraud.
         let months = months::check_range(self.store, months::ALL_HANDS).await;
         self.report_if_corrupt(&Place::default(), months)?;
         self.check_all_tables().await?;

@@ -1,8 +1,9 @@
-//! Defines the state that an audit saves, so that the next audit can check only new data.
+//! Defines the state that an audit saves, so that the next audit needs to check only new data.
 //!
-//! The *boundary* is the size of the log's stored head, because a failover can lose later leaves. The *mark* of a table
-//! or wallet is its resume point: the state of its replay just before the first record or hand that has no leaf below
-//! the boundary. Neither is copied from the row of a table or wallet.
+//! The *boundary* is the size of the log's stored tree head. Resume points never pass it, because a failover can lose
+//! later leaves. A *mark* is the resume point of a table or wallet. It holds the state of the replay just before the
+//! first record or hand that has no leaf below the boundary. Neither the boundary nor a mark is copied from the row of
+//! a table or wallet.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +22,7 @@ pub(crate) const CHECKS_VERSION: u32 = 2;
 /// until a full audit is run.
 pub(crate) const MIN_CHECKS_VERSION: u32 = 1;
 
-/// The position at which the next incremental audit resumes. The default is the start of any database.
+/// The position at which the next incremental audit resumes. The default value starts from the beginning.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Marks {
     /// The frontier of the log's Merkle tree at the resume point.
@@ -58,8 +59,8 @@ pub(crate) struct TableMark {
     pub(super) logged_hand: Logged,
 }
 
-/// The state of a table's last hand that the next audit needs to check deals, missed turns and timestamps. Times are in
-/// microseconds.
+/// The facts about a table's last hand that the next audit needs in order to check deals, missed turns and timestamps.
+/// Times are in microseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(super) struct ConductMark {
     pub moved_at: Option<i64>,
@@ -77,7 +78,7 @@ pub(crate) struct WalletMark {
     pub(super) time: Option<i64>,
 }
 
-/// The number and hash of a record or hand in its chain. The number is 0 if the chain is empty.
+/// The number and hash of a record or hand, which identify a position in a hash chain. Number 0 means an empty chain.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Link {
     pub number: u64,
@@ -85,7 +86,7 @@ pub(super) struct Link {
     pub hash: [u8; 32],
 }
 
-/// The last record or hand in a series whose leaf comes before the next audit's resume point.
+/// The last record or hand of a series that has a leaf before the next audit's resume point.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Logged {
     pub link: Link,
@@ -103,7 +104,7 @@ impl Link {
 }
 
 impl Marks {
-    /// Returns the number of hands that the marks cover.
+    /// Returns the number of hands that earlier audits have already checked.
     pub fn hands(&self) -> u64 {
         self.tables.values().map(|mark| mark.hand.number).fold(0, u64::saturating_add)
     }

@@ -126,9 +126,9 @@ pub async fn check(
     Box::pin(run_audit(store, scope, None, on_progress)).await
 }
 
-/// Like [`check`] for all tables, but continues from the marks that an earlier audit saved. Returns the new marks,
-/// unless there is a finding about the log's hashes. Marks advance past all other findings, so the caller must keep
-/// those findings until the next full audit.
+/// Like [`check`] for all tables, but continues from the resume points that an earlier audit saved. Returns the new
+/// resume points, unless there is a finding about the log's hashes. The next incremental audit resumes after all other
+/// findings, so the caller must keep them until the next full audit.
 #[doc(hidden)]
 pub async fn check_since(
     store: &dyn Store,
@@ -188,7 +188,7 @@ pub struct Whole {
     pub records: u64,
     /// The number of hands at the table.
     pub hands: u64,
-    /// The table's last hash, which covers all hands and all table records before the latest hand.
+    /// The table's last hash. It covers all hands, and every table record that precedes the latest hand.
     pub hash: Hash,
 }
 

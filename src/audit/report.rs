@@ -8,7 +8,8 @@ use crate::evidence::Head;
 use crate::fairness::SealingKeys;
 use crate::ledger::TableId;
 
-/// The maximum number of listed warnings. Setting the clock back once causes a warning at every busy table.
+/// The maximum number of listed warnings. There is a limit because setting the clock back once causes a warning at
+/// every busy table.
 const MAX_WARNINGS: usize = 1_000;
 
 /// The options that control what an audit checks.
@@ -35,13 +36,14 @@ pub struct Report {
     pub currencies: BTreeMap<String, i128>,
     /// The differences between the log and the records or a checkpoint, and inconsistencies within the log.
     pub log: Vec<LogFinding>,
-    /// Anomalies that may be fraud but may also be harmless. The list is capped, except that all late transfers are
-    /// appended.
+    /// Anomalies that may be fraud but may also be harmless. The list is capped, but warnings about late transfers are
+    /// always included.
     pub warnings: Vec<String>,
-    /// Warnings about late records. They are added to `warnings` last, so that one stall cannot crowd out the others.
+    /// Warnings about records that were stored late. They are added to `warnings` last, so that a single stall cannot
+    /// crowd out other warnings.
     pub(super) late_records: Vec<String>,
-    /// Warnings about late transfers. This list is not capped, because the time at which a transfer was stored
-    /// determines its day in the books.
+    /// Warnings about transfers that were stored late. This list is not capped, because the time at which a transfer
+    /// was stored determines its day in the books.
     pub(super) late_transfers: Vec<String>,
     /// Statistics on how much the audit could verify.
     pub coverage: Coverage,
@@ -68,9 +70,9 @@ pub struct Coverage {
     pub opened_decks: u64,
     /// The number of hands whose first record says that the deck was scripted.
     pub scripted_hands: u64,
-    /// The number of log entries that the reports include. `None` if the reports were not checked.
+    /// The number of log entries that the stored reports include. `None` if the reports were not checked.
     pub report_leaves: Option<u64>,
-    /// The minimum number of earlier seeds that each seed was compared with.
+    /// The minimum number of earlier deck seeds with which each seed was compared to detect reuse.
     pub seed_window: u64,
 }
 
@@ -103,7 +105,7 @@ impl Report {
         self.late_records.extend(more.into_iter().take(MAX_WARNINGS - self.late_records.len()));
     }
 
-    /// Moves the late records and transfers into `warnings`. Call this once, at the end of the audit.
+    /// Moves `late_records` and `late_transfers` into `warnings`. Call this once, at the end of the audit.
     pub(super) fn join_warnings(&mut self) {
         let late_records = std::mem::take(&mut self.late_records);
         self.add_warnings(late_records);

@@ -27,7 +27,8 @@ pub(super) fn table_after_invalid_record(
     Some(PlayedTable { id, table: Table::restore(state, chips, hands, hand), tip: sealed.tip() })
 }
 
-/// Rebuilds a table after an invalid hand, from the hand's starting stacks, where known, and its stored results.
+/// Rebuilds a table after an invalid hand. Applies the hand's stored results to its starting stacks, or to the table's
+/// previous stacks if the starting stacks are unknown.
 pub(super) fn table_after_invalid_hand(before: &Table, stored: &AuditedHand, played: Option<&PlayedHand>) -> Table {
     let mut chips = *before.chips();
     for dealt in played.iter().flat_map(|played| &played.hand.opening().dealt_in) {

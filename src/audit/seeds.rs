@@ -15,7 +15,7 @@ use crate::store::{SealedDeck, StoreError};
 /// takes about 50 MB.
 pub(super) const SEED_WINDOW: usize = 500_000;
 
-/// The number of days before its first new hand from which an incremental audit compares seeds.
+/// How many days an incremental audit looks back from its first new hand when it checks for reused seeds.
 pub(crate) const SEED_DAYS: i64 = 7;
 
 /// The most recent seeds, each with the last hand that used it. Only hashes are stored, because a seed reveals all

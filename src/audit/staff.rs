@@ -16,8 +16,8 @@ impl Audit<'_> {
     pub(super) async fn check_staff_records(&mut self) -> Result<(), StoreError> {
         let mut seen = self.incremental.map(|since| since.earlier.staff.clone()).unwrap_or_default();
         let mut stored = match self.read_staff_records().await {
-            // The schema is too old, or the database role may not read staff records. Tolerate this only if no earlier
-            // audit saw any, so that it cannot hide their loss.
+            // The schema is too old, or the database role is not allowed to read staff records. Tolerate this only if
+            // no earlier audit saw a staff record, because otherwise the error could hide that records were deleted.
             Err(StoreError::Unusable(why)) if seen.is_empty() => {
                 if self.incremental.is_some() {
                     self.warn(&Place::default(), &format!("the staff records cannot be read: {why}"));
@@ -63,8 +63,8 @@ impl Audit<'_> {
     }
 }
 
-/// Adds the stored version of a staff record to `seen`, and returns the versions that differ from it. Each further
-/// change is therefore a new finding, until the original version is restored.
+/// Adds the stored version of a staff record to `seen`, and returns the other versions in `seen`. Every further change
+/// therefore gives a new finding. If the original version is restored, the others are forgotten.
 fn update_seen_versions(seen: &mut Vec<StaffMark>, stored: Option<StaffMark>) -> Vec<StaffMark> {
     let hash = stored.as_ref().map(|mark| mark.hash);
     match seen.iter().position(|mark| Some(mark.hash) == hash) {

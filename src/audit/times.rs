@@ -12,7 +12,7 @@ use crate::record::{HandRecord, Micros, TableRecord};
 use crate::replay::{CLOCK_SET_BACK, PlayedHand, Timeline, TimingAnomaly};
 use crate::store::AuditedHand;
 
-/// The maximum difference between two times that causes no warning or finding, in microseconds.
+/// The tolerance for comparing two times, in microseconds. A larger difference causes a warning or a finding.
 pub(super) const CLOCK_GAP: u64 = 5_000_000;
 
 impl Audit<'_> {
@@ -34,15 +34,16 @@ impl Audit<'_> {
         }
     }
 
-    /// Checks the timestamp in a hand's ID, which lists use to filter and sort hands. The ID and the first record use
-    /// the same clock reading, so no delay can explain a difference between them.
+    /// Checks the timestamp embedded in a hand's ID, because hands are filtered and sorted by that timestamp. The ID
+    /// and the first record use the same clock reading, so no delay can explain a difference between them.
     pub(super) fn compare_id_time(&mut self, at: &Place, stored: &AuditedHand, played: &PlayedHand) {
         let in_id = stored.id.began_at();
         let in_record = played.log.began_at;
         let Some(first) = stored.records.first().filter(|_| seconds_between(in_id, in_record).is_some()) else {
             return;
         };
-        // Consider only a late record here, because an early one has already been reported.
+        // Consider the record only if it was stored late. A record that was stored before its timestamp has already
+        // been reported.
         let late = seconds_between(in_record, first.stored_at).filter(|_| is_delay(in_record, first.stored_at));
         if let Some(seconds) = seconds_between(in_id, first.stored_at).or(late) {
             self.add_finding(Finding::Time { at: at.clone(), seconds });
@@ -71,8 +72,8 @@ pub(super) struct Timelines {
 }
 
 impl Timelines {
-    /// Checks a hand record's timestamp. A deal must come after the previous hand, and between the table records around
-    /// it.
+    /// Checks a hand record's timestamp. A deal must come after the previous hand and the previous table record, and
+    /// before the next table record.
     pub fn check_hand_time(&mut self, record: &HandRecord) -> Option<TimingAnomaly> {
         if record.start.is_none() {
             return self.hands.advance(record.origin.at);

@@ -77,7 +77,8 @@ impl Audit<'_> {
         self.finish_sequence(leaves, None).await?;
         let Some(row) = row else { return Ok(()) };
         self.compare_wallet(&at, row, &wallet);
-        // Records beyond the row are valid only if they were stored after it was read, so read the row again.
+        // Records that the wallet's row does not cover are valid only if they were stored after the row was read, so
+        // read the row again.
         let highest = self.highest_row_number(&at, &mut transfers).await?;
         if highest > last {
             let now = store.wallet(&player).await;
@@ -89,8 +90,9 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Checks a transfer against its table's record, unless the table's replay covers it. Without this check, a forged
-    /// buy-in and a forged cash-out could move chips between wallets while all totals still balance.
+    /// Checks a transfer against the table record that caused it, unless the table's replay has already done so.
+    /// Without this check, a forged buy-in and a forged cash-out could move chips between wallets while all totals
+    /// still balance.
     async fn compare_with_table(&mut self, at: Place, moved: &StoredTransfer) -> Result<(), StoreError> {
         let Some((table, seq)) = moved.transfer.kind.table() else { return Ok(()) };
         let marked = self.start_marks().and_then(|start| start.tables.get(&table)).map_or(0, |mark| mark.record.number);
@@ -143,8 +145,8 @@ impl Audit<'_> {
             }
             Err(wrong) => {
                 self.report_invalid_record(at, &Stream::Wallet(wallet.player.clone()), wallet.tip, sealed, wrong);
-                // Continue the replay with the transfer in the row's columns, because that copy is what moved the
-                // chips.
+                // Continue the replay with the copy of the transfer in the row's columns, because the chips were moved
+                // according to that copy.
                 let balance = Chips::new(wallet.balance.units().saturating_add(next.transfer.gain()));
                 (wallet.balance, wallet.tip) = (balance.unwrap_or_default(), sealed.tip());
             }

@@ -1,9 +1,9 @@
 //! Checks the signed log.
 //!
-//! The leaves are read twice. `tree` hashes them in log order, and compares the result with the stored hashes and the
-//! checkpoints. `sequence` looks up each stream's leaves by key, and compares them with its records. Both passes
-//! compute a [`Fingerprint`]. If the two are equal, the hashed leaves are exactly the compared ones. This needs no
-//! memory per hand, and detects an index that hides a leaf.
+//! The leaves are read twice. The `tree` module hashes them in log order, and compares the result with the stored
+//! hashes and the checkpoints. The `sequence` module looks up each stream's leaves by key, and compares them with the
+//! stream's records. Each pass computes a [`Fingerprint`] of the leaves it read. If the fingerprints are equal, both
+//! passes saw the same leaves. This needs no memory per hand, and detects a database index that hides a leaf.
 
 mod orphans;
 mod sequence;
@@ -59,8 +59,8 @@ impl Fingerprint {
     }
 }
 
-/// A sequence of leaves, numbered from 1: a table's hands, a table's records or a wallet's records. Their keys share a
-/// type letter and an ID.
+/// A sequence of leaves, numbered from 1: those of a table's hands, of a table's records, or of a wallet's records. The
+/// lookup keys of a series all begin with the same type letter and ID.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Series {
     Hands(TableId),

@@ -51,11 +51,12 @@ impl Audit<'_> {
         }
     }
 
-    /// Reports the leaves that were hashed but never compared with a record. An intact database has none, and then
-    /// nothing is read.
+    /// Reports the leaves that were hashed but never compared with a record. In an intact database there are no such
+    /// leaves, and this function reads nothing.
     pub(in crate::audit) async fn report_unmatched_leaves(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log.filter(|_| self.report.coverage.is_hashed) else { return Ok(()) };
-        // Skip the scan in a single-table audit, which has compared the table's leaves even if its row is missing.
+        // Skip the scan in a single-table audit, because that audit compares the table's leaves even if the table's row
+        // is missing.
         let mut next = if self.scope.only.is_some() { log.state.leaves } else { self.first_leaf() };
         while self.compared != self.hashed && next < log.state.leaves {
             let page = log.reads.first_leaves(next..log.state.leaves, LEAVES_PER_PAGE).await?;

@@ -16,14 +16,15 @@ pub(in crate::audit) struct LeafSequence {
     page: VecDeque<NumberedLeaf>,
     /// The number at which the next page begins. `None` after the last page.
     next_page: Option<u64>,
-    /// Whether to search the queue too. The queue has no index, so it is searched only once a leaf is missing from the
-    /// log.
+    /// Whether to search the queue of new leaves too. The queue has no database index, so it is searched only after a
+    /// leaf turns out to be missing from the log.
     with_queue: bool,
-    /// The index of the previous record's leaf.
+    /// The log index of the previous record's leaf.
     previous: Option<u64>,
     pub logged: Logged,
-    /// A record or hand that the replay has not reached yet, but whose leaf an earlier audit has checked. Its saved
-    /// hash is compared instead of the leaves up to that point, which are not hashed again and so would prove nothing.
+    /// The last record or hand whose leaf an earlier audit checked, if the replay has not reached it yet. The replay is
+    /// compared with the hash saved here, not with the leaves up to this point. This audit does not hash those leaves
+    /// again, so they would prove nothing.
     pending_link: Option<Link>,
 }
 
@@ -90,7 +91,8 @@ impl Audit<'_> {
     }
 
     /// Compares the next record of a series with its leaf. The record must have been stored before `sequence` was
-    /// created. Returns the leaf's index if this audit has read the leaf and it has left the queue.
+    /// created. Returns the leaf's log index, or `None` if the leaf is missing, is still queued, or was checked by an
+    /// earlier audit.
     pub(in crate::audit) async fn compare_with_leaf(
         &mut self,
         sequence: &mut LeafSequence,
@@ -203,8 +205,8 @@ impl Audit<'_> {
         Ok(next)
     }
 
-    /// Whether the leaf was in the log when the audit began. A newer leaf's record may have been stored after its table
-    /// or wallet row was read.
+    /// Whether the leaf was in the log when the audit began. If it was not, its record may have been stored after the
+    /// audit read the row of the table or wallet.
     fn predates_audit(&self, entry: &NumberedLeaf) -> bool {
         self.log.zip(entry.stored.index).is_some_and(|(log, index)| index < log.state.leaves)
     }

@@ -14,13 +14,13 @@ use crate::tlog::{LogError, Tiles};
 /// The number of leaves read per page.
 pub(super) const LEAVES_PER_PAGE: u32 = 4 * PAGE;
 
-/// The maximum number of leaves between two checkpoints that a finding lists individually.
+/// The maximum number of leaves that a finding lists individually when it locates a change between two checkpoints.
 const MAX_LISTED_LEAVES: u32 = 10;
 
 /// The number of levels of stored hashes in a log with fewer than 2^40 leaves.
 const LEVELS: u32 = 4;
 
-/// A tree head that must match a prefix of the log, with its source and the result of the check.
+/// A tree head (size and root hash) that must match a prefix of the log, with its source and whether it matched.
 struct ClaimedHead {
     head: Head,
     source: HeadSource,
@@ -84,7 +84,8 @@ impl Audit<'_> {
         self.report_stored_heads(&claims, tree.size());
         claims.retain(|claim| claim.source == HeadSource::External);
         self.report_external_heads(log, &claims, tree.size()).await?;
-        // Each job has a separate report, so only findings about the tree keep the marks from advancing.
+        // Advance the log's resume point only if the tree has no findings. Each job has a separate report, so the
+        // findings of other jobs do not count here.
         if self.report.log.is_empty() && self.report.records.findings.is_empty() {
             self.with_next_marks(|reached| reached.log = at_boundary);
         }
@@ -123,7 +124,8 @@ impl Audit<'_> {
         }
     }
 
-    /// Compares the computed subtree hashes with the stored ones, for the subtrees that the stored head covers.
+    /// Compares the computed subtree hashes with the stored hashes. Skips subtrees that lie beyond the log's stored
+    /// head.
     async fn compare_hashes(&mut self, log: LogSnapshot<'_>, filled: &[Subtree]) -> Result<(), StoreError> {
         for level in 1..=LEVELS {
             let is_stored = |one: &&Subtree| one.level == level && leaf_range(one).end <= log.state.head.size;
@@ -140,8 +142,8 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Reports stored hashes that lie beyond the stored head. Hashes are stored together with a head, so such hashes
-    /// are valid only if the head has advanced since the audit began.
+    /// Reports stored hashes that lie beyond the log's stored head. Hashes are always stored together with a new head,
+    /// so such hashes are valid only if the head has advanced since the audit began.
     async fn check_surplus_hashes(&mut self, log: LogSnapshot<'_>) -> Result<(), StoreError> {
         let mut beyond = Vec::new();
         for level in 1..=LEVELS {
@@ -175,8 +177,9 @@ impl Audit<'_> {
         }
     }
 
-    /// Reports the external checkpoints that do not match. A modified leaf breaks every checkpoint that covers it, so
-    /// only the first one in a run is reported. The preceding checkpoint shows how far the log is intact.
+    /// Reports the external checkpoints that do not match the log. A modified leaf breaks every checkpoint that covers
+    /// it, so consecutive mismatches get one finding. The last matching checkpoint before them shows how far the log is
+    /// intact.
     async fn report_external_heads(
         &mut self,
         log: LogSnapshot<'_>,
@@ -211,9 +214,9 @@ impl Audit<'_> {
     }
 }
 
-/// Checks the heads that are smaller than `start` with consistency proofs, and returns their count. Drops all such
-/// external checkpoints except the largest, because each proof costs reads, and a log watcher's newest checkpoint
-/// covers its older ones.
+/// Uses consistency proofs to check the tree heads that are smaller than `start`, and returns how many it checked.
+/// Among the external checkpoints below `start`, only the largest is kept in `claims`. Each proof costs reads, and a
+/// log watcher's newest checkpoint covers its older ones.
 async fn verify_older_heads(
     log: LogSnapshot<'_>,
     claims: &mut Vec<ClaimedHead>,
@@ -242,8 +245,8 @@ fn describe_mismatch(source: &str, head: Head, size: u64) -> String {
     }
 }
 
-/// Describes the range of leaves that contains the first change. Lists the records that they currently refer to only if
-/// the range is short, because a long list would consist of intact records.
+/// Describes the range of leaves that contains the first change. If the range is short, also lists the records that its
+/// leaves refer to. A long list would not help, because it would be mostly intact records.
 async fn describe_changed_range(log: LogSnapshot<'_>, leaves: Range<u64>) -> Result<String, StoreError> {
     let end = leaves.end.min(log.state.leaves);
     if end.saturating_sub(leaves.start) > u64::from(MAX_LISTED_LEAVES) {

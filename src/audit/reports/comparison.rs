@@ -18,16 +18,16 @@ use crate::store::reports::audit::{ReportAudit, StoredHand, StoredSeat, StoredSu
 use crate::store::reports::{Batch, ReportStore};
 
 pub(in crate::audit) struct Comparison {
-    /// The log head at the reports' cursor, read after all stored sums.
+    /// The log's tree head up to which the reports are complete. It is read after all stored sums.
     pub head: Head,
     generation: i64,
     stored: DailyTotals,
     counted: DailyTotals,
-    /// The number of log entries that the stored sums included when they were read, keyed by the ID after which each
-    /// page starts.
+    /// The number of log entries that each page of stored sums included when it was read. The key is the ID after which
+    /// the page starts.
     sizes: BTreeMap<SumId, u64>,
-    /// The entries that every stored sum includes. Most of their hands add to the same sums, so batching them means
-    /// that each sum is hashed only once.
+    /// A batch of the log entries that are included in every stored sum. Most hands add to the same few sums, so
+    /// batching them avoids hashing a sum once per hand.
     common: Batch,
     /// The indexes of entries with damaged records. The damage has already been reported, so their stored rows are
     /// accepted as they are.
@@ -108,12 +108,12 @@ impl Comparison {
         reads: &dyn ReportAudit,
     ) -> Result<Option<Vec<String>>, StoreError> {
         let common = std::mem::take(&mut self.common);
-        // Pass index 0, because every sum includes the common entries, just as it includes the first entry.
+        // Index 0 makes the common entries count towards every sum, because every sum includes the log's first entry.
         self.count_sums(0, common);
         self.read_hands(reads).await?;
         self.read_seats(reads).await?;
         let after = store.report_cursor().await?;
-        // Check that the reports' cursor never moved back, which a failover can cause.
+        // Check that the reports' cursor never moved back, as it can after a failover.
         let has_only_grown = self.sizes.values().chain([&self.head.size, &after.head.size]).is_sorted();
         Ok((after.generation == self.generation && has_only_grown).then(|| self.stored.differences(&self.counted)))
     }

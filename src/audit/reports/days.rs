@@ -14,7 +14,7 @@ const DAY: i64 = 86_400_000_000;
 
 /// Daily totals, either of the stored report rows or of the rows computed from the records.
 pub(super) struct DailyTotals {
-    /// Prevents the house from searching for other rows with the same fingerprint.
+    /// A salt that prevents the house from searching for other rows with the same fingerprint.
     salt: [u8; 16],
     totals: BTreeMap<GroupKey, GroupTotal>,
 }
@@ -22,7 +22,7 @@ pub(super) struct DailyTotals {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct GroupKey {
     currency: String,
-    /// The day, counted from 1970.
+    /// The number of days since 1 January 1970.
     day: i64,
     part: ReportPart,
 }
@@ -38,8 +38,8 @@ enum ReportPart {
 struct GroupTotal {
     rake: i128,
     count: i128,
-    /// The sum of the amounts, each multiplied by a hash of its row's key. The result is the same whether hands are
-    /// added individually or as a sum, but changes if an amount moves to another row.
+    /// The sum of the amounts, each multiplied by a hash of its row's key. It does not matter whether a row's amount is
+    /// added hand by hand or all at once, but the fingerprint changes if an amount moves to another row.
     fingerprint: i128,
 }
 

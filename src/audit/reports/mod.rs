@@ -1,8 +1,8 @@
 //! Compares the stored reports with the records.
 //!
-//! The table checks replay every hand anyway, so they also compute the totals for the reports. Those totals can only
-//! confirm the reports. If they differ, or any other check fails, the totals are recomputed from the signed log entry
-//! by entry, as a dealer would compute them. Only that second pass produces findings.
+//! The table checks replay every hand anyway, so they also compute the expected report totals. If those totals match
+//! the reports and no other check has a finding, the reports are confirmed. Otherwise a second pass recomputes the
+//! totals from the signed log, entry by entry, as a dealer would. Only that second pass produces findings.
 
 mod comparison;
 mod days;
@@ -22,7 +22,7 @@ use crate::tlog::{LogError, Tiles};
 /// The advice that ends every finding about the reports.
 pub(crate) const REBUILD_REPORTS: &str = "Find out why, and then run `razz-dealer report rebuild`";
 
-/// The maximum number of attempts to compare reports that keep being rebuilt.
+/// The maximum number of attempts to compare the reports. A rebuild of the reports makes the current attempt fail.
 const MAX_ATTEMPTS: usize = 5;
 /// The maximum number of differences listed. Any further ones are only counted.
 const MAX_LISTED: usize = 100;
@@ -40,16 +40,17 @@ impl From<StoreError> for SkipReason {
 }
 
 impl Audit<'_> {
-    /// Starts the comparison to which the table checks add their entries. Call this before reading the log's state, so
-    /// that the audit covers every entry in the reports. If it fails, [`Audit::check_reports`] tries again.
+    /// Starts comparing the reports, so that the table checks can add the expected totals. Call this before reading the
+    /// log's state, so that the audit covers every entry in the reports. If starting fails, [`Audit::check_reports`]
+    /// tries again.
     pub(super) async fn begin_report_comparison(&self) -> Option<Comparison> {
         let parts = self.store.parts();
         let (store, reads) = parts.reports.zip(parts.report_audit).filter(|_| self.reads_all_hands())?;
         Comparison::begin(store, reads, self.scope.salt).await.ok()?
     }
 
-    /// Adds the log entry at `index` to the expected report totals. Skips an entry without an index, which is still
-    /// queued.
+    /// Adds the log entry at `index` to the expected report totals. Does nothing if `index` is `None`, as for an entry
+    /// that is still queued.
     pub(super) fn count_for_reports(&self, index: Option<u64>, add: impl FnOnce(&mut Batch, u64)) {
         if let Some((comparison, index)) = self.comparison.zip(index)
             && let Some(comparison) = &mut *comparison.lock()

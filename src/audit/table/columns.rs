@@ -1,4 +1,4 @@
-//! Checks the columns that the lobby uses to list tables, and that dealers use to find tables with pending work.
+//! Checks the database columns by which the lobby lists tables, and by which dealers find tables with pending work.
 
 use crate::audit::context::{Audit, format_list};
 use crate::audit::{Finding, Place};
@@ -20,7 +20,7 @@ impl Audit<'_> {
         let columns = reads.table_columns(table).await;
         let Some(Some(columns)) = self.report_if_corrupt(&at, columns)? else { return Ok(()) };
         self.compare_currency(&at, "the currency in its row", &columns.currency, currency);
-        // Skip this comparison if a record stored after the replay has overwritten the columns.
+        // Compare only if the columns still describe record `seq`. A newer record may have overwritten them.
         if u64::try_from(columns.seq) == Ok(seq.0) {
             self.compare_with_state(&at, &columns, state);
         }

@@ -1,4 +1,4 @@
-//! Saves a table's replay state in a mark, and resumes a replay from a mark.
+//! Saves the state of a table's replay as a resume point (a mark), and resumes a replay from such a point.
 
 use super::TableReplay;
 use crate::audit::conduct::ActivitySinceDeal;
@@ -13,7 +13,8 @@ use crate::store::{LatestHand, StoreError, StoredTable};
 
 impl TableReplay<'_> {
     /// Advances the next audit's resume point to the current state. Call this after each record or hand. `is_logged`
-    /// says whether its leaf is below the boundary; after the first that is not, the mark stops advancing.
+    /// says whether that record or hand has a leaf under the log's stored head. Once `is_logged` has been false, the
+    /// resume point stops advancing.
     pub(super) fn advance_mark(&mut self, is_logged: bool) {
         self.is_at_mark &= is_logged;
         let Some(PlayedTable { table, tip, .. }) = self.table.as_ref().filter(|_| self.is_at_mark) else { return };
@@ -42,8 +43,8 @@ impl TableReplay<'_> {
         self.table = Some(PlayedTable { id: self.id, table, tip: mark.record.tip() });
     }
 
-    /// Restores the replay from `mark` if the table's row shows no activity since then, and returns whether it did.
-    /// Only the row then needs checking, so no hand is read.
+    /// Restores the replay from `mark` if the table's row shows no activity since `mark` was saved. Returns whether the
+    /// replay was restored. If it was, only the row needs checking, so no hand is read.
     pub(super) fn restore_if_idle(&mut self, mark: &TableMark, row: &StoredTable) -> bool {
         let is_idle = (mark.logged_record.link, mark.logged_hand.link) == (mark.record, mark.hand)
             && row.hands == mark.hand.number
@@ -57,8 +58,8 @@ impl TableReplay<'_> {
 }
 
 impl Audit<'_> {
-    /// Reads the record and the hand that `mark` refers to, and resumes the replay there. If they differ from what the
-    /// earlier audit checked, the replay starts from the table's first record, so that it locates the damage.
+    /// Reads the record and the hand that `mark` refers to, and resumes the replay there. If either differs from what
+    /// the earlier audit checked, the replay starts from the table's first record in order to locate the damage.
     pub(super) async fn resume_from_mark(
         &mut self,
         replay: &mut TableReplay<'_>,
@@ -74,8 +75,8 @@ impl Audit<'_> {
         let previous = records.pop().map(|stored| stored.record.tip());
         let has_record = last.as_ref().is_some_and(|last| last.record.tip() == mark.record.tip());
         let state = last.and_then(|last| state_at_mark(id, mark, &last.record, previous.unwrap_or_default()));
-        // Load the actual hand. Without it, the table would accept any time banks and missed turns that the next hand
-        // claims.
+        // Load the last hand instead of using a placeholder. Otherwise the replay would accept whatever time banks and
+        // missed turns the next hand claims.
         let (has_hand, hand) =
             if number == 0 { (true, Some(Hand::default())) } else { self.read_marked_hand(id, mark).await? };
         let at = match (state, hand) {
@@ -87,8 +88,8 @@ impl Audit<'_> {
             }
             _ if !has_record => at.record(Seq(seq)),
             _ if !has_hand => Place::hand(id, number, HandId(mark.hand_id)),
-            // Report nothing, because the last audit may have seen the same damage, and the auditor may have
-            // acknowledged it.
+            // The hashes match, but the record or hand is damaged. Report nothing here, because the last audit may have
+            // seen the same damage, and the auditor may have acknowledged it.
             _ => return Ok(()),
         };
         self.add_finding(Finding::Record {
@@ -98,8 +99,8 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Reads the hand that `mark` refers to. Returns whether its last hash matches the mark, and the hand if it also
-    /// replays.
+    /// Reads the hand that `mark` refers to, and returns whether its last hash matches `mark`. Also returns the hand if
+    /// the hash matches and the hand can be replayed.
     async fn read_marked_hand(&mut self, table: TableId, mark: &TableMark) -> Result<(bool, Option<Hand>), StoreError> {
         let hands = self.store.hands_of(table, mark.hand.number - 1, 1).await;
         let hands = self.report_if_corrupt(&Place::table(table), hands)?.unwrap_or_default();

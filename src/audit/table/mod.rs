@@ -49,7 +49,7 @@ struct TableReplay<'a> {
     hands: u64,
     /// The latest hand, and the hash of its last record.
     latest: Option<(HandId, Hash)>,
-    /// The hash of the last record of the latest hand that had finished when the table's row was read.
+    /// The last record hash of the latest finished hand, as of the time when the table's row was read.
     last_hand: Hash,
     /// Whether the latest hand has ended although the table's row shows it as open. Either it ended after the row was
     /// read, or the row is wrong.
@@ -65,8 +65,8 @@ struct TableReplay<'a> {
     wake_times: WakeTimes,
     /// The position at which the next audit will resume.
     mark: TableMark,
-    /// Whether `mark` is still advancing with the replay. It stops at the first record or hand that has no leaf below
-    /// the boundary.
+    /// Whether `mark` is still advancing with the replay. It stops at the first record or hand that has no leaf under
+    /// the log's stored head.
     is_at_mark: bool,
 }
 
@@ -179,7 +179,7 @@ impl Audit<'_> {
         Ok(self.finish_table(replay))
     }
 
-    /// Saves the table's mark for the next audit, and returns the table's last hash.
+    /// Saves the table's resume point for the next audit, and returns the table's last hash.
     fn finish_table(&mut self, replay: TableReplay<'_>) -> Hash {
         self.unreported.tables += 1;
         self.with_next_marks(|reached| reached.tables.insert(replay.id, replay.mark));
@@ -207,8 +207,8 @@ impl Audit<'_> {
         self.apply_hand(replay, &stored, played.as_ref());
         replay.wake_times.add(number, played.as_ref());
         let bond = played.as_ref().map(|played| played.hand.opening().bond);
-        // Use the table's row to decide whether the hand had ended when the row was read. Only then must it have a
-        // leaf.
+        // A hand must have a leaf only if it had ended by the time the table's row was read, so let the row decide
+        // whether the hand counts as open.
         if replay.row.map_or(stored.results.is_empty(), |row| row.latest == Some(LatestHand { id, is_open: true })) {
             replay.open = Some(number);
             self.report.coverage.open_hands += 1;
@@ -254,7 +254,8 @@ impl Audit<'_> {
                 let named = &record.state.settings.currency;
                 let currency = replay.currency.get_or_insert_with(|| named.clone());
                 self.compare_currency(&at, "its currency", named.as_str(), currency);
-                // The compared text includes the currency, which a stored transfer takes from its wallet's key.
+                // Comparing the transfers as text also compares their currencies. A stored transfer gets its currency
+                // from its wallet's key.
                 let expected = transfer_in(currency, replay.id, sealed.seq, &record.event);
                 self.compare(&at, "its transfer", &format_list(&moved), &format_list(&expected));
                 self.warn_if_out_of_order(&at, replay.since_deal.order.check_table_time(table.table.hand(), &record));
@@ -327,8 +328,8 @@ fn table_seq(stored: &StoredTransfer) -> u64 {
     stored.transfer.kind.table().map_or(0, |(_, seq)| seq.0)
 }
 
-/// Whether a hand began before the given table record. If the hand's first record is unusable, compares the times at
-/// which they were stored.
+/// Whether a hand began before the given table record. If the hand's first record is unusable, falls back to the times
+/// at which the hand and the table record were stored.
 fn begins_before(hand: &AuditedHand, record: &StoredRecord) -> bool {
     let Some(first) = hand.records.first() else { return true };
     let start = HandRecord::decode(&first.record.bytes).ok().and_then(|record| record.start);

@@ -9,8 +9,8 @@ use crate::replay::PlayedTable;
 use crate::store::{StoreError, StoredTable};
 
 impl Audit<'_> {
-    /// Checks that any records, transfers and hands beyond `row` were stored after it was read, by reading the row
-    /// again.
+    /// Checks that any records, transfers and hands that `row` does not cover were stored after `row` was read. To do
+    /// so, reads the table's row again.
     pub(super) async fn check_newer_data(
         &mut self,
         replay: &mut TableReplay<'_>,
@@ -42,7 +42,7 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Compares the tip, hands, players and balances in the table's row with the replay.
+    /// Compares the replay with the table's row: the last record, the hands, the players and the balances.
     pub(super) async fn compare_with_row(
         &mut self,
         replay: &TableReplay<'_>,

@@ -107,7 +107,8 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
     Ok((copied, report))
 }
 
-/// Rejects a file name that would later get the copy deleted, or mixed with another database's changes.
+/// Checks that `out` is a safe name for the copy. Rejects a name under which SQLite could later delete the copy, or
+/// apply another database's changes to it.
 fn check_output_name(out: &Path) -> anyhow::Result<()> {
     ensure!(out != Path::new("-"), "expected the name of a file, because the copy must be read back to verify it");
     ensure!(!out.exists(), "the output file already exists; expected the name of a new file");

@@ -22,8 +22,8 @@ pub enum ConfigCommand {
     /// Print every option of `serve` with its current value and where that value comes from. The output can be used as
     /// a `--config` file, and never contains a password.
     ///
-    /// The options are validated as `serve` would validate them, and an invalid value is an error. Anything that the
-    /// dealer's machine could still supply, such as a key file or another option, only causes a warning.
+    /// The options are validated as `serve` would validate them, and an invalid value is an error. A missing key file
+    /// or option only causes a warning, because it may be present on the machine where the dealer runs.
     Print(Options),
 }
 
@@ -110,7 +110,7 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
     }
     if let Some(secret) = values.iter().find(|value| arg.is_hide_env_values_set() && without_password(value) != **value)
     {
-        // Comment the line out, because the URL could refer to a different database without its password.
+        // Comment out the line, because without its password the URL could refer to a different database.
         let _ = writeln!(
             text,
             "# {name} = {} # {source}, without its password",

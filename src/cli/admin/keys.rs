@@ -39,8 +39,8 @@ pub enum Keys {
         #[arg(long)]
         json: bool,
     },
-    /// Re-encrypt all decks that use another key with the first key. Dealers can keep running, and it is safe to
-    /// interrupt and rerun this command.
+    /// Re-encrypt decks so that they all use the first key. Dealers can keep running, and it is safe to interrupt and
+    /// rerun this command.
     Rewrap {
         /// The database and the keys. The first key is used to encrypt, and any of them to decrypt.
         #[command(flatten)]

@@ -19,9 +19,9 @@ pub struct MigrateArgs {
     #[arg(long)]
     pub finish: bool,
     /// Before finishing, wait until no old dealer has been connected for this many seconds. Give this command and the
-    /// new dealers the same `PGAPPNAME`, such as `razz-dealer-v3`. A session counts as an old dealer if its role can
-    /// write and its application name is either the default, `razz-dealer`, or has a different suffix. The wait has no
-    /// timeout.
+    /// new dealers the same `PGAPPNAME`, such as `razz-dealer-v3`. A Postgres session with write access counts as an
+    /// old dealer if its application name is the default, `razz-dealer`, or begins with `razz-dealer` but differs from
+    /// this command's. The wait has no timeout.
     #[arg(long, env = "RAZZ_WAIT_FOR_OLD_DEALERS", value_name = "SECONDS", requires = "finish")]
     pub wait_for_old_dealers: Option<u32>,
 }

@@ -1,4 +1,4 @@
-//! `razz-dealer recover`: lists open hands, and settles those that are due.
+//! `razz-dealer recover`: lists open hands, and settles those that are due for settlement.
 
 use anyhow::Context;
 use uuid::Uuid;
@@ -125,10 +125,11 @@ async fn recover_hands(dealer: &Dealer, dry_run: bool, clock: impl Fn() -> Micro
     Ok(if is_clean && round.failed.is_empty() { CLEAN } else { FINDING })
 }
 
-/// The index in `counts` of the hands that are due for settlement.
+/// The category of hands that are due for settlement, as an index into the `counts` array of `recover_hands`.
 const DUE_INDEX: usize = 2;
 
-/// Describes what a hand is waiting for. Returns the hand's index in `counts` along with the text.
+/// Describes what a hand is waiting for. Also returns the hand's category: 0 if it waits for a player, 1 if it is not
+/// due for settlement yet, or `DUE_INDEX`.
 fn describe_wait(waits: Waits, now: Micros) -> (usize, String) {
     match waits {
         Waits::Player(seat) => (0, format!("waits for seat {seat}")),

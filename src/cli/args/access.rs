@@ -69,8 +69,8 @@ impl AccessArgs {
         Ok(self.target(address)?.address)
     }
 
-    /// Connects and checks the connection options up front. Use this for commands that continue after a failed call,
-    /// and would otherwise never report a wrong option.
+    /// Connects, and checks the connection options immediately. Use this for commands that continue after a failed
+    /// call, because they would otherwise never report a wrong option.
     pub(in crate::cli) async fn connect_checked(&self, address: &Address) -> anyhow::Result<Client> {
         let target = self.target(address)?;
         let client = Box::pin(Client::connect(target.address.clone())).await;

@@ -23,7 +23,8 @@ pub(in crate::cli) enum Mode {
     Read,
     /// Write access, which is refused while a dealer is running.
     Write,
-    /// Read-only access while a dealer is running, and write access otherwise. [`Store::is_shared`] reports which.
+    /// Read-only access while a dealer is running, and write access otherwise. [`Store::is_shared`] returns true if the
+    /// access is read-only.
     WriteIfUnlocked,
     /// Write access that also creates the file if it is missing.
     Create,
@@ -100,7 +101,7 @@ pub(in crate::cli) async fn migrate_schema(url: &DatabaseUrl) -> anyhow::Result<
     upgrade(url, false).await.map(|upgraded| upgraded.schema)
 }
 
-/// Migrates the schema as its owner. If `finish` is set, older dealers are also locked out.
+/// Migrates the schema, using the role that owns it. If `finish` is set, older dealers are also locked out.
 pub(in crate::cli) async fn upgrade(url: &DatabaseUrl, finish: bool) -> anyhow::Result<UpgradeOutcome> {
     let DatabaseUrl::Postgres(owner) = url else {
         anyhow::bail!(

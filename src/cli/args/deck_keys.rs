@@ -64,8 +64,8 @@ fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
     keyfile::load(path)?.with_context(missing)
 }
 
-/// Loads the key file next to an SQLite database, creating it if it is missing. This is safe, because only the process
-/// that writes to the database calls this function.
+/// Loads the key file next to an SQLite database, and creates the file if it is missing. There is no race, because only
+/// the one process that writes to the database calls this function.
 pub(in crate::cli) fn load_or_create(path: &Path, is_new: bool, world: &World) -> anyhow::Result<SealingKeys> {
     let is_missing = !path.exists();
     if !is_new && is_missing {

@@ -13,7 +13,8 @@ const PORT_HINT: &str = "give --connect the address of the dealer's --listen (po
 const TOKEN_SOURCE_HINT: &str = "from your identity provider or `razz-dealer tokens issue`";
 
 tokio::task_local! {
-    /// The service that the running command calls. Any call can fail, so this lets one place explain all errors.
+    /// The service that the running command calls. It is stored here so that the errors of all calls can be explained
+    /// in one place.
     static TARGET: RefCell<Option<Target>>;
 }
 
@@ -35,7 +36,7 @@ pub(in crate::cli) struct Target {
     options: OptionSet,
 }
 
-/// Runs a command, and adds advice to its error if that came from the most recently selected [`Target`].
+/// Runs a command. If it fails in a call to the most recently selected [`Target`], adds advice to the error.
 pub(in crate::cli) async fn with_error_hints<T>(command: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
     let explained = async {
         match command.await {
@@ -67,8 +68,8 @@ pub(in crate::cli) async fn add_hint(error: anyhow::Error) -> anyhow::Error {
     reword(&error, message)
 }
 
-/// Diagnoses each target for a command that retries failed calls. Fails if retrying cannot help with any of the
-/// targets, and otherwise only prints warnings.
+/// Tests the connection to each target before a command starts retrying failed calls. Fails if every target has a
+/// problem that retries cannot fix. Otherwise prints a warning for each problem.
 pub(in crate::cli) async fn check_before_retrying(targets: &[Target]) -> anyhow::Result<()> {
     let mut permanent_failures = 0;
     for target in targets {

@@ -20,8 +20,8 @@ struct FileKind {
     name: &'static str,
     /// Advice on how to use a file of this kind.
     usage: &'static str,
-    /// The options that accept this kind of file, and the commands that accept it as an argument. If several kinds list
-    /// the same reader, hints name the first as the expected kind.
+    /// The options and commands that accept this kind of file. If an option or command accepts several kinds, hints say
+    /// that it expects the first of them.
     readers: &'static [&'static str],
     matches: fn(&str) -> bool,
 }
@@ -159,12 +159,13 @@ fn has_line_starting_with(text: &str, start: &str) -> bool {
     text.lines().any(|line| line.starts_with(start))
 }
 
-/// The input files given to a command, each paired with its entry in [`FileKind::readers`].
+/// The input files given to a command. Each is paired with the option or command that reads it, as listed in
+/// [`FileKind::readers`].
 #[derive(Default)]
 pub(in crate::cli) struct InputFiles(Vec<(&'static str, PathBuf)>);
 
 impl std::fmt::Debug for InputFiles {
-    /// Omits the values, because one may be a URL with a password.
+    /// Omits the paths, because one of them may be a URL with a password.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Inputs").finish_non_exhaustive()
     }
@@ -194,7 +195,8 @@ impl InputFiles {
         InputFiles(inputs)
     }
 
-    /// Reports the file type hints if the command failed, by appending them to its error or printing them.
+    /// If the command failed, reports any input files of the wrong kind. The hints are appended to the command's error,
+    /// or are printed.
     pub fn add_hints(&self, outcome: anyhow::Result<u8>) -> anyhow::Result<u8> {
         if let Ok(UNUSABLE | UNAVAILABLE) = outcome {
             self.print_hints();
@@ -216,7 +218,8 @@ impl InputFiles {
             let mut head = Zeroizing::new(Vec::with_capacity(HEAD_BYTES.into()));
             File::open(path).ok()?.take(HEAD_BYTES.into()).read_to_end(&mut head).ok()?;
             if head.starts_with(SQLITE_MAGIC.as_bytes()) {
-                // Keep only the magic string, because the header's zero bytes would be mistaken for UTF-16.
+                // Keep only SQLite's magic string, because the zero bytes in the rest of the header would look like
+                // UTF-16.
                 head.truncate(SQLITE_MAGIC.len());
             }
             let text = saved::decode_leniently(&head);

@@ -48,10 +48,10 @@ fn check_names_and_dedup(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
 
 /// The default log key files, which are stored next to an SQLite database.
 ///
-/// `serve` may start the log only with a key that has never signed. Otherwise the owner of the database could erase the
-/// checkpoint and get a forgery signed. Permission to start is therefore a permit file outside the database. The permit
-/// is written before the key, identifies that key, and is removed once the log has started. Losing a file can never
-/// grant permission.
+/// `serve` may start the log only with a key that has never signed. Otherwise anyone who controls the database could
+/// erase the checkpoint and get a forged log signed. The permission to start is therefore kept outside the database, in
+/// a permit file. The permit is written before the key, identifies that key, and is removed once the log has started.
+/// Losing a file can never grant permission.
 pub(in crate::cli) struct DefaultKeyFiles {
     /// The path of the secret key file.
     pub secret: PathBuf,
@@ -74,7 +74,7 @@ impl DefaultKeyFiles {
         check_names_and_dedup(keyfile::log::load(&self.secret)?.unwrap_or_default())
     }
 
-    /// Writes a new key, and the permit to start the log with that key.
+    /// Writes a new key file, and a permit file that allows `serve` to start the log with that key.
     pub fn create(&self, key: &Signer) -> anyhow::Result<()> {
         write_durably(&self.permit, &verifier_lines(std::slice::from_ref(key)))?;
         keyfile::log::create(&self.secret, key)
@@ -85,7 +85,7 @@ impl DefaultKeyFiles {
         input::read_text(&self.permit).is_ok_and(|permit| !keys.is_empty() && permit == verifier_lines(keys))
     }
 
-    /// Records that the log has started by removing the permit file, if it exists.
+    /// Removes the permit file, if it exists, to record that the log has started.
     pub fn mark_started(&self) -> anyhow::Result<()> {
         match fs::remove_file(&self.permit) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -102,8 +102,8 @@ impl DefaultKeyFiles {
         ))
     }
 
-    /// Puts `keys` first in the verifier key file. Older keys are kept, because older evidence verifies only with them.
-    /// `FILE.old` lists just the older keys.
+    /// Writes `keys` at the top of the verifier key file. Older keys are kept below them, because older evidence can be
+    /// verified only with those keys. The older keys are also written to `FILE.old`.
     pub fn publish(&self, keys: &[Signer]) -> anyhow::Result<()> {
         let mut old = self.load_published()?;
         old.retain(|old| keys.iter().all(|key| key.verifier() != old));

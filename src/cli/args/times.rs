@@ -49,7 +49,8 @@ pub(in crate::cli) enum Time {
     StartOf(Day),
     Local(DateTime),
     Exact(Timestamp),
-    /// A span before now. Days and weeks keep the time of day across daylight saving; hours and minutes are exact.
+    /// A length of time ago. Days and weeks keep the same time of day across a daylight saving change, while hours and
+    /// minutes are exact durations.
     Ago(Span),
 }
 
@@ -73,7 +74,8 @@ impl FromStr for Time {
     }
 }
 
-/// Returns the error message for an invalid time: either that its date does not exist, or else `expected`.
+/// Returns the error message for an invalid time. If `text` has a date that does not exist, the message says so.
+/// Otherwise the message is `expected`.
 fn time_error(text: &str, expected: &str) -> String {
     let missing_day = || {
         let date = text.trim().split([' ', 'T', 't']).next()?;
@@ -187,7 +189,7 @@ mod tests {
 
     #[test]
     fn relative_times_resolve_across_daylight_saving_change() {
-        // The previous day in Berlin had only 23 hours, and has not yet ended in UTC.
+        // At this moment, the previous day in Berlin was only 23 hours long, and in UTC it is still that day.
         let now: ZonedDateTime = "2027-03-29T00:30+02:00[Europe/Berlin]".parse().expect("a time");
         let cases = [
             ("now", "2027-03-28T22:30:00Z"),

@@ -22,7 +22,7 @@ pub(super) const ALARMS_FOLDER: &str = "alarms";
 #[derive(Clone)]
 pub(super) struct SavedCheckpoint {
     pub checkpoint: Checkpoint,
-    /// The checkpoint's note, exactly as the dealer signed it.
+    /// The checkpoint's text with its signatures, exactly as the dealer signed it.
     pub note: String,
     pub path: PathBuf,
 }

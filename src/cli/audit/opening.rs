@@ -28,7 +28,8 @@ pub struct OpeningArgs {
 }
 
 impl OpeningArgs {
-    /// Returns `Mode::Write` if a deck will be opened, because the opening must be recorded, and `otherwise` if not.
+    /// Returns `Mode::Write` if a deck will be opened, because the opening must be recorded. Without `--open`, returns
+    /// the `otherwise` argument.
     pub(super) const fn mode_or(&self, otherwise: Mode) -> Mode {
         if self.open { Mode::Write } else { otherwise }
     }

@@ -34,7 +34,8 @@ pub fn render(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<Str
                     p { "Click a name, and show the code only to that person." }
                     p { "Each link is a password until " time { (until) } ". Do not send this file to anybody." }
                 }
-                // The first invitation is visible until another is selected. The style sheet needs it to come last.
+                // Reverse the order, because the style sheet shows the last section by default, and that must be the
+                // first invitation.
                 main { @for (index, it) in invitations.iter().enumerate().rev() {
                     section id=(index) { (render_invitation(it)?) }
                 } }
@@ -69,7 +70,7 @@ fn render_invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> any
 
 /// Renders the link as an SVG QR code. Returns `None` if the link is too long.
 fn render_qr_code(link: &Url) -> Option<Markup> {
-    // Low error correction is enough on a screen, and gives larger modules.
+    // Low error correction is enough on a screen, and makes the squares of the QR code larger.
     let code = QrCode::encode_text(link.as_str(), QrCodeEcc::Low).ok()?;
     let size = code.size();
     let width = code.size() + 2 * QUIET_ZONE;

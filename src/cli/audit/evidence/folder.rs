@@ -22,7 +22,7 @@ use crate::pb;
 
 /// The characters that are percent-encoded in file names, because a player ID can contain slashes.
 const ESCAPED_CHARS: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
-/// After this many consecutive hands are unavailable, the remaining hands are reported as missing without a request.
+/// The number of consecutive unavailable hands after which fetching stops. The remaining hands are reported as missing.
 const MAX_UNAVAILABLE: u32 = 3;
 
 #[derive(Default)]
@@ -31,7 +31,7 @@ struct Counts {
     existing: usize,
     /// The number of missing hands that a later run may be able to fetch.
     postponed: usize,
-    /// The number of hands that the dealer refused, or whose ID is not in the receipts.
+    /// The number of hands that the dealer refused to return, or whose ID is not in the receipts.
     failed: usize,
 }
 
@@ -46,7 +46,8 @@ pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
 }
 
 async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Receipts) -> anyhow::Result<u8> {
-    // Also fetch hands that the player was dealt into although the receipts say otherwise: the summary must count them.
+    // Also fetch hands that the player was dealt into although the receipts say that they were not playing, because the
+    // summary must count those hands.
     let mut dealt_in = Box::pin(without_receipt::find_and_report(source, receipts, &args.out)).await?;
     dealt_in.retain(|(at, _, player)| receipts.was_shown_as_not_playing(player, *at));
     let hands = receipts
@@ -83,7 +84,8 @@ async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Rece
                 draft.and_then(AtomicFile::publish).with_context(|| path.display().to_string())?;
                 counts.written += 1;
             }
-            // Only an authentication failure ends the run. `NOT_ALLOWED` must not, because an unknown hand gets it too.
+            // Only an authentication failure ends the run. `NOT_ALLOWED` does not, because the dealer also returns that
+            // error for an unknown hand.
             Err(error) if error_reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
             Err(error) => {
                 let is_retryable = is_unavailable || error_reason(&error) == "HAND_IN_PROGRESS";
@@ -108,7 +110,8 @@ async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Rece
     })
 }
 
-/// Warns about each hand whose ID is in no receipt. Returns the number of such hands, including torn receipt lines.
+/// Warns about each hand whose ID is not in any receipt. Returns the number of such hands, plus the number of partly
+/// written receipt lines.
 fn warn_about_unknown_hands(receipts: &Receipts) -> usize {
     for (table, number) in receipts.hands_not_shown() {
         warn(&format!(

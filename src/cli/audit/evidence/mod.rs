@@ -25,9 +25,9 @@ use crate::evidence::Signer;
 use crate::pb;
 use crate::store::sqlite;
 
-/// The timeout for fetching one hand or one page of hands, with `--receipts`.
+/// The timeout for fetching one hand or one page of hands when `--receipts` is used.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
-/// The delay before retrying a request that was rate-limited, or whose hand is not in the signed log yet.
+/// The delay before a retry, after hitting the rate limit or requesting a hand that is not in the signed log yet.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// The number of retries after which the command tells the user why it is waiting.
 const SILENT_RETRIES: u32 = 8;
@@ -92,7 +92,7 @@ impl EvidenceArgs {
 /// Writes the evidence file, or a folder of them with `--receipts`, and returns the exit code.
 pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     let Some(hand) = args.hand else { return Box::pin(folder::run(args)).await };
-    // Open the output first, because a deck opening is recorded permanently even if the file cannot be written.
+    // Create the output file first. Opening a deck is recorded permanently, even if the file then cannot be written.
     let output = Output::open(&args.out, PRIVATE_MODE)?;
     let mut source = args.source.open_with(args.opening.mode_or(Mode::Read), |url| args.log_keys(url)).await?;
     let written = write_evidence(args, hand, &mut source, output).await;
@@ -167,7 +167,7 @@ async fn fetch_when_logged(
             direct.catch_up_log().await?;
             response = source.get_evidence(request.clone()).await;
         }
-        // No dealer is running that could sign the log, so waiting would not help.
+        // Fail at once, because no dealer is running that could sign the log while this command waits.
         if is_alone && is_not_logged(&response) {
             return response.context("the log's signing key is missing: pass it with --tlog-key-file");
         }

@@ -17,7 +17,8 @@ use crate::evidence::receipts::{Receipt, Receipts, TableHandNumber};
 use crate::ledger::{HandId, TableId};
 use crate::pb;
 
-/// How long before the first receipt the search starts. The player may have started the cutting program late.
+/// The search starts this long before the first receipt, because the player may have started their cutting program
+/// late.
 const LOOK_BACK_SECONDS: i64 = 24 * 60 * 60;
 const PAGE_SIZE: i32 = 1000;
 /// The maximum number of pages to fetch, because a dishonest house could send pages forever.

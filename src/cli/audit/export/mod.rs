@@ -243,7 +243,8 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
         is_empty = false;
     };
     if let Some(status) = failure {
-        // The error lists the IDs of damaged hands only if the service has sent all other hands.
+        // If the error lists the IDs of damaged hands, the service has sent all other hands. Any other error fails the
+        // export.
         let Some(ids) = client::fact(&status, "hand_ids") else { return Err(explain(status).into()) };
         for id in ids.split(',') {
             warn(&format!("hand {id} is left out"));
@@ -281,7 +282,7 @@ fn build_request(args: &ExportArgs) -> pb::ExportHandsRequest {
     }
 }
 
-/// The numbers of exported and of damaged hands.
+/// How many hands were exported, and how many were left out because they are damaged.
 #[derive(Clone, Copy, Default)]
 struct Counts {
     written: usize,
@@ -296,7 +297,8 @@ impl Counts {
 
 fn finish(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::Result<u8> {
     let Counts { written, damaged } = counts;
-    // Fail if every hand was unreadable, perhaps for lack of a key. An empty file would block the next attempt.
+    // Fail if every hand was unreadable, perhaps for lack of a key. Writing an empty file would block the next attempt,
+    // because existing files are never overwritten.
     anyhow::ensure!(written > 0 || damaged == 0, "no hand was exported");
     if !matches!(output, Output::Stream(_)) {
         output.publish()?;

@@ -12,7 +12,7 @@ use crate::cli::args::zone;
 use crate::cli::output::warn;
 use crate::engine::Micros;
 
-/// All options of `export`. The public [`ExportArgs`] holds only resolved times.
+/// All options of `export`, with times as the user typed them. The public [`ExportArgs`] holds the resolved times.
 #[derive(Debug)]
 pub(in crate::cli) struct Options {
     args: ExportArgs,

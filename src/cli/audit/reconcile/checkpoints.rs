@@ -10,7 +10,7 @@ use crate::cli::output::warn;
 use crate::evidence::{Head, Verifier};
 use crate::text::for_terminal;
 
-/// The space available for checkpoints in a request, whose size limit is 64 KiB.
+/// The number of bytes that checkpoints may take up in a request. A whole request is limited to 64 KiB.
 const REQUEST_BYTES: usize = 60 * 1024;
 
 /// The checkpoints read from the files and folders given with `--checkpoint`.
@@ -53,8 +53,8 @@ impl Checkpoints {
             if path.parent() == Some(folder) && files::has_checkpoint_name(&path) {
                 self.add_all(&path, files::read_listed(&path), keys)?;
             } else if files::is_alarm_file(folder, &path) {
-                // Skip the notes of an alarm: the watcher rejected the dealer's note, which would confirm the rewritten
-                // log.
+                // Skip the checkpoints saved with an alarm. One of them is the checkpoint that the watcher rejected,
+                // and it would make a rewritten log look valid.
                 self.skipped
                     .push(format!("{} is skipped: it belongs to a log watcher's alarm", files::describe_file(&path)));
             } else {
@@ -91,8 +91,8 @@ impl Checkpoints {
         self.verified.iter().map(|saved| saved.checkpoint.head()).collect()
     }
 
-    /// Selects as many notes as fit into a request. Checkpoints that were added to a folder by hand take priority,
-    /// because a watcher's newest checkpoint vouches only for the watcher's own older ones.
+    /// Selects as many signed checkpoints as fit into a request. Those that were added to a folder by hand take
+    /// priority, because a watcher's newest checkpoint vouches only for the older ones that the same watcher saved.
     pub fn notes_for_request(&self) -> Vec<String> {
         // Allow 4 bytes for each note's protobuf tag and length.
         let longest = self.verified.iter().map(|saved| saved.note.len() + 4).max().unwrap_or(1);
@@ -112,7 +112,7 @@ impl Checkpoints {
     }
 }
 
-/// Selects up to `count` evenly spaced notes, starting with the note of the largest tree.
+/// Selects up to `count` evenly spaced checkpoints, starting with the largest, and returns their signed text.
 fn sample_notes(saved: &[&SavedCheckpoint], count: usize) -> Vec<String> {
     let step = saved.len().div_ceil(count.max(1)).max(1);
     saved.iter().rev().step_by(step).map(|saved| saved.note.clone()).collect()

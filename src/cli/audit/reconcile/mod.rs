@@ -129,8 +129,8 @@ pub(in crate::cli) struct Options {
 const KEY_FILE_HELP: &str = "Decrypt each deck with the keys in this file, and compare it with its commitment. No \
                              card is shown. Can be repeated. With --connect, the service uses its own keys";
 
-/// Accepts an empty path for `--key-file` and `--ca`. Their environment variables are shared with other
-/// commands, and an empty value must not fail a check that does not need the file.
+/// Lets `--key-file` and `--ca` accept an empty path. Other commands share their environment variables, and an empty
+/// variable must not fail a check that does not need the file.
 fn allow_empty_path(arg: clap::Arg) -> clap::Arg {
     if ["key_file", "ca"].contains(&arg.get_id().as_str()) {
         arg.value_parser(OsStringValueParser::new().map(PathBuf::from))
@@ -266,7 +266,7 @@ async fn check_database(
 }
 
 /// Runs the audit, and updates the state file if there is one. Stores the findings in `outcome`, even if the audit
-/// fails partway. Returns [`State::has_lost_reports`].
+/// fails partway. Returns the result of [`State::has_lost_reports`].
 async fn check_store(
     store: &dyn Store,
     url: &DatabaseUrl,
@@ -333,7 +333,8 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
     let chips = summary.total_chips.into();
     let outcome = CheckOutcome { summary, records, chips, ..outcome };
     let code = outcome.print_summary(&options.args, checkpoints, check_decks);
-    // An older service ignores unknown request fields. Exit code 0 would then claim checks that were never run.
+    // An older service ignores unknown request fields. Detect that, because exit code 0 would otherwise claim success
+    // for checks that never ran.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);
     let is_ignored = (compared.unwrap_or(0) == 0 && !checkpoints.verified.is_empty())
         || (compared.is_none() && options.requires_deck_check());

@@ -14,14 +14,14 @@ use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_checke
 use crate::text::{for_json, for_terminal};
 use crate::{grpc, pb};
 
-/// The result of a check.
+/// The findings, warnings and totals of one run of `reconcile`.
 #[derive(Default)]
 pub(super) struct CheckOutcome {
     pub findings: Vec<pb::Finding>,
     pub warnings: Vec<String>,
     pub summary: pb::ReconcileSummary,
     pub records: u64,
-    /// The total chips in the default currency. The same total in `summary` is limited to 64 bits.
+    /// The total chips in the default currency. `summary` has this total too, but only as a 64-bit number.
     pub chips: i128,
     /// The total chips in each currency other than the default.
     pub currencies: BTreeMap<String, i128>,
@@ -46,7 +46,7 @@ pub(super) struct EarlierRuns {
     pub extent: Extent,
     /// Whether the current run is the first.
     pub is_first: bool,
-    /// Whether the log's hashes have no finding, which proves that the log extends the `leaves` of earlier runs.
+    /// Whether the log's hashes passed their check, which proves that the log extends the one that earlier runs saw.
     pub has_only_grown: bool,
     pub last_full_check: String,
     pub leaves: u64,

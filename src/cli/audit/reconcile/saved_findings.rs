@@ -17,7 +17,8 @@ use crate::store::{Store, StoreError};
 /// causes one finding for each hand.
 pub(super) const MAX_FINDINGS: usize = 1_000;
 
-/// The placeholder for findings beyond the limit, so that acknowledging all saved findings does not make a run pass.
+/// The text of a placeholder that stands for all findings beyond the limit. It keeps a run from passing just because
+/// all saved findings were acknowledged.
 const OVERFLOW_TEXT: &str = "database: there were more findings than the state file keeps";
 
 /// The length of a finding's ID, which is a prefix of its hex hash.
@@ -49,7 +50,8 @@ struct Acknowledgement {
     reason: String,
 }
 
-/// The coverage that a full check needs to clear a finding. A check with less coverage could simply have missed it.
+/// What a full check must have covered before it may clear a finding. A check that covered less could simply have
+/// missed the finding.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum RequiredCoverage {
@@ -92,8 +94,8 @@ impl SavedFindings {
         );
     }
 
-    /// Marks a full list of findings as incomplete, because version 1 of the file did not record whether any were
-    /// dropped.
+    /// Adds the overflow placeholder if the list of findings is at its limit, because version 1 of the file did not
+    /// record whether any findings were dropped.
     pub fn upgrade_from_version_1(&mut self) {
         if let Some(found_at) = self.0.get(MAX_FINDINGS - 1).map(|last| last.found_at.clone()) {
             self.add_overflow(self.0.iter().map(|saved| saved.needs).collect(), &found_at);

@@ -21,8 +21,8 @@ pub(super) struct State {
     pub findings: SavedFindings,
 }
 
-/// Identifies the house that a state file belongs to. Either field may match, because a new key can change the log's
-/// name, and tampering can change its first leaf.
+/// Identifies the house that a state file belongs to. One matching field is enough, because a new key can change the
+/// log's name, and tampering can change the log's first leaf.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct HouseIdentity {
     origin: Option<String>,
@@ -71,8 +71,8 @@ impl State {
         self.has_compared_reports && extent == Extent::Full && !were_reports_compared(outcome)
     }
 
-    /// Stores the marks of `run`, and adds the results of earlier runs to `outcome`. Update `findings` before this
-    /// call.
+    /// Stores the resume points of `run`, and adds the results of earlier runs to `outcome`. Update `findings` before
+    /// this call.
     pub fn update(&mut self, run: CompletedRun<'_>, outcome: &mut CheckOutcome) {
         let carried_over = self.findings.apply_to(outcome);
         let CompletedRun { extent, began_at, house, marks, .. } = run;
@@ -99,7 +99,8 @@ impl State {
         if is_first || marks.is_some() {
             self.house = house;
         }
-        // Keep the old marks if the log has a finding, so that a bad log never becomes the baseline for later checks.
+        // Keep the old resume points if the log has a finding, so that a bad log never becomes the baseline for later
+        // checks.
         if let Some(marks) = marks {
             self.marks = marks;
         }

@@ -25,8 +25,8 @@ use crate::text::for_terminal;
 const MISSING_FILE_ERROR: &str = "the file does not exist. If this is the first check, add --full";
 const LOCK_RETRY_DELAY: Duration = Duration::from_millis(200);
 
-/// A line of the state file. Only `Table` and `Wallet` may change between versions of the checks, because `--full` must
-/// be able to read the other lines of any version.
+/// A line of the state file. Only the formats of `Table` and `Wallet` may change between versions, because `--full`
+/// must be able to read all other lines, whichever version wrote them.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Line {
@@ -60,12 +60,13 @@ impl StateFile {
     pub async fn open(path: &Path, extent: Extent) -> anyhow::Result<(StateFile, State)> {
         let name = format!("state file {}", for_terminal(&path.to_string_lossy()));
         let opened = async {
-            // Resolve symlinks, because `replace` writes through a link in place, and a killed run would leave a
-            // partial file.
+            // Resolve symlinks, because `replace` is not atomic for a symlink, so a killed run could leave a partial
+            // file.
             let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
             match path.symlink_metadata() {
                 Ok(found) => ensure!(found.is_file(), "expected a regular file"),
-                // If a lock file exists, the first check may still be running, so wait for it instead of failing.
+                // The state file does not exist yet. If its lock file does, the first check may still be running, so
+                // wait for that check instead of failing.
                 Err(error) if error.kind() == ErrorKind::NotFound => {
                     ensure!(extent == Extent::Full || path.with_added_extension("lock").exists(), MISSING_FILE_ERROR);
                 }

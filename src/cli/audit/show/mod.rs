@@ -66,7 +66,7 @@ pub async fn run(args: &ShowArgs) -> anyhow::Result<u8> {
 }
 
 async fn render_requested_hand(args: &ShowArgs, source: &mut HandSource) -> anyhow::Result<String> {
-    // Fetch the history first, because a deck opening is recorded permanently even if a later call fails.
+    // Fetch the history before opening the deck, because an opening is recorded permanently even if a later call fails.
     let mut history = fetch_history(args, source).await?;
     let settings = tournament_settings(&history, source).await.unwrap_or_default();
     let Some(options) = args.opening.options(source).await? else { return Ok(text::render_hand(&history, &settings)) };
