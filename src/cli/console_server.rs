@@ -13,7 +13,8 @@ use crate::grpc::Site;
 
 /// The default maximum number of browser connections.
 pub(super) const MAX_CONNECTIONS: u32 = 1_000;
-/// How long shutdown waits for in-flight requests. An interrupted form has a request ID, so it is safe to resubmit.
+/// How long shutdown waits for in-flight requests. A form that is cut off is safe to resubmit, because it carries a
+/// request ID.
 const SHUTDOWN_GRACE: Duration = Duration::from_secs(2);
 
 /// Serves the console over plain HTTP until the future is dropped.

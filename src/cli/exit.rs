@@ -43,7 +43,7 @@ pub fn exit_code(error: &anyhow::Error) -> u8 {
     }
     let unavailable = error.chain().any(|cause| {
         let dealer = cause.downcast_ref::<DealerError>();
-        // Unwrap `DealerError::Store` here, because the store error inside it does not appear in the chain.
+        // Extract the `StoreError` from `DealerError::Store`, because it does not appear in the error chain.
         let store = if let Some(DealerError::Store(error)) = dealer { Some(error) } else { cause.downcast_ref() };
         store.is_some_and(|error| !is_permanent(error))
             || matches!(dealer, Some(DealerError::Busy | DealerError::Crowded { .. } | DealerError::NoEntropy))

@@ -13,7 +13,8 @@ pub(super) const PRIVATE_MODE: u32 = 0o600;
 /// The permissions of a file that is not secret, before the umask is applied.
 pub(super) const DEFAULT_MODE: u32 = 0o666;
 
-/// A file that is written under a temporary name in its destination folder. It is deleted on drop unless published.
+/// A file that is written under a temporary name in its destination folder. Dropping it without calling `publish`
+/// deletes it.
 pub(super) struct AtomicFile {
     path: PathBuf,
     temporary: TempPath,
@@ -52,7 +53,7 @@ impl AtomicFile {
         &self.path
     }
 
-    /// Returns the temporary path, which is valid until the file is published.
+    /// Returns the temporary path, which is valid until `publish` is called.
     pub fn temporary_path(&self) -> &Path {
         &self.temporary
     }

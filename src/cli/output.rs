@@ -40,7 +40,8 @@ pub fn in_words(error: &anyhow::Error) -> String {
     let words = error.chain().map(|cause| match answer_in(cause) {
         Some(answer) => for_message(&answer).into_owned(),
         None if cause.is::<RewordedError>() => cause.to_string(),
-        // Our own errors can span several lines. Indent the later ones so that none looks like a separate message.
+        // Our own errors can span several lines. Indent the continuation lines, so that they do not look like separate
+        // messages.
         None => cause.to_string().split('\n').map(for_message).collect::<Vec<_>>().join("\n  "),
     });
     words.collect::<Vec<_>>().join(": ")

@@ -23,7 +23,8 @@ pub fn parse() -> Cli {
     let command = help::organize(Cli::command());
     let command = if arguments.iter().any(|argument| argument == "-h") { help::shorten(command) } else { command };
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
-    // `sandbox` and `init` ignore the file. In a start script, `RAZZ_CONFIG` may point to the one `init` will write.
+    // `sandbox` and `init` ignore the configuration file. In a start script, `RAZZ_CONFIG` may point to a file that
+    // `init` has yet to write.
     let ignores_file = matches!(preview.as_ref().and_then(ArgMatches::subcommand_name), Some("sandbox" | "init"));
     let inputs = preview.as_ref().map(InputFiles::from_matches).unwrap_or_default();
     let (command, mut errors) = match preview.as_ref().and_then(config_file_path) {
@@ -33,7 +34,8 @@ pub fn parse() -> Cli {
         }
         None => (command, Vec::new()),
     };
-    // `clap` stops at the first error. To find the rest, parse again with the offending option accepting any value.
+    // `clap` stops at the first error. To find further errors, let the offending option accept any value, and parse
+    // again.
     let mut lenient = command.clone();
     let mut wrong = Vec::new();
     loop {
@@ -110,7 +112,8 @@ fn invalid_option_name(error: &clap::Error) -> Option<String> {
     text.split(' ').next()?.strip_prefix("--").map(str::to_owned)
 }
 
-/// Parses the arguments again without the `wrong` options, and returns the errors from the start-up checks of `serve`.
+/// Parses the arguments again without the options listed in `wrong`, and returns the errors from the start-up checks of
+/// `serve`.
 fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong: &[String]) -> Vec<String> {
     let usual = Cli::command();
     let defaults: Vec<&Arg> =
@@ -140,7 +143,8 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong
         Ok(Cli { command: Command::Serve(config), .. }) => {
             let mistakes =
                 checks::run_all_checks(&config).err().into_iter().flatten().map(|mistake| in_words(&mistake.error));
-            // Drop errors that mention a removed option, because the checks would report it as missing.
+            // Drop errors that mention an option removed above, because the checks would wrongly report that option as
+            // missing.
             mistakes.filter(|text| !wrong.iter().any(|name| mentions_option(text, name))).collect()
         }
         _ => Vec::new(),
@@ -197,7 +201,8 @@ fn apply_config_file(
         }
     }
     let command = map_options(command, &|arg| {
-        // Compare the variable too: `load` has an unrelated `--database` option, which reads no variable.
+        // Compare the environment variable as well as the name, because `load` has an unrelated `--database` option
+        // that reads no variable.
         let is_same = |known: &Arg| known.get_long() == arg.get_long() && known.get_env() == arg.get_env();
         match found.iter().find(|(known, _)| is_same(known)) {
             Some((_, option)) => arg.required(false).default_values(option.values.clone()),

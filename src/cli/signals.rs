@@ -20,10 +20,11 @@ const CLEAN_UP_TIMEOUT: Duration = Duration::from_secs(1);
 /// If the command fails, or the signal handlers cannot be installed.
 pub async fn run_until_signal(command: impl Future<Output = anyhow::Result<u8>>) -> anyhow::Result<u8> {
     let mut signals = Signals::new([SIGINT, SIGTERM].into_iter().chain((!is_hangup_ignored()).then_some(SIGHUP)))?;
-    // Handle SIGXFSZ so that a write past the file size limit fails as on a full disk, instead of killing the process.
+    // Handle SIGXFSZ, so that a write past the file size limit returns an error instead of killing the process.
     signal_hook::flag::register(SIGXFSZ, Arc::default())?;
     let (sender, signalled) = oneshot::channel();
-    // Wait for signals on a dedicated thread, because the others may be blocked, for example on an unread pipe.
+    // Wait for signals on a dedicated thread, because the other threads may be blocked, for example writing to a full
+    // pipe.
     thread::spawn(move || {
         let Some(signal) = signals.forever().next() else { return };
         let code = 128 + signal;
@@ -39,8 +40,8 @@ pub async fn run_until_signal(command: impl Future<Output = anyhow::Result<u8>>)
     }
 }
 
-/// Returns whether the process was started with SIGHUP ignored, as by `nohup`. Only Linux reports this. Elsewhere,
-/// guess from standard error, which `nohup` redirects away from the terminal.
+/// Returns whether the process was started with SIGHUP ignored, as by `nohup`. Only Linux reports this. Other systems
+/// are assumed to ignore SIGHUP if standard error is not a terminal, because `nohup` redirects it.
 fn is_hangup_ignored() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| u128::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());

@@ -71,7 +71,8 @@ impl Address {
         Address { host, has_tls, endpoint, token_file: None }
     }
 
-    /// Returns whether the address begins with `https://`. Such an address needs [`Address::over`] before connecting.
+    /// Returns whether the address begins with `https://`. For such an address, call [`Address::over`] before
+    /// connecting.
     pub const fn has_tls(&self) -> bool {
         self.has_tls
     }
@@ -87,22 +88,24 @@ impl Address {
             Some(ca) => endpoint.tls_config(config.ca_certificate(Certificate::from_pem(ca))),
             None => match Verifier::like_curl() {
                 Ok(verifier) => endpoint.tls_config_with_verifier(config, Arc::new(verifier)),
-                // Only tonic can construct its error type, so let it fail to find the system's authorities too.
+                // The system's CAs could not be loaded. Only tonic can construct its error type, so let tonic try to
+                // load them and return its own error.
                 Err(_) => endpoint.tls_config(config.with_native_roots()),
             },
         };
         Ok(Address { endpoint: endpoint?, has_tls: true, ..self.clone() })
     }
 
-    /// Returns a copy of this address that uses TLS and accepts any server certificate. It therefore sends no token.
+    /// Returns a copy of this address that uses TLS and accepts any server certificate. The copy has no token, because
+    /// the server is not verified.
     pub(crate) fn with_unverified_tls(&self, tls: &Tls) -> Result<Address, Error> {
         let endpoint =
             self.https_endpoint().tls_config_with_verifier(tls.client_config(), Arc::new(AcceptAnyCertificate))?;
         Ok(Address { endpoint, ..Address::new(self.host.clone(), true) })
     }
 
-    /// Returns the address of a TLS listener in this process. The certificate is not verified, because it is issued for
-    /// other names and no other process can answer on that socket.
+    /// Returns the address of a TLS listener in this process. The certificate is not verified, because it is not issued
+    /// for the local address. That is safe, because no other process can answer on that socket.
     pub(crate) fn for_local_tls_listener(listener: SocketAddr) -> Result<Address, Error> {
         let address = Address::from(listener);
         let config = ClientTlsConfig::new().domain_name("localhost");

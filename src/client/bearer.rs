@@ -60,7 +60,7 @@ impl Interceptor for Bearer {
 
 fn read_token_file(file: &Path) -> AuthHeader {
     let text = input::read_text(file).map_err(|error| format!("token file {}: {error}", file.display()))?;
-    // Never send a secret key whose file was passed as the token file by mistake.
+    // Reject a secret key, so that it is never sent if the user passes a key file as the token file by mistake.
     if ["razz-dealer-key ", "PRIVATE+KEY+", "whsec_"].iter().any(|prefix| text.trim_start().starts_with(prefix)) {
         return Err(format!(
             "token file {}: expected a token, but the file contains a secret key, which was not sent",

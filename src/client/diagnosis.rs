@@ -47,7 +47,7 @@ pub(crate) enum Diagnosis {
 }
 
 impl Diagnosis {
-    /// Returns whether a restart or an outage could also cause this diagnosis.
+    /// Returns whether this failure could be due to a restart or an outage, rather than to a wrong option.
     pub const fn may_be_outage(&self) -> bool {
         matches!(self, Self::UnknownHost | Self::NotListening | Self::Unreachable(_) | Self::NoGrpc)
     }
@@ -150,7 +150,7 @@ fn insecure_connector(tls: &Tls) -> Option<TlsConnector> {
     Some(Arc::new(config).into())
 }
 
-/// Extracts a TLS error, also from inside an `io::Error`, whose `source` skips the wrapped error.
+/// Extracts a TLS error. Looks inside an `io::Error` explicitly, because its `source` method skips the wrapped error.
 fn find_tls_error<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a TlsError> {
     error.downcast_ref().or_else(|| find_tls_error(error.downcast_ref::<io::Error>()?.get_ref()?))
 }

@@ -61,8 +61,8 @@ impl TableUpdate for EventTimes {
 /// Streams a table's updates as `as_player` sees them, or the public view if `as_player` is empty. Must be called
 /// within a Tokio runtime. Drop the receiver to stop.
 ///
-/// An error with [`Failed::again`] reports an interruption, and is sent only once however many retries follow. The
-/// stream then resumes where it stopped, without gaps or duplicates. Any other error ends the stream.
+/// An error with [`Failed::again`] set reports an interruption. It is sent once per interruption, not once per retry.
+/// The stream then resumes where it stopped, without gaps or duplicates. Any other error ends the stream.
 pub fn follow(
     client: &Client,
     table_id: &str,
@@ -102,7 +102,7 @@ fn spawn_follower<T: TableUpdate>(
                 (backoff, is_interrupted) = (INITIAL_BACKOFF, false);
             }
             let is_final = !failed.again;
-            // Report an interruption only once, however many retries follow.
+            // Report an interruption once, not again for each failed retry.
             if is_final || !is_interrupted {
                 // If the receiver has been dropped, the next iteration returns.
                 let _ = sender.send(Err(failed)).await;

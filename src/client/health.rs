@@ -12,7 +12,7 @@ use tonic_health::pb::health_client::HealthClient;
 use super::{Address, Tls};
 use crate::pb::dealer_service_server::SERVICE_NAME;
 
-/// The kind of health check.
+/// Whether to check a dealer's liveness or its readiness.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Health {
     /// Checks that the process is working. A process that fails this check should be restarted.

@@ -45,7 +45,8 @@ pub use view::view_of;
 /// The connect timeout of lazily connected clients.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The size limit for a message with all events of a hand. With uncapped raises, it can exceed the default 4 MiB.
+/// The size limit for a message with all events of a hand. If raises are not capped, such a message can exceed the
+/// default limit of 4 MiB.
 const MAX_HISTORY_BYTES: usize = 1 << 30;
 
 /// A channel that adds the bearer token to each call.
@@ -68,9 +69,9 @@ pub struct Client {
     pub audits: AuditServiceClient<Connection>,
     /// Reads checkpoints, the feed and evidence.
     pub log: LogServiceClient<Connection>,
-    /// Reports on rake, sessions, pairs of players and the books.
+    /// Fetches reports on rake, sessions, pairs of players and the books.
     pub reports: ReportServiceClient<Connection>,
-    /// Reports the caller's identity, and gives access to the deck keys' status.
+    /// Reads the caller's identity, and lists the deck keys.
     pub server: ServerServiceClient<Connection>,
     /// Streams live updates of tables and hands.
     pub watch: WatchServiceClient<Connection>,
@@ -117,7 +118,8 @@ fn new_client(channel: Connection) -> Client {
     }
 }
 
-/// Returns the status's `razz.dealer.v1.ErrorReason` name without its prefix, or an empty string if it has none.
+/// Returns the name of the status's `razz.dealer.v1.ErrorReason` without its prefix, or an empty string if the status
+/// has no reason.
 pub fn reason(status: &Status) -> String {
     status.get_details_error_info().map(|info| info.reason).unwrap_or_default()
 }
@@ -141,8 +143,8 @@ pub fn is_unavailable(error: &(dyn Error + 'static)) -> bool {
         || error.downcast_ref::<Failed>().is_some_and(|failed| failed.again)
 }
 
-/// Replaces a transport error during a call with a readable message. A status sent by the dealer has no source error,
-/// and is returned unchanged.
+/// Replaces a transport error during a call with a readable message. A status that the dealer sent is recognised by
+/// having no source error, and is returned unchanged.
 pub(crate) fn explain_connection_loss(status: Status, address: &Address) -> Status {
     if status.source().is_none() || !is_unavailable(&status) {
         return status;

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-/// Maps an error reason and a substring of its message to the `cause` metadata value.
+/// The rules for deriving the `cause` metadata value. Each has an error reason, a substring of the error message, and
+/// the resulting cause.
 const CAUSES: &[(&str, &str, &str)] = &[
     ("NOT_ALLOWED", "the id of another player", "OTHER_PLAYER"),
     ("NOT_ALLOWED", "hands that you were dealt into", "NOT_OWN_HAND"),

@@ -17,14 +17,14 @@ use tonic::{Code, Status};
 use super::{Address, Bearer, CONNECT_TIMEOUT, Client, new_client};
 use crate::pb;
 
-/// The maximum number of shared connections. The dealer counts each connection against its first caller, so this stays
-/// below the limit of 48 per player.
+/// The maximum number of shared connections. The dealer attributes each connection to the first caller who uses it, so
+/// this number must stay below the dealer's limit of 48 connections per player.
 const MAX_SHARED_CONNECTIONS: usize = 32;
-/// The number of leases on every connection at which the pool opens another, because a connection runs only a few list
-/// calls concurrently.
+/// The pool opens another connection once every connection has this many leases. The number is low because the dealer
+/// runs only a few list calls concurrently per connection.
 const BUSY_LEASES: usize = 16;
-/// The maximum number of leases per connection. It is below the limit of 100 streams, to leave room for dropped streams
-/// that the dealer still counts.
+/// The maximum number of leases per connection. It is below the dealer's limit of 100 streams, because the dealer may
+/// still be counting streams that the client has dropped.
 const MAX_LEASES: usize = 90;
 /// The maximum number of unknown tokens that are checked concurrently. Further checks wait.
 const MAX_TOKEN_CHECKS: usize = 16;
@@ -39,8 +39,8 @@ pub(crate) struct Pool {
     /// A separate connection for unknown tokens, because the dealer throttles a connection that sends invalid tokens.
     unknown_token_channel: OnceLock<Arc<Channel>>,
     checks: Arc<Semaphore>,
-    /// Digests of the tokens that the dealer accepted at their last check. They only select the connection, and grant
-    /// no access.
+    /// Digests of the tokens that the dealer accepted at their last check. This cache only decides which connection a
+    /// token is checked on, and grants no access.
     known_tokens: Mutex<LruCache<[u8; 32], ()>>,
 }
 
@@ -66,7 +66,7 @@ impl Pool {
         }
     }
 
-    /// Leases a client for a token that has passed [`Pool::identify`]. Fails if the pool is full.
+    /// Leases a client for a token that [`Pool::identify`] has accepted. Fails if the pool is full.
     pub fn lease(&self, token: Option<&str>) -> Result<Lease, Status> {
         Lease::new(self.least_used_channel()?, token)
     }
@@ -93,8 +93,8 @@ impl Pool {
             (Arc::clone(channel), Arc::clone(&self.checks).acquire_owned().await.ok())
         };
         let lease = Lease::new(channel, token)?;
-        // Spawn the call so that it completes even if this future is dropped. The dealer closes a connection that
-        // cancels many calls in a burst.
+        // Spawn the call so that it completes even if this future is dropped, because the dealer closes a connection on
+        // which many calls are cancelled in a burst.
         let call = tokio::spawn(async move {
             let _permit = permit;
             timeout(CHECK_TIMEOUT, Box::pin(lease.server_info())).await

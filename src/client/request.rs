@@ -124,7 +124,8 @@ impl Request {
         }
     }
 
-    /// Returns the ID of the hand, table or player that the request targets, which is the scope of its `request_id`.
+    /// Returns the ID of the hand, table or player that the request targets. The `request_id` needs to be unique only
+    /// within that target.
     pub fn scope(&self) -> &str {
         match self {
             Request::Deposit(body) => &body.player_id,

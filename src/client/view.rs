@@ -9,7 +9,7 @@ use crate::pb::{self, Coded, read_stakes};
 
 /// Converts a `Hand` message to the engine's view, or returns `None` if the message is invalid.
 ///
-/// The message does not record the order in which hands were shown, so the view lists them in seat order.
+/// The message does not record the order in which the players showed their cards, so the view lists them in seat order.
 pub fn view_of(hand: &pb::Hand) -> Option<View> {
     let seats: Vec<SeatView> = hand.players.iter().map(decode_seat_view).collect::<Option<_>>()?;
     let shown = seats.iter().filter(|seat| seat.showing == Showing::Shown).map(|seat| seat.seat);

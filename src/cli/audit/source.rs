@@ -37,13 +37,14 @@ pub(super) struct SourceArgs {
     pub keys: KeysConfig,
 }
 
-/// A service or a database, behind the same set of calls.
+/// A running service or a directly opened database. Both offer the same API calls.
 pub(super) enum HandSource {
     Service { client: Box<Client>, address: Box<Address> },
     Database { direct: InProcessApi, url: DatabaseUrl, has_deck_keys: bool },
 }
 
-/// Creates a dealer on a database, without background jobs. The caller must close the dealer's store when done.
+/// Creates a dealer that uses the database directly and runs no background jobs. The caller must close the dealer's
+/// store when done.
 pub(super) async fn open_dealer(
     url: &DatabaseUrl,
     postgres: &PostgresConfig,
@@ -90,7 +91,7 @@ impl SourceArgs {
     }
 }
 
-/// Defines a method for each API call that dispatches it to the service or the database.
+/// Defines one method per API call. Each method forwards its request to the service or the database.
 macro_rules! calls {
     ($($service:ident.$call:ident($request:ident) -> $response:ident;)+) => {
         $(pub async fn $call(&mut self, ask: pb::$request) -> anyhow::Result<pb::$response> {
@@ -139,7 +140,7 @@ impl HandSource {
                 anyhow::anyhow!("the service at {address} is too old for this command: upgrade all its dealers")
             }
             (HandSource::Service { .. }, _) => error,
-            // Replace the error, because it would mention the throwaway key that `dealer` generated.
+            // Replace the error, because it would mention the throwaway key that `open_dealer` generated.
             (HandSource::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
                 anyhow::anyhow!("database {url}: reading hidden cards requires the deck's key: add --key-file")
             }

@@ -46,7 +46,7 @@ pub(super) fn group_by_heading(mut command: Command) -> Command {
             let is_common = order < common.split_whitespace().count() || (is_init && name == "owner-database");
             // `mut_arg` also moves the option to the end, which puts the headings in order.
             command = command.mut_arg(id, |arg| {
-                // Set a long help, because manual pages need one to describe an option that `-h` hides.
+                // Set the long help text, because manual pages need it to describe an option that is hidden from `-h`.
                 let help = arg.get_long_help().or(arg.get_help()).cloned().unwrap_or_default();
                 arg.help_heading(heading).display_order(order).hide_short_help(!is_common).long_help(help)
             });

@@ -60,9 +60,9 @@ pub struct LoadArgs {
     rate: Option<u32>,
 
     /// Instead of playing, connect this many table watchers to the newest tables, and measure the latency of their
-    /// updates. Run this alongside a `load` that plays, ideally on another machine whose clock agrees with the
-    /// database's. This mode uses --connect, --tables, --seconds, --warm-up and --repeat. If there are too few tables,
-    /// it waits up to a minute for more.
+    /// updates. Run this while another `load` command is playing, ideally on another machine whose clock agrees with
+    /// the database's. This mode uses --connect, --tables, --seconds, --warm-up and --repeat. If there are too few
+    /// tables, it waits up to a minute for more.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     #[arg(requires = "connect", conflicts_with_all = ["database", "one_by_one", "hands", "timed", "rate"])]
     #[arg(conflicts_with_all = ["seed", "journal", "echo", "scratch"])]
@@ -86,7 +86,7 @@ pub struct LoadArgs {
 
     /// Run one measurement for each line of standard input, always at the same tables. Each measurement has its own
     /// warm-up. Play pauses between measurements, but the clocks of --timed keep running. Error and retry counts are
-    /// cumulative. With --json, each report of the players also includes a latency histogram.
+    /// cumulative. With --json, each report also includes a latency histogram, except with --watchers.
     #[arg(long, conflicts_with_all = ["echo", "scratch"])]
     repeat: bool,
 
@@ -218,7 +218,7 @@ impl Rounds {
         Rounds::ForEachLine
     }
 
-    /// Waits for the next round. Returns false after the last one.
+    /// Waits until the next measurement should start. Returns false if there are no more.
     async fn next(&mut self) -> anyhow::Result<bool> {
         if !matches!(self, Rounds::ForEachLine) {
             return Ok(matches!(mem::replace(self, Rounds::Done), Rounds::Once));
@@ -231,7 +231,8 @@ impl Rounds {
 async fn resolve_addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
     let targets = args.connect.iter().map(|address| args.access.target(address)).collect::<Result<Vec<_>, _>>()?;
     match error_hints::check_before_retrying(&targets).await {
-        // Only warn here: the players count rejected calls in their report, which determines the exit code.
+        // Only warn here, because rejected calls are counted in the load report, and the report determines the exit
+        // code.
         Err(error) if args.watchers.is_none() && exit_code(&error) == UNUSABLE => warn(&in_words(&error)),
         checked => checked?,
     }

@@ -43,7 +43,8 @@ impl FilterArgs {
     }
 }
 
-/// Resolves a table's ID or name to its ID, which is empty if `table` is `None`. Also returns the table names to print.
+/// Returns the ID of the table that `table` identifies by ID or name, or an empty string if `table` is `None`. Also
+/// returns the table names to use in the output.
 async fn find_table(
     service: &Service,
     table: Option<&str>,
@@ -57,7 +58,7 @@ async fn find_table(
         }
     };
     match TableNames::read_newest(service, currency).await {
-        // A cashier may list transfers but not tables, so fall back to printing table IDs.
+        // The cashier role is allowed to list transfers but not tables, so fall back to printing table IDs.
         Err(error) if error.downcast_ref::<Failed>().is_some_and(|failed| failed.reason == "NOT_ALLOWED") => {
             Ok((id, TableNames::default()))
         }

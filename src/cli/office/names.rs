@@ -9,7 +9,8 @@ use super::service::Service;
 use crate::pb;
 use crate::text::for_terminal;
 
-/// How many of the newest tables are shown by name. This limits the calls that are made just to look up names.
+/// How many of the newest tables are shown by name rather than by ID. The limit bounds the number of calls needed to
+/// look up names.
 const MAX_NAMED_TABLES: usize = 5000;
 
 #[derive(Default)]
@@ -56,8 +57,8 @@ impl TableNames {
         self.by_id.get(id).map_or("", String::as_str)
     }
 
-    /// Returns the label to print for a table: its name if unique, its name and ID if not, or its ID if it has no known
-    /// name.
+    /// Returns the label to print for a table. A unique name is printed alone, and a shared name is printed with the
+    /// ID. A table without a known name is labelled by its ID.
     pub fn label(&self, id: &str) -> String {
         let name = self.name(id);
         match self.name_counts.get(name) {

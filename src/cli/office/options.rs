@@ -27,7 +27,7 @@ impl PeriodArgs {
     /// Resolves the options to a period, relative to the current time.
     pub fn resolve(&self, format: Format) -> anyhow::Result<Period> {
         let time_zone = self.time_zone.clone().unwrap_or_else(zone::system_zone);
-        // CSV output does not state its time zone as text and JSON do, so report it on standard error.
+        // Unlike text and JSON, CSV output does not state its time zone, so report the zone on standard error.
         if format == Format::Csv && self.time_zone.is_none() {
             warn(&format!("times and days are in {}", zone::name(&time_zone)));
         }
@@ -80,7 +80,7 @@ impl FormatArgs {
     }
 }
 
-/// The row limit that means unlimited.
+/// The value of the row limit that means "no limit".
 pub(super) const NO_LIMIT: usize = usize::MAX;
 
 /// The number of hands in text output when `--limit` is not given.

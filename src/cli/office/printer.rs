@@ -22,13 +22,14 @@ pub(super) struct Frame {
     totals: Vec<Vec<Cell>>,
     zone: TimeZone,
     names: TableNames,
-    /// Possible typos to point out if the list is empty. The dealer cannot detect them, because it has no list of
-    /// players or currencies.
+    /// Hints about possible typos in the options, printed if the list is empty. The dealer cannot detect such typos,
+    /// because it has no list of players or currencies.
     hints: Vec<&'static str>,
 }
 
 impl Frame {
-    /// Creates a frame titled `subject`. Pass `None` as the currency if the rows can be in different currencies.
+    /// Creates a list's frame with the title `subject`. Pass `None` as the currency if the rows can be in different
+    /// currencies.
     pub fn new(subject: &str, currency: Option<&str>) -> Frame {
         let title = match currency {
             None => subject.to_owned(),
@@ -92,7 +93,7 @@ impl Frame {
         say!("{}", blocks.iter().filter(|block| !block.is_empty()).map(escape).collect::<Vec<_>>().join("\n\n"));
     }
 
-    /// Prints a frame that has totals but no rows. In CSV, the totals form a single row.
+    /// Prints output that has totals but no rows. In CSV, the totals form a single row.
     pub fn print_totals(&self, format: Format) {
         match format {
             Format::Text => self.print_text(Vec::new()),
@@ -105,7 +106,7 @@ impl Frame {
         }
     }
 
-    /// Prints a list and returns the exit code. `rows` validates or converts each page.
+    /// Prints a list and returns the exit code. The `rows` callback validates or converts each page.
     pub async fn print<L: ListCall, R>(
         self,
         format: Format,

@@ -12,7 +12,7 @@ use crate::pb;
 
 /// The maximum page size that the service allows.
 const PAGE_SIZE: i32 = 1000;
-/// The delays before each retry. Together they exceed the one second that a rate limit takes to recover.
+/// The delays before each retry. They add up to more than one second, which is how long a rate limit takes to reset.
 const RETRY_DELAYS_MS: [u64; 3] = [100, 400, 1500];
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(1);
 
@@ -80,8 +80,8 @@ impl Service {
         }
     }
 
-    /// Fetches the first page of a list. Returns that response with its rows removed, and a pager that yields at most
-    /// `limit` rows.
+    /// Fetches the first page of a list. Returns the response without its rows, and a pager that yields up to `limit`
+    /// rows, starting with those of the first page.
     pub async fn list<L: ListCall>(&self, request: L, limit: usize) -> anyhow::Result<(L::Response, Pages<'_, L>)> {
         let mut pages = Pages {
             service: self,

@@ -72,8 +72,8 @@ pub(in crate::cli) enum StaffCommand {
         /// Also block the player's withdrawals.
         #[arg(long)]
         block_withdrawals: bool,
-        /// Your ID for this case, up to 64 ASCII characters without spaces. Without an ID, the player's shared case is
-        /// used.
+        /// Your ID for this case, up to 64 ASCII characters without spaces. All of a player's suspensions without an ID
+        /// share one case.
         #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
         case_id: Option<String>,
         /// Allow suspending a player who has no wallet yet. With this option, a misspelt player ID is not detected.
@@ -88,7 +88,7 @@ pub(in crate::cli) enum StaffCommand {
         /// The ID of the player to reinstate.
         #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
         player: PlayerId,
-        /// The ID of the case to end. Without an ID, only the player's shared case ends.
+        /// The ID of the case to end. If omitted, only the player's shared case ends, which is the case without an ID.
         #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
         case_id: Option<String>,
         #[command(flatten)]
@@ -228,8 +228,8 @@ async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> an
     Ok(code)
 }
 
-/// Checks that the player has a case with this ID. A 0.2.0 dealer would ignore the ID and end the shared case. Such a
-/// dealer lists no record with a case ID, so it fails this check.
+/// Checks that the player has a case with this ID. This guards against a 0.2.0 dealer, which would ignore the ID and
+/// end the case that has no ID. Such a dealer never returns case IDs, so the check fails.
 async fn check_case_exists(service: &Service, player: &str, case_id: &str) -> anyhow::Result<()> {
     let request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
     let (_, mut pages) = service.list(request, usize::MAX).await?;

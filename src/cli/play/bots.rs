@@ -23,10 +23,11 @@ pub struct BotsArgs {
     /// The ID of the table to join. If omitted, a new table is created.
     #[arg(value_name = "TABLE")]
     table: Option<String>,
-    /// The number of bots, including any still seated from an earlier run. The rest take free seats.
+    /// The total number of bots, including any still seated from an earlier run. New bots take free seats.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=8))]
     players: u8,
-    /// The buy-in of each bot. A bot whose wallet is short gets a deposit first. The default is 50 big bets.
+    /// The buy-in of each bot. If a bot's wallet has too few chips, it gets a deposit first. The default is 50 big
+    /// bets.
     #[arg(long, value_name = "CHIPS", value_parser = clap::value_parser!(i64).range(1..))]
     buy_in: Option<i64>,
     /// How long a bot thinks before acting, in seconds. Use 0 to play as fast as possible.

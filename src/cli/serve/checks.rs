@@ -176,7 +176,7 @@ fn check_key_url(config: &ServeConfig) -> anyhow::Result<()> {
     config.identity.token_keys.as_deref().map_or(Ok(()), Callers::check_key_url).context("--token-keys")
 }
 
-/// Builds the authenticator for callers: tokens, client certificates, or no authentication.
+/// Builds the authenticator, which identifies callers by token or client certificate, or not at all.
 fn build_authenticator(config: &ServeConfig, proxy: Option<&Proxy>) -> anyhow::Result<Callers> {
     let IdentityConfig { token_keys, token_audience, token_issuer, token_roles_claim, token_client_id } =
         config.identity.clone();

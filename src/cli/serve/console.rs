@@ -23,8 +23,9 @@ use crate::input;
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
 
-// There is no token or client certificate option, because every visitor would inherit those rights. The listener
-// options use separate variables, so that the console can share its environment and `--config` file with a dealer.
+// There is no option for a token or a client certificate, because every visitor would inherit its permissions. The
+// listener options have different environment variables from those of `serve`, so that the console can share its
+// environment and `--config` file with a dealer.
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct ConsoleArgs {
     /// The address of the dealer.
@@ -144,7 +145,7 @@ pub(super) fn check(config: &ServeConfig) -> anyhow::Result<()> {
     check_address("--console", address, &configured_access(config))
 }
 
-/// Binds the listener for `serve --console`. This console calls the dealer's listener like any other client.
+/// Binds the listener for `serve --console`. The console then connects to the dealer at `dealer` like any other client.
 pub(super) async fn bind(config: &ServeConfig, dealer: SocketAddr, limit: u32) -> anyhow::Result<Option<BoundConsole>> {
     let Some(address) = config.console else { return Ok(None) };
     // Do not request client certificates, or browsers would prompt their users for one.

@@ -1,4 +1,5 @@
-//! Prepares the signed log when `serve` starts, and flushes it at shutdown. Log errors never prevent serving.
+//! Prepares the signed log when `serve` starts, and flushes it at shutdown. An error in the signed log never keeps the
+//! dealer from serving.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,8 +19,8 @@ use crate::world::World;
 /// How long shutdown waits for the final hashing and signing of the log.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Returns the keys that sign the log: the configured keys, or else those next to an SQLite database. Logs their
-/// verifier keys, or the reason why there are no keys.
+/// Returns the keys that sign the log. These are the configured keys, or else the keys next to an SQLite database.
+/// Writes a log line with their verifier keys, or with the reason why there are no keys.
 pub(super) async fn prepare_signing_keys(
     url: &DatabaseUrl,
     mut keys: Vec<Signer>,
@@ -53,7 +54,8 @@ pub(super) async fn prepare_signing_keys(
 }
 
 /// Loads or creates the default key, and starts the log if the key has never signed. Only the process that has the
-/// database open calls this. Starting the log hashes only one batch, so a long history does not delay start-up.
+/// database open calls this function. Starting the log hashes only the first batch of entries, so a long history does
+/// not delay start-up.
 async fn set_up_default_key(
     default: &DefaultKeyFiles,
     store: &Arc<dyn Store>,
@@ -79,8 +81,9 @@ fn publish_verifier_keys(default: &DefaultKeyFiles, keys: &[Signer]) {
     }
 }
 
-/// Returns the keys that verify the house's evidence: the signers' keys, the configured `old` keys, and those published
-/// next to an SQLite database. Logs the old keys. No key is read from the database, whose owner could add one.
+/// Returns the keys that verify the house's evidence: those of `signers`, those in `old`, and those published next to
+/// an SQLite database. Writes the old keys to a log line. No key is read from the database, because anyone who controls
+/// the database could add one.
 pub(super) fn trusted_verifier_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifier>) -> Vec<Verifier> {
     let published = DefaultKeyFiles::for_database(url)
         .map_or(Ok(Vec::new()), |default| default.load_published())
@@ -95,8 +98,8 @@ pub(super) fn trusted_verifier_keys(url: &DatabaseUrl, signers: &[Signer], old: 
     keys
 }
 
-/// Creates a log key. Fails if another key has already signed this database, because only an operator may decide to
-/// start a new log.
+/// Creates a signing key for the log. Fails if another key has already signed this database's log, because only an
+/// operator may decide to start a new log.
 async fn create_default_key(
     default: &DefaultKeyFiles,
     store: &Arc<dyn Store>,
@@ -119,7 +122,7 @@ async fn create_default_key(
     Ok(key)
 }
 
-/// Hashes and signs the last commits before shutdown. They would otherwise stay unsigned until a dealer runs again.
+/// Hashes and signs the last log entries before shutdown. They would otherwise stay unsigned until a dealer runs again.
 pub(super) async fn flush_on_shutdown(log: &Log) {
     let why = match tokio::time::timeout(FLUSH_TIMEOUT, log.catch_up()).await {
         Ok(Ok(())) => return,

@@ -13,8 +13,8 @@ use crate::config::ServeConfig;
 use crate::grpc;
 use crate::world::panics;
 
-/// The number of file descriptors reserved for things other than client connections: the database file and its log, the
-/// standard streams, and the runtime.
+/// The number of file descriptors reserved for things other than client connections: the database file and its
+/// write-ahead log, the standard streams, and the runtime.
 const RESERVED_FILES: u64 = 64;
 /// The sockets reserved for a console's connections to its dealer. The count is doubled, because an old connection may
 /// still be closing when its replacement opens.
@@ -34,13 +34,13 @@ pub(in crate::cli) fn disable_core_dumps() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Makes a write past the file size limit fail as on a full disk. By default, SIGXFSZ would kill the process.
+/// Handles SIGXFSZ, so that a write past the file size limit returns an error instead of killing the process.
 pub(super) fn handle_sigxfsz() -> std::io::Result<()> {
     signal_hook::flag::register(signal_hook::consts::SIGXFSZ, std::sync::Arc::default()).map(drop)
 }
 
-/// Installs a hook that logs every panic. An uncontained panic exits the process, so that its supervisor restarts it.
-/// No data is lost, because every acknowledged command is already in the database.
+/// Installs a hook that logs every panic. Unless the panic is confined to one call or table, the process exits, so that
+/// its supervisor restarts it. No data is lost, because every acknowledged command is already in the database.
 pub(super) fn exit_on_panic() {
     std::panic::set_hook(Box::new(|info| {
         let panic = info.payload_as_str().unwrap_or_default();

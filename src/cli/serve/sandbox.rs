@@ -90,8 +90,8 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     let callers = checks::check_sandbox(&config)?.in_sandbox();
     telemetry::start_local_log(&args.log)?;
     process::exit_on_panic();
-    // Install the signal handlers first. The database's temporary folder exists until the database is open, and a
-    // signal must not kill the process before that folder is deleted.
+    // Install the signal handlers first, so that a signal cannot leave the database's temporary folder behind. That
+    // folder is deleted as soon as the database is open.
     let stop = stop_signal()?;
     let hangup = hangup_signal()?;
     let (incoming, address, console) = bind_listeners(&config, callers).await?;

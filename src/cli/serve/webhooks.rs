@@ -31,7 +31,8 @@ pub(super) async fn start(
     log: &Arc<Log>,
 ) -> anyhow::Result<Webhooks> {
     let start = if config.webhook_from_now { Start::Now } else { Start::After(Head::default()) };
-    // Render the feed as for a platform, not an auditor: a receiver must not learn who opened a deck, or why.
+    // Render the feed for the platform role, not the auditor role, because a receiver must not learn who opened a deck,
+    // or why.
     let as_platform: Render = |entries, cursor| grpc::feed_page(entries, &[], cursor, false);
     Ok(Webhooks::start(receivers, start, log, as_platform, &World::system()).await?)
 }

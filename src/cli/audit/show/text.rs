@@ -9,8 +9,8 @@ use crate::lists::actors;
 use crate::pb::{self, Coded, GameEventType as Type};
 use crate::text::{display_width, for_terminal, isolate_rtl, pad};
 
-/// The longest player ID that fits the columns. If an ID to be shown is longer, all players without a display name are
-/// labelled by seat.
+/// The maximum length of a player ID that fits the columns. If any player without a display name has a longer ID, all
+/// such players are labelled by seat number.
 const MAX_ID_LEN: usize = 16;
 
 /// Renders a hand event by event, tracking the players' stacks and cards and the pot.
@@ -57,7 +57,8 @@ fn format_card_groups(cards: &[String]) -> String {
     [down, up, last].map(|group| group.join(" ")).join("  ").trim_end().to_owned()
 }
 
-/// Returns the label of each seat's player for the lines of play. The header shows the full IDs.
+/// Returns the label by which each player appears in the play-by-play lines, keyed by seat. Only the header always
+/// shows the full IDs.
 fn player_labels(hand: &pb::Hand) -> BTreeMap<i32, String> {
     let players = hand.players.iter().map(PlayerLabel::from);
     let is_short = players.clone().all(|player| player.name().is_some() || player.id.len() <= MAX_ID_LEN);
@@ -97,7 +98,7 @@ fn render(
     let mut events = events.iter().peekable();
     while let Some(event) = events.next() {
         renderer.write_event(event);
-        // Show the boards once all cards of the street have been dealt.
+        // Show the players' cards once all cards of the street have been dealt.
         let deals = |event: &pb::GameEvent| event.r#type() == Type::CardsDealt;
         if deals(event) && !events.peek().is_some_and(|next| deals(next)) {
             renderer.write_boards();
@@ -151,7 +152,7 @@ impl HandRenderer<'_> {
 
     fn write_event(&mut self, event: &pb::GameEvent) {
         match event.r#type() {
-            // Without an actor, this event adds nothing to the header.
+            // Skip this event unless it says who started the hand, because the header already shows everything else.
             Type::HandStarted if event.actor.is_none() => return,
             Type::StreetDealt => {
                 let words = Street::of_code(event.street).map(Street::words).unwrap_or_default();

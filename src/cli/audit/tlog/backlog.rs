@@ -13,7 +13,8 @@ use crate::cli::audit::checkpoint_files::{self, SavedCheckpoint};
 use crate::cli::output::warn;
 use crate::evidence::{Checkpoint, Verifier};
 
-/// After this many comparisons, the results are saved in the folder for the next start, because each one costs a call.
+/// The number of comparisons from which their results are cached in the folder. Each comparison costs a call to the
+/// dealer, which the cache saves at the next start.
 const CACHE_THRESHOLD: usize = 10;
 
 /// A file's length and modification time, used to detect changes.
@@ -21,11 +22,12 @@ type FileStamp = Option<(u64, SystemTime)>;
 
 #[derive(Default)]
 pub(super) struct Backlog {
-    /// The files seen so far, so that a file is read, and reported if skipped, only when it changes.
+    /// The files seen so far. A file is read again only if it has changed, so warnings about it are not repeated.
     seen: HashMap<PathBuf, FileStamp>,
     /// The checkpoints that still have to be compared, largest first.
     waiting: Vec<SavedCheckpoint>,
-    /// The trees found so far. Once `waiting` is empty, the newest checkpoint is known to extend all of them.
+    /// The size and root of each checkpoint found so far. Once `waiting` is empty, the newest checkpoint is known to
+    /// extend all of them.
     compared: BTreeSet<String>,
     uncached: usize,
 }
@@ -57,8 +59,8 @@ impl Backlog {
         }
         found.retain(|saved| self.compared.insert(tree_key(saved)));
         if !found.is_empty() {
-            // The cached trees share one history. Still compare the largest, because the cache may be another
-            // watcher's.
+            // The cached checkpoints are known to be consistent with each other. Compare the largest of them with the
+            // log anyway, because another watcher may have written the cache.
             let list = folder.compared_trees();
             let (listed, others): (Vec<_>, _) = found.into_iter().partition(|saved| list.contains(&tree_key(saved)));
             self.uncached += others.len();

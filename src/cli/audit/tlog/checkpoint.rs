@@ -24,7 +24,7 @@ pub(super) async fn run(args: &CheckpointArgs) -> anyhow::Result<u8> {
     let problem = match CheckpointClient::new(&args.service)?.fetch_checkpoint(0).await?.answer {
         CheckpointResponse::Signed { note, .. } => match verify_note(&note, &keys) {
             Ok(()) => {
-                // `say!` adds a newline, and a note must end with exactly one.
+                // Trim the newline, because `say!` adds one and a signed checkpoint must end with exactly one.
                 say!("{}", note.trim_end_matches('\n'));
                 return Ok(CLEAN);
             }
@@ -37,7 +37,7 @@ pub(super) async fn run(args: &CheckpointArgs) -> anyhow::Result<u8> {
     Ok(FINDING)
 }
 
-/// Parses the note, and verifies its signature if any keys are given.
+/// Parses a signed checkpoint, and verifies its signature if any keys are given.
 fn verify_note(note: &str, keys: &[Verifier]) -> Result<(), Alarm> {
     let checkpoint: Checkpoint = note.parse()?;
     if !keys.is_empty() {

@@ -18,8 +18,8 @@ use crate::input;
 use crate::text::for_message;
 use crate::tlog::watcher::Alarm;
 
-/// The number of recent checkpoints that are always kept. A checkpoint vouches for all earlier ones, so older
-/// checkpoints are pruned to one per [`PRUNED_SPACING`]. These remain to show when an entry was first signed.
+/// The number of recent checkpoints that are always kept. Older ones are pruned to one per [`PRUNED_SPACING`], because
+/// a checkpoint vouches for all earlier ones. The older ones that remain show when an entry was first signed.
 const RECENT_CHECKPOINTS: usize = 100;
 const PRUNED_SPACING: Duration = Duration::from_hours(1);
 
@@ -73,8 +73,8 @@ impl WatcherFolder {
         write_durably(&self.keys_path(), &verifier_keys::format_lines(keys))
     }
 
-    /// Reads the cache of trees that an earlier run found to share one history. If the cache is missing, the trees are
-    /// compared again.
+    /// Reads the cached list of trees that an earlier run found to be consistent with each other. If the cache is
+    /// missing, the list is empty and the trees are compared again.
     pub fn compared_trees(&self) -> BTreeSet<String> {
         input::read_text(self.path.join(COMPARED_FILE)).unwrap_or_default().lines().map(str::to_owned).collect()
     }
@@ -91,9 +91,9 @@ impl WatcherFolder {
         Ok(paths)
     }
 
-    /// Returns the checkpoint to resume from, which is in the file with the largest number. Its signature is not
-    /// verified. If no file is numbered, returns the largest checkpoint outside subfolders that is signed by one of
-    /// `keys`.
+    /// Returns the checkpoint to resume from. That is the one in the highest-numbered file, and its signature is not
+    /// verified. If there are no numbered files, returns the largest checkpoint that one of `keys` signed, ignoring
+    /// subfolders.
     pub fn newest(&self, keys: &[Verifier]) -> anyhow::Result<Option<SavedCheckpoint>> {
         let found: Vec<SavedCheckpoint> = if let Some((_, path)) = self.numbered_files()?.pop() {
             let read: anyhow::Result<_> = checkpoint_files::read_listed(&path).into_iter().collect();
@@ -128,8 +128,8 @@ impl WatcherFolder {
 
     /// Prunes old checkpoints after `added` new ones were saved. The newest checkpoint must extend all others.
     pub fn prune(&self, added: usize) -> anyhow::Result<()> {
-        // Consider only checkpoints that have just left the recent set, so that wrong file times cannot prune older
-        // history.
+        // Consider only checkpoints that have just stopped being recent, so that wrong modification times cannot cause
+        // older ones to be deleted.
         for newer in (RECENT_CHECKPOINTS..RECENT_CHECKPOINTS + added).rev() {
             let all = self.numbered_files()?;
             if let [.., (_, before), (_, candidate)] = &all[..all.len().saturating_sub(newer)]
@@ -141,8 +141,8 @@ impl WatcherFolder {
         Ok(())
     }
 
-    /// Saves both notes of an alarm, and returns their folder. A repeated alarm only replaces its latest note, so that
-    /// a watcher in a restart loop does not fill the disk.
+    /// Saves an alarm with the previous and the offered checkpoint, and returns the alarm's folder. If the same alarm
+    /// was saved before, only `latest.note` is replaced, so that a watcher in a restart loop does not fill the disk.
     pub fn save_alarm(
         &self,
         alarm: &Alarm,
@@ -180,7 +180,8 @@ fn write_durably(path: &Path, text: &str) -> anyhow::Result<()> {
         .with_context(|| describe_file(path))
 }
 
-/// Returns how long after `first` the file `second` was modified, or `None` if it is older or a time is unavailable.
+/// Returns the time from the modification of `first` to that of `second`. Returns `None` if `second` is older, or if a
+/// modification time is unavailable.
 fn time_between(first: &Path, second: &Path) -> Option<Duration> {
     let modified = |path: &Path| path.metadata().and_then(|metadata| metadata.modified()).ok();
     modified(second)?.duration_since(modified(first)?).ok()

@@ -21,8 +21,8 @@ use crate::world::World;
 /// The subcommands of `tlog`.
 #[derive(Clone, Debug, clap::Subcommand)]
 pub(in crate::cli) enum Tlog {
-    /// Create a signing key for the log, and print its verifier key. Only the owner can read the key file. An existing
-    /// file is never overwritten.
+    /// Create a signing key for the log, and print its verifier key. The key file is readable only by the user who
+    /// creates it. An existing file is never overwritten.
     NewKey {
         /// The key file to create. The owner of the database must not have access to it.
         #[arg(value_name = "FILE", value_parser = PathBufValueParser::new().try_map(parse_key_path))]

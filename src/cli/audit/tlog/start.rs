@@ -69,15 +69,16 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
             warn("find out why with `razz-dealer reconcile`. To continue, use a key with a new name, and add --repair");
             return Ok(FINDING);
         }
-        // Unwrap the store error, because the exit code depends on it and the transparent variant would hide it.
+        // Extract the `StoreError`, because it determines the exit code, and `LogError::Store` would hide it from the
+        // error chain.
         Err(LogError::Store(error)) => return Err(error).context(format!("database {url}")),
         Err(error) => return Err(error).context(format!("database {url}")),
     }
     if let Some(default) = DefaultKeyFiles::for_database(&url) {
         default.mark_started()?;
         match default.publish(&keys) {
-            // Only warn if the key was given with `--tlog-key-file`, because that option also supports read-only
-            // folders.
+            // If the key was given with `--tlog-key-file`, this failure is only a warning, because that option must
+            // also work with a read-only folder.
             Err(error) if args.keys.files().next().is_some() => {
                 warn(&format!("warning: the verifier key cannot be written: {}", in_words(&error)));
             }

@@ -22,7 +22,7 @@ use crate::tlog::watcher::{Alarm, CheckpointResponse, Verdict, check_response};
 
 /// The delay between requests while the log appears to be behind, or after a failed comparison request.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-/// The maximum number of attempts to compare a file with the log during one poll.
+/// The maximum number of attempts, in one poll, to compare a saved checkpoint with the log.
 const MAX_COMPARE_ATTEMPTS: usize = 10;
 
 /// Options of `tlog watch`.
@@ -41,7 +41,8 @@ pub(in crate::cli) struct WatchArgs {
     /// The interval between checks, in seconds.
     #[arg(long, default_value = "5", value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..=86_400))]
     interval: u32,
-    /// How many seconds to tolerate an older or missing checkpoint before raising an alarm, such as after a failover.
+    /// How many seconds to tolerate an older or missing checkpoint before raising an alarm. A failover can cause either
+    /// for a short time.
     #[arg(long, default_value = "10", value_name = "SECONDS")]
     grace: u32,
     /// Check once and exit, for example in a cron job. If the service does not respond, the exit code is 3.
@@ -72,7 +73,7 @@ pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
 /// The result of one poll.
 enum PollResult {
     Consistent,
-    /// A file could not be compared with the log. Contains the reason.
+    /// A saved checkpoint could not be compared with the log. Contains the reason.
     Unfinished(String),
     /// The dealer's response is inconsistent with the saved checkpoint.
     Alarm(Alarm, CheckpointResponse, Option<Box<SavedCheckpoint>>),
@@ -82,8 +83,8 @@ struct Watcher<'a> {
     args: &'a WatchArgs,
     service: CheckpointClient,
     folder: WatcherFolder,
-    /// The keys that may sign a new checkpoint. If neither the options nor the folder provide any, this is empty until
-    /// the dealer's keys are trusted on first use.
+    /// The keys that may sign a new checkpoint. If neither the options nor the folder provide any, the list starts
+    /// empty, and the first keys that the dealer reports are trusted.
     trusted: Vec<Verifier>,
     /// The keys that are saved in the folder.
     saved_keys: Vec<Verifier>,
@@ -145,8 +146,8 @@ impl<'a> Watcher<'a> {
         loop {
             let mut delay = Duration::from_secs(self.args.interval.into());
             match self.service.fetch_checkpoint(self.newest_size()).await {
-                // A rejected first call means that the options are wrong. Retry later rejections: a token may have
-                // expired.
+                // If the dealer rejects the first call, the options are wrong, so give up. A later rejection is
+                // retried, because it may be due to an expired token.
                 Err(error) if self.args.once || !(has_responded || error.chain().any(is_unavailable)) => {
                     return Err(error);
                 }
@@ -161,8 +162,8 @@ impl<'a> Watcher<'a> {
                             return Ok(UNAVAILABLE);
                         }
                         PollResult::Unfinished(why) => self.report_trouble(&why),
-                        // Only responses count against the grace period, so the outage during a failover does not use
-                        // it up.
+                        // The grace period counts down only while the dealer responds, so that an outage during a
+                        // failover does not use it up.
                         PollResult::Alarm(alarm, ..)
                             if alarm.may_be_transient() && waited_seconds < self.args.grace =>
                         {
@@ -187,8 +188,8 @@ impl<'a> Watcher<'a> {
         self.newest.as_ref().is_some_and(|saved| saved.checkpoint.head() == checkpoint.head())
     }
 
-    /// Processes a reply, and then compares the folder's other checkpoints with the log. The poll succeeds only if both
-    /// are consistent.
+    /// Checks the dealer's reply, and then compares the folder's other checkpoints with the log. The poll succeeds only
+    /// if both steps find no inconsistency.
     async fn poll(&mut self, reply: CheckpointReply) -> anyhow::Result<PollResult> {
         let is_first = self.newest.is_none();
         if let Some(alarm) = self.process_reply(&reply)? {
@@ -207,15 +208,16 @@ impl<'a> Watcher<'a> {
         Ok(PollResult::Consistent)
     }
 
-    /// Asks the dealer to prove that the newest checkpoint extends `other`. A proof that leads to any other checkpoint
-    /// is not enough, because a dealer with two histories could answer each request from whichever one fits.
+    /// Asks the dealer to prove that the newest saved checkpoint extends `other`. The proof must lead to exactly that
+    /// checkpoint, because a dealer with a forked log could answer each request from whichever branch fits.
     async fn compare(&mut self, other: SavedCheckpoint) -> anyhow::Result<PollResult> {
         if self.is_newest(&other.checkpoint) {
             return Ok(PollResult::Consistent);
         }
         let mut why = String::new();
         for attempt in 0..MAX_COMPARE_ATTEMPTS {
-            // If the log is growing, send both requests concurrently, so that they get the same checkpoint.
+            // On a retry, also refresh the newest checkpoint, because the log may have grown. Send both requests
+            // concurrently, so that they get the same checkpoint.
             let newest = async {
                 if attempt == 0 { None } else { self.service.fetch_checkpoint(self.newest_size()).await.ok() }
             };
@@ -270,8 +272,8 @@ impl<'a> Watcher<'a> {
         Ok(None)
     }
 
-    /// Saves the trusted keys that signed an accepted checkpoint to the folder. Keys that the dealer reports are
-    /// trusted only on first use.
+    /// Saves in the folder each trusted key that signed `checkpoint`. The keys in `reported` come from the dealer, and
+    /// become trusted only if no key is trusted yet.
     fn save_signers(&mut self, checkpoint: &Checkpoint, reported: &[Verifier]) -> anyhow::Result<()> {
         let has_signed = |key: &&Verifier| checkpoint.verify([*key]).is_ok();
         if self.trusted.is_empty() {
@@ -326,7 +328,7 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// Reports an alarm and saves its notes. Returns the exit code for a finding, even if the notes cannot be saved.
+    /// Reports an alarm and saves the checkpoints involved. Returns the exit code for a finding, even if saving fails.
     async fn raise_alarm(&self, alarm: &Alarm, mut answer: CheckpointResponse, saved: Option<&SavedCheckpoint>) -> u8 {
         warn(&format!("ALARM: {alarm}"));
         if let Some(saved) = saved {

@@ -187,7 +187,7 @@ impl<'a> Batch<'a> {
     }
 }
 
-/// Returns a line for each card of a proof file that says which seat the card was due to.
+/// Returns one line per card in a proof file, saying which seat should have received that card.
 fn describe_seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure> {
     let cards = if matches!(file.proof, Proof::Deck(_)) { Vec::new() } else { file.cards() };
     let line = |(position, card)| match deal.seat_of(position)? {
@@ -200,13 +200,13 @@ fn describe_seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure>
 #[derive(Default)]
 pub(super) struct Counts {
     pub proved: usize,
-    /// The number of proved files that had no root to be compared with.
+    /// The number of valid files for which no deck root was given to compare with.
     pub without_root: usize,
     pub refused: usize,
     /// The number of evidence files that are unchecked because no verifier key was given.
     pub unchecked: usize,
-    /// The number of proof files that are unchecked because they have no trusted root. The verifier key does not cover
-    /// them.
+    /// The number of proof files that are unchecked because no trusted deck root is known for them. A verifier key does
+    /// not help, because proof files are not signed.
     pub unsigned: usize,
     pub unreadable: usize,
     /// The number of warnings of each kind, keyed by the warning's name.

@@ -13,7 +13,7 @@ use crate::input;
 use crate::ledger::TableId;
 use crate::text::for_terminal;
 
-/// The maximum number of hands that the summary lists for each cause.
+/// The maximum number of hands that the summary lists under each reason why a cut does not count as full.
 const MAX_LISTED_HANDS: usize = 20;
 
 /// Reads and merges receipt files.
@@ -33,7 +33,7 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
     Ok(receipts)
 }
 
-/// Returns the line that explains whether a hand's cut is full, partial or none.
+/// Returns the line that explains how the player's cut of a hand is graded: full, partial or none.
 pub(super) fn describe_grade(checked: &CheckedHand, receipts: &Receipts) -> String {
     let own = receipts.own_seats(checked).describe().unwrap_or_default();
     match receipts.grade(checked) {
@@ -68,8 +68,8 @@ const fn describe_uncut(why: UncutReason) -> &'static str {
     }
 }
 
-/// Summarises the cuts of all hands, with a bound on how far the house could have shifted the results. `listed`
-/// contains the hands from the `hands-without-receipts.txt` files.
+/// Summarises the cuts of all hands, with an upper bound on how much the house could have influenced the player's
+/// chances. `listed` contains the hands from the `hands-without-receipts.txt` files.
 pub(super) fn summary(
     hands: &[(Option<Cause>, Option<TableHandNumber>)],
     receipts: &Receipts,
@@ -104,8 +104,8 @@ pub(super) fn summary(
     lines.join("\n")
 }
 
-/// Describes the hands that the summary does not count. The house could have hidden them from the cutting program, and
-/// only the player knows whether they took part.
+/// Describes the hands that the summary does not count. The house could have hidden these hands from the cutting
+/// program, and only the player knows which of them they played.
 fn describe_uncounted(
     counted: &BTreeSet<TableHandNumber>,
     receipts: &Receipts,

@@ -22,7 +22,8 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>) -
     if trusted.receipts.is_some() || checked.hand.pledges().next().is_some() {
         lines.push(cuts::describe_grade(checked, receipts));
     }
-    // A receipt that contains the hand's opening hash also commits to the deck root.
+    // A receipt with the hash of the hand's first record counts as a known deck root, because that hash covers the
+    // root.
     let has_root =
         trusted.root.is_some() || receipts.for_hand(checked.id).iter().any(|receipt| receipt.opening().is_some());
     let limits = unprovable_claims(checked, has_root, receipts.grade(checked));
@@ -247,7 +248,7 @@ fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: Grade) -> Vec
     lines.into_iter().flatten().collect()
 }
 
-/// The caveat that is printed after `PROVED` if there is no root to compare with.
+/// The caveat that is printed after `PROVED` if there is no deck root to compare with.
 pub(super) const NO_ROOT_CAVEAT: &str = "\
 but the file was only checked against itself, and anybody can write such a file.
 To check the real hand, add --root with the deck_root that the service showed when the hand began.";
@@ -274,7 +275,8 @@ pub(super) fn describe_proof(file: &ProofFile) -> Vec<String> {
     lines
 }
 
-/// Returns the caveat for a proof of cards, which is valid for any position in the deck, even one that was never dealt.
+/// Returns the caveat that a card proof does not show who got the card, or even that it was dealt. Returns `None` for a
+/// proof of the whole deck.
 pub(super) fn seat_caveat(file: &ProofFile) -> Option<String> {
     let what = match file.proof {
         Proof::Card { .. } => "The seat was not checked: this does not show who got the card, or that it was dealt.",

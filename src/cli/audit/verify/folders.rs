@@ -20,8 +20,8 @@ pub(super) struct InputFiles {
 }
 
 impl InputFiles {
-    /// Collects the files in `paths`. A path that is not a folder is used as given, since it may be a pipe. The user's
-    /// `receipts` files are ignored if they are inside a folder.
+    /// Collects the files in `paths`. A path that is not a folder is used as given, since it may be a pipe. When a
+    /// folder is searched, the files listed in `receipts` are left out.
     pub(super) fn collect(paths: &[PathBuf], receipts: &[PathBuf]) -> InputFiles {
         let receipts = receipts.iter().filter_map(|path| path.canonicalize().ok()).collect();
         let mut found = InputFiles { receipts, ..InputFiles::default() };
@@ -71,7 +71,8 @@ fn is_hand_list(path: &Path) -> bool {
     path.ends_with(hand_list::FILE_NAME) && path.is_file() && !may_be_json(path)
 }
 
-/// Whether a file has a `.json` extension or starts like a JSON object, so that false evidence is found under any name.
+/// Whether a file has a `.json` extension or starts like a JSON object. The content is checked too, so that forged
+/// evidence is not skipped because of its file name.
 fn may_be_json(path: &Path) -> bool {
     let mut start = Vec::new();
     let is_unreadable = File::open(path).and_then(|file| file.take(1024).read_to_end(&mut start)).is_err();

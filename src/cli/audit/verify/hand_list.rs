@@ -1,4 +1,5 @@
-//! The list of a player's hands that have no receipt. `evidence --receipts` writes it into its folder for `verify`.
+//! The list of a player's hands that have no receipt. `evidence --receipts` writes the list to its output folder, and
+//! `verify` reads it.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -86,15 +86,15 @@ fn parse_root(text: &str) -> Result<Root, String> {
     bytes.map(Root).ok_or_else(|| "expected the deck_root: 64 hexadecimal digits, or 32 bytes in base64".to_owned())
 }
 
-/// The maximum number of characters of an error that are printed.
+/// The maximum length of a printed error message, in characters.
 const MAX_CAUSE_CHARS: usize = 300;
 
-/// Truncates an error message, which may quote any amount of a file.
+/// Truncates an error message, because it may quote an arbitrarily long part of a file.
 fn truncate_error(cause: &dyn Display) -> String {
     cause.to_string().chars().take(MAX_CAUSE_CHARS).collect()
 }
 
-/// The result of a check.
+/// The result of verifying a proof file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Verdict {
     /// The proof is valid. Contains the lines that describe what it proves.
@@ -121,7 +121,8 @@ fn parse_proof_file(text: &str, root: Option<Root>) -> Result<ProofFile, Unreada
 /// # Errors
 /// If the file cannot be read or is not a proof file.
 pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
-    // Print the cause, but do not keep it in the error chain: a missing file is not an outage.
+    // Put the cause in the message rather than in the error chain, so that a missing file does not get the exit code
+    // for an outage.
     let unusable = |cause: &dyn Display| {
         anyhow!("{}", text::for_terminal(&format!("proof {}: {}", args.proof.display(), truncate_error(cause))))
     };

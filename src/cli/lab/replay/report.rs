@@ -11,10 +11,11 @@ use crate::text;
 
 /// The buffer size at which the buffered lines are printed.
 const BUFFER_BYTES: usize = 16 * 1024;
-/// The maximum length of a hand name or a message, in bytes. Both can quote any amount of a file.
+/// The maximum printed length of a hand's name or of a message, in bytes. Both can contain arbitrarily long text from a
+/// file.
 const MAX_QUOTE_BYTES: usize = 600;
 
-/// The result of a hand, or of a file that cannot be read.
+/// The result of replaying one hand, or the error for a file that cannot be read.
 pub enum HandOutcome {
     Played(Box<ParsedHand>, Box<Replayed>),
     /// The hand is not Razz. Contains the name of its variant.
@@ -42,7 +43,7 @@ impl HandOutcome {
             HandOutcome::Error(..) => object["error"] = json!(format!("{file}: {}", elide_middle(&self.text()))),
             HandOutcome::Skipped(variant) => (object["ok"], object["skipped"]) = (Value::Null, json!(variant)),
             HandOutcome::Played(parsed, replayed) => {
-                // An amount has at most 15 digits, so it is printed exactly.
+                // An amount has at most 15 digits, so converting it to a JSON number loses no precision.
                 let amount = |chips| parsed.unit.format(chips).parse::<Number>().ok();
                 let seats = replayed.stacks.iter().map(|&(seat, stack)| {
                     let stack = amount(stack).filter(|_| !parsed.unknown_stacks.contains(seat));

@@ -60,7 +60,7 @@ seated at the start or the end of the period.")]
 Without --limit, text output lists the newest 50 hands, and CSV and JSON list all hands. The totals always cover the
 whole period.")]
     Pair(players::PairArgs),
-    /// List pairs who may be chip dumping or soft playing. A listing is a lead to investigate, not proof.
+    /// List pairs of players who may be chip dumping or soft playing. A listing is a lead to investigate, not proof.
     #[command(after_help = "The service reads every hand in the period, which can be slow. --limit applies to pairs.")]
     Suspicious(scope::ScopeArgs),
     /// List players who lost their buy-ins quickly and steadily to at most three others. A listing is a lead to

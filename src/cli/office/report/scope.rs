@@ -31,8 +31,8 @@ impl ScopeArgs {
         self.period.resolve(self.list.format())
     }
 
-    /// Builds the frame for a report, and warns if the report is incomplete. The title is marked too, because a saved
-    /// report does not include the warning.
+    /// Builds the `Frame` of a report, and warns if the report is incomplete. The title then says "(incomplete)" too,
+    /// because the warning is lost when the report is saved to a file.
     pub(super) fn frame(&self, subject: &str, period: &Period, coverage: Option<pb::ReportCoverage>) -> Frame {
         ScopeArgs::frame_for_currency(self.currency.name(), subject, period, coverage)
     }

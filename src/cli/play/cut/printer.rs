@@ -49,7 +49,8 @@ impl Printer {
 
     pub fn finish(self) {
         drop(self.lines);
-        // Output that misses the timeout can be dropped, because everything important is in the receipts.
+        // Output that is still blocked after the timeout can be dropped, because everything important is in the
+        // receipts.
         let _ = self.printed.recv_timeout(FLUSH_TIMEOUT);
     }
 }

@@ -13,8 +13,8 @@ use crate::evidence::decode_text;
 use crate::evidence::receipts::MAX_KIB;
 use crate::input;
 
-/// Creates the file, or loads its receipts into `cutter` and terminates an incomplete last line. An unreadable file is
-/// left unchanged.
+/// Loads the file's receipts into `cutter`, creating the file if it is missing. Adds a newline if the last line is
+/// incomplete. An unreadable file is left unchanged.
 pub(super) fn load_or_create(path: &Path, cutter: &mut Cutter) -> anyhow::Result<()> {
     ensure!(path.metadata().ok().is_none_or(|found| found.is_file()), "expected a regular file");
     OpenOptions::new().append(true).create(true).open(path)?;
@@ -36,8 +36,8 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     if size >= 2 {
         file.read_exact_at(&mut start, 0)?;
     }
-    // Another program that shares the file may have crashed mid-line since the last append, even inside a UTF-16 code
-    // unit.
+    // Finish any incomplete last line first. Another program that shares the file may have crashed in the middle of a
+    // line, or even of a UTF-16 code unit.
     let newline = encode_for_file(start, "\n");
     let mut last = newline.clone();
     let width = newline.len() as u64;

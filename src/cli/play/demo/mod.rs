@@ -41,7 +41,8 @@ const PLAYERS: [(&str, i64); 6] =
 const DEPOSIT: i64 = 1000;
 const SMALL_BET: i64 = 20;
 const TABLE_ID: &str = "0198c0de-0000-7000-8000-000000000001";
-/// The clock's start time in microseconds when `--seed` is given. Each reading advances the clock by a millisecond.
+/// The start time of the simulated clock that `--seed` uses, in microseconds. That clock advances by a millisecond each
+/// time it is read.
 const SEEDED_START: i64 = 1_750_000_000_000_000;
 
 /// Plays one hand and prints it, or runs the demo club if `--web` is given.

@@ -15,8 +15,8 @@ pub(super) fn describe_event(event: &pb::GameEvent) -> String {
     }
 }
 
-/// Returns the context needed to follow the events: the currency, the level, the seats, and whether the table is
-/// closing.
+/// Returns the lines that a reader needs in order to follow the events: the currency, the tournament level, the seats,
+/// and whether the table is closing.
 pub(super) fn describe_table(table: &pb::Table) -> Vec<String> {
     let currency = table.settings.as_ref().map(|settings| &settings.currency).filter(|currency| !currency.is_empty());
     let facts = [

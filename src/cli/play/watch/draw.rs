@@ -14,7 +14,7 @@ use crate::text::{display_width, isolate_rtl, truncate};
 pub struct Scene<'a> {
     /// The latest state of the table.
     pub table: &'a pb::Table,
-    /// How long ago the service sent the table. This is subtracted from the player's remaining time.
+    /// How long ago the service sent the table's state. This is subtracted from the player's remaining time.
     pub age: Duration,
     /// Descriptions of the latest events, oldest first.
     pub events: &'a [String],
@@ -54,7 +54,7 @@ pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
 
 fn draw_title(table: &pb::Table) -> Line {
     let settings = table.settings.clone().unwrap_or_default();
-    // There are no stakes in a break, or before a tournament starts.
+    // A tournament table has no stakes during a break, or before the tournament starts.
     let stakes = table.level.as_ref().map_or(Some(settings.stakes.unwrap_or_default()), |level| level.stakes);
     let limit = stakes.map(|stakes| format!("{}/{} limit, ", stakes.small_bet, stakes.small_bet * 2));
     let currency =

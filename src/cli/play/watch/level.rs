@@ -39,7 +39,8 @@ fn describe_pause(level: &pb::CurrentLevel, number: i32) -> String {
     }
 }
 
-/// Advances the table to the level in force at `now`, because the service sends no update when a level begins.
+/// Advances the table to the tournament level that applies at `now`. This is done locally, because the service sends no
+/// update when a level begins.
 pub(super) fn advance(table: &mut pb::Table, now: Micros) {
     while let Some(next) = next_started_level(table, now) {
         table.level = Some(next);

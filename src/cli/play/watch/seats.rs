@@ -6,7 +6,7 @@ use crate::history::PlayerLabel;
 use crate::pb::{self, Coded};
 use crate::text::fit_to_column;
 
-/// The width of a row without the name: seat, chips, bet, cards and a short note.
+/// The width of a row's columns other than the name: seat, chips, bet, cards and a short note.
 const WIDTH_WITHOUT_NAME: usize = 68;
 
 /// Below this width, the cards are shown before the chips, because the end of a line may be truncated.
@@ -49,7 +49,7 @@ pub(super) fn player_label(table: &pb::Table, player: PlayerLabel<'_>) -> String
     player.label(table.players.iter().map(PlayerLabel::from).chain(dealt_in))
 }
 
-/// Returns a row for each seated player, and for each player who left during the hand and whose seat is still empty.
+/// Returns a row for each seated player. A player who left during the hand also gets a row while their seat is empty.
 fn collect_rows(table: &pb::Table) -> Vec<Row<'_>> {
     let dealt_in = table.hand.iter().flat_map(|hand| &hand.players);
     let in_hand = |seat: i32, id: &str| dealt_in.clone().find(|player| player.seat == seat && player.player_id == id);

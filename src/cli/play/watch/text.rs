@@ -93,8 +93,8 @@ impl Line {
         let mut room = width;
         for (style, text) in &self.spans {
             let span = truncate(text, room, UnicodeWidthStr::width);
-            // Subtract the untruncated width. Dropping a wide character can leave one column, which the next span must
-            // not fill.
+            // Subtract the span's full width, even if it was truncated. Cutting off a double-width character can leave
+            // one column free, and the next span must not fill it.
             room = room.saturating_sub(text.width());
             // Writing to a string cannot fail.
             let _ = match (colours, style) {

@@ -48,7 +48,8 @@ impl<'a> Database<'a> {
         let url = DatabaseUrl::parse(&config.database)?;
         let owner = owner.map_or(Ok(url.clone()), DatabaseUrl::parse).context("--owner-database")?;
         let may_be_same = match (&url, &owner) {
-            // Skip the name check with a pooler, which can expose the database under a different name.
+            // Do not compare the database names if a pooler is used, because a pooler can expose the database under a
+            // different name.
             (DatabaseUrl::Postgres(one), DatabaseUrl::Postgres(other)) => {
                 config.postgres.database_pooler || database_name(one) == database_name(other)
             }
@@ -85,7 +86,8 @@ impl<'a> Database<'a> {
         state.with_context(|| format!("database {url}"))
     }
 
-    /// Creates the schema, and then starts the log with the dealer's role, which proves that this role can write.
+    /// Creates the schema, and then starts the signed log. The log is started with the dealer's database role, to prove
+    /// that this role can write.
     pub async fn set_up(&self, state: DatabaseState, checked: &ValidatedConfig) -> anyhow::Result<()> {
         let context = || format!("database {}", self.url);
         let store = match &self.url {
@@ -127,7 +129,8 @@ fn database_name(url: &PostgresUrl) -> Option<String> {
     Some(Url::parse(url.servers.first()?).ok()?.path().to_owned())
 }
 
-/// Starts the log if the database is empty. If two `init` runs race for one database, the loser reports it as in use.
+/// Starts the log if the database is empty. If two `init` runs race for one database, the loser reports that the
+/// database is in use.
 async fn start_log(store: &Arc<dyn Store>, keys: &[Signer]) -> anyhow::Result<()> {
     if detect_state(&**store, keys).await? == DatabaseState::Empty {
         Log::new(Arc::clone(store), keys.to_vec()).start_if_empty().await?;
@@ -139,8 +142,8 @@ async fn start_log(store: &Arc<dyn Store>, keys: &[Signer]) -> anyhow::Result<()
     Ok(())
 }
 
-/// Checks that the folder's keys include that of the first stored deck. Decks exist only if the folder was restored
-/// without its configuration file.
+/// Checks that the folder has the key that encrypts the first stored deck. `init` finds stored decks only if the folder
+/// was restored without its configuration file.
 async fn check_deck_key(store: &dyn Store, checked: &ValidatedConfig) -> anyhow::Result<()> {
     let Some(first) = store.decks(None, 1).await?.pop() else { return Ok(()) };
     let has_key = checked.keys.iter().any(|keys| keys.ids().any(|id| id.to_vec() == first.deck.key_id));
@@ -154,7 +157,8 @@ async fn detect_state(store: &dyn Store, keys: &[Signer]) -> anyhow::Result<Data
     if checkpoint.is_some_and(|checkpoint| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
         return Ok(DatabaseState::Started);
     }
-    // Check for records too, because the owner of the database could have erased only the log.
+    // Check for records too, because someone with access to the database could have erased the log but kept the
+    // records.
     let has_records = !store.tables(None, 1).await?.is_empty() || !store.wallets(None, 1).await?.is_empty();
     ensure!(log.is_empty() && !has_records, IN_USE);
     Ok(DatabaseState::Empty)

@@ -30,7 +30,7 @@ pub(super) const TOKEN_KEY: &str = "token-key.pem";
 pub(super) const TOKEN_KEYS: &str = "token-keys.json";
 pub(super) const TOKEN: &str = "platform.token";
 
-/// The permissions of public key files. Only the owner may add a key, regardless of the umask.
+/// The permissions of public key files. Only the file's owner may write to it, regardless of the umask.
 const PUBLIC_MODE: u32 = 0o644;
 const MICROS_PER_SECOND: i64 = 1_000_000;
 
@@ -45,7 +45,7 @@ impl Folder {
     /// Creates the folder if it is missing and locks it, waiting for any other `init` that holds the lock.
     pub fn lock(path: &Path) -> anyhow::Result<Folder> {
         let path = make_absolute(path)?;
-        // Reject colons, because `key-file` uses them to separate paths.
+        // Reject colons, because the `key-file` option uses them to separate paths.
         let is_usable =
             path.to_str().is_some_and(|text| !text.contains(|letter: char| letter == ':' || letter.is_control()));
         ensure!(is_usable, "expected a path in UTF-8, without colons or control characters");
@@ -96,7 +96,8 @@ impl Folder {
     pub fn create_keys(&self, log_name: Option<&str>) -> anyhow::Result<()> {
         let random_name = keyfile::log::random_name(&self.world)?;
         let new = keyfile::log::generate(log_name.unwrap_or(&random_name), &self.world).context("--tlog-name")?;
-        // The verifier key is written only after a log starts, so an existing one belongs to another database.
+        // The verifier key file is written only after a log has started, so an existing file belongs to another
+        // database.
         ensure!(
             !self.has(VERIFIER_KEY),
             "{} belongs to another database, and one key must never sign two logs: use an empty folder",
@@ -156,8 +157,8 @@ impl Folder {
     }
 }
 
-/// Makes `path` absolute and resolves `..`, so that it stays valid if the working directory is removed. Symlinks after
-/// the last `..` are kept, because a renewal may point one at a new certificate.
+/// Makes `path` absolute and resolves `..`, so that the path stays valid if the working directory is removed. Symlinks
+/// after the last `..` are not resolved, because renewing a certificate may point such a link at a new file.
 pub(super) fn make_absolute(path: &Path) -> std::io::Result<PathBuf> {
     let path = std::path::absolute(path)?;
     let Some(parent) = path.ancestors().find(|prefix| prefix.ends_with("..")) else { return Ok(path) };

@@ -30,7 +30,8 @@ const URL_FILE_PARAMETERS: [&str; 9] =
     ["sslrootcert", "sslcert", "sslkey", "sslcrl", "passfile", "ssl-root-cert", "ssl-ca", "ssl-cert", "ssl-key"];
 const ESCAPED_IN_URL: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
 
-/// The values from the command line and the environment, keyed by option name. An enabled switch has an empty list.
+/// The option values from the command line and the environment, keyed by option name. A flag that is set has an empty
+/// list of values.
 pub(super) struct Options(BTreeMap<String, Vec<String>>);
 
 impl std::fmt::Debug for Options {
