@@ -25,10 +25,11 @@ pub(crate) use proxy::Proxy;
 /// The `User-Agent` header. Some firewalls reject requests that have none.
 const USER_AGENT_VALUE: &str = concat!(env!("CARGO_PKG_NAME"), "/", env!("CARGO_PKG_VERSION"));
 const MAX_REDIRECTS: usize = 3;
-/// Shorter than the idle timeout of typical servers, so that a POST rarely reuses a connection that is being closed.
+/// How long an idle connection is kept. It is shorter than the idle timeout of typical servers, so that a POST rarely
+/// reuses a connection that the server is closing.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
-/// The response body of a POST is read only so that the connection can be reused. Beyond these limits, opening a new
-/// connection is cheaper.
+/// With `DRAIN_TIMEOUT`, limits how much of the response body of a POST is read. The body is read only so that the
+/// connection can be reused, and beyond these limits a new connection is cheaper.
 const DRAIN_BYTES: usize = 64 * 1024;
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 
@@ -207,8 +208,8 @@ impl HttpsClient {
             match frame {
                 Ok(frame) => bytes.extend(frame.into_data().unwrap_or_default()),
                 Err(error) if error.is::<LengthLimitError>() => return Err(HttpsError::TooLong(self.max_bytes)),
-                // Simple servers close without a TLS shutdown. Accepting that is safe, since truncated JSON fails to
-                // parse.
+                // Some simple servers close the connection without a TLS shutdown. It is safe to accept this, because
+                // truncated JSON fails to parse.
                 Err(_) if ends_by_closing => break,
                 Err(error) => return Err(HttpsError::from_transport(&*error)),
             }
@@ -217,7 +218,8 @@ impl HttpsClient {
     }
 }
 
-/// Builds the TLS config. Roots are loaded only if needed, because plain HTTP must work on a system without any.
+/// Builds the TLS config. Root certificates are loaded only if needed, because plain HTTP must work on a system that
+/// has none.
 fn tls_config(needs_roots: bool) -> Result<ClientConfig, HttpsError> {
     let tls = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
     let tls = tls.with_safe_default_protocol_versions().map_err(|error| HttpsError::from_transport(&error))?;

@@ -28,7 +28,7 @@ pub(crate) const NAME_MAX: usize = 200;
 pub enum Role {
     /// A poker platform: runs tables, and acts for its players.
     Platform,
-    /// A player: acts and views the game only as themselves.
+    /// A player: acts only for themselves, and gets only their own view of the game.
     Player,
     /// An auditor: reads everything and opens decks, but changes nothing.
     Auditor,
@@ -41,8 +41,8 @@ pub enum Role {
 }
 
 impl Role {
-    /// All roles except [`Role::TableManager`], with their names in tokens and certificates. The array cannot grow,
-    /// because its length is part of its type.
+    /// All roles except [`Role::TableManager`], each with the name that it has in tokens and certificates. That role is
+    /// missing because adding an element would change the array's public type.
     pub const ALL: [(Role, &str); 5] = [
         (Role::Platform, "platform"),
         (Role::Player, "player"),

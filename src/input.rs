@@ -51,7 +51,8 @@ pub(crate) fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
 /// comment can be in any encoding. Line endings are preserved too, since every parser accepts CRLF.
 pub(crate) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     let bytes = Zeroizing::new(bytes);
-    // Without a byte order mark, infer the order from the zero byte of a leading ASCII character.
+    // If there is no byte order mark, infer the byte order from the position of the zero byte in a leading ASCII
+    // character.
     let bytes = match bytes[..] {
         [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => from_utf16(&bytes, u16::from_le_bytes)?,
         [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => from_utf16(&bytes, u16::from_be_bytes)?,

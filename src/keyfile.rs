@@ -22,7 +22,7 @@ const VERSION: &str = "v1";
 /// The maximum size of a key file.
 const MAX_BYTES: u64 = 64 * 1024;
 
-/// An error from reading or creating a key file.
+/// Why a key file cannot be read or created. The error never quotes a key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyFileError {
     /// The file cannot be read.
@@ -135,8 +135,8 @@ fn read(path: &Path) -> Result<Option<KeyFileContents>, KeyFileError> {
     Ok(Some(KeyFileContents { text, mode: metadata.permissions().mode() & 0o7777 }))
 }
 
-/// Parses keys from text in the key file format. Lines may also end with a semicolon. Errors show `name` in place of a
-/// path.
+/// Parses keys from text in the key file format, in which a semicolon may also end a line. Errors show `name` where
+/// they would show the file's path.
 ///
 /// # Errors
 /// See [`KeyFileError`].

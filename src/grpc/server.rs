@@ -34,12 +34,12 @@ pub struct ConnectionSettings {
     pub max_connections: u32,
     /// The maximum number of concurrent connections per client address. Many clients can share a proxy's address.
     pub max_per_address: u32,
-    /// The maximum age of a connection. It closes at this age, or up to a fifth earlier, once its calls have finished.
-    /// Clients then look up the dealers again, which spreads the load. `None` means no limit.
+    /// The maximum age of a connection. A connection begins to close at 80 to 100% of this age, and its calls are
+    /// allowed to finish. The client then looks up the dealers again, which spreads the load. `None` means no limit.
     pub max_age: Option<Duration>,
     /// The rate and concurrency limits for each caller. `None` means no limits.
     pub allowances: Option<Allowances>,
-    /// The origins, such as `https://poker.example`, whose pages may call the service with gRPC-Web.
+    /// The origins, such as `https://poker.example`, from which web pages may call the service with gRPC-Web.
     pub web_origins: Vec<String>,
     /// The TLS files. If set, the server accepts only TLS connections.
     pub tls: Option<TlsFiles>,
@@ -104,7 +104,7 @@ impl Incoming {
 
     pub(super) async fn serve(self, transport: Transport, stop: impl Future<Output = ()>) {
         let ConnectionSettings { max_connections, max_per_address, max_age, allowances, .. } = self.settings;
-        // Over HTTP/1.1, each call and each stream needs its own connection. A player never needs more than that.
+        // A player needs at most one connection for each call and each stream, which is what HTTP/1.1 requires.
         let per_player = allowances.map_or(u32::MAX, |it| it.player.calls.saturating_add(it.player.streams));
         let counts = Limits { total: max_connections, per_address: max_per_address, per_player };
         let limits = ConnectionLimits { counts, max_age };
@@ -136,7 +136,7 @@ pub fn serve(
     dealer: Arc<Dealer>,
     stop: impl Future<Output = ()> + Send + 'static,
 ) -> BoxFuture<anyhow::Result<()>> {
-    // Delegate to a non-generic function. Otherwise the whole transport would be compiled again for each caller.
+    // Delegate to a non-generic function. Otherwise the whole transport would be compiled again for each call site.
     serve_with_feed(incoming.into(), dealer, Box::pin(stop))
 }
 
@@ -150,16 +150,16 @@ fn serve_with_feed(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>)
     })
 }
 
-/// Like [`serve`], but without any background work, so run `Dealer::run` alongside it. If `writable` is set, the dealer
-/// reports itself ready only while its store accepts writes.
+/// Like [`serve`], but does no background work, so `Dealer::run` must run alongside it. If `writable` is set, the
+/// dealer reports that it is ready only while its store accepts writes.
 pub(crate) async fn serve_calls(
     incoming: Incoming,
     dealer: Arc<Dealer>,
     writable: Option<Arc<dyn Writable>>,
     mut stop: BoxFuture<()>,
 ) -> anyhow::Result<()> {
-    // Load revocations and tournament clocks first. Otherwise a restarted dealer would accept a revoked token or show
-    // the wrong level.
+    // Load revocations and tournament clocks before serving. Otherwise a restarted dealer would accept a revoked token
+    // or show the wrong tournament level.
     let revocations = Arc::new(RevocationPoll::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
     tokio::select! {
         biased;

@@ -20,10 +20,10 @@ use super::net::peer::Peer;
 use super::net::tls::{Tls, TlsFiles};
 use crate::world::panics;
 
-/// The request handler of a site.
+/// The function that turns each HTTP request to a `Site` into a response.
 type PageHandler = Arc<dyn Fn(Request<Body>) -> BoxFuture<Response<Body>> + Send + Sync>;
 
-/// A listener for browsers.
+/// A listener that serves web pages to browsers, optionally over TLS.
 pub(crate) struct Site {
     listener: TcpListener,
     max_connections: u32,
@@ -46,8 +46,8 @@ impl Site {
             let response = handle_request(Arc::clone(&pages), request.map(Body::new));
             async move { Ok::<_, Infallible>(response.await.map(tonic::body::Body::new)) }
         });
-        // There is no per-address limit, because all visitors may share one proxy. If the site is full, the address
-        // with the most connections loses one.
+        // There is no per-address limit, because all visitors may share one proxy. If the site is full, a connection is
+        // closed at the address that has the most connections.
         let counts = Limits { total: self.max_connections, per_address: u32::MAX, per_player: u32::MAX };
         let limits = ConnectionLimits { counts, max_age: None };
         listener::serve(self.listener, limits, self.tls, Transport::new(service).with_cookies(), stop).await;
@@ -83,12 +83,12 @@ fn error_response(status: StatusCode, text: &'static str) -> Response<Body> {
     response
 }
 
-/// A response body that the client must read in time. A panic in the body fails only this response.
+/// Wraps a response body, so that the client has limited time to read it and a panic fails only this response.
 struct PageBody {
     body: Body,
     budget: Arc<Budget>,
-    /// Ends the body when the connection closes. Set only for event streams, which the browser resumes, because a
-    /// truncated download would look complete.
+    /// A future that ends the body when the connection closes. It is set only for event streams, which the browser
+    /// resumes. A download must not end this way, because the truncated file would look complete.
     end: Option<BoxFuture<()>>,
 }
 

@@ -1,4 +1,4 @@
-//! A finished hand as one viewer may see it. This is the input to every export format.
+//! A finished hand, limited to what one viewer may see. It is the input to every export format.
 
 use std::sync::Arc;
 

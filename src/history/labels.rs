@@ -22,12 +22,13 @@ impl<'a> PlayerLabel<'a> {
         self.name().map_or_else(|| self.id.to_owned(), |name| format!("{name} ({})", self.id))
     }
 
-    /// Like [`PlayerLabel::with_id`], but isolates right-to-left names for a terminal. The result is not escaped.
+    /// Like [`PlayerLabel::with_id`], but isolates a right-to-left name so that a terminal does not reorder the text
+    /// around it. The result is not escaped.
     pub fn isolated_with_id(self) -> String {
         self.name().map_or_else(|| self.id.to_owned(), |name| format!("{} ({})", isolate_rtl(name), self.id))
     }
 
-    /// Returns the name alone if it cannot be confused with another of `players`, and otherwise
+    /// Returns just the display name, unless it could be confused with another of `players`. In that case, returns
     /// [`PlayerLabel::with_id`].
     pub fn label<'b>(self, players: impl IntoIterator<Item = PlayerLabel<'b>>) -> String {
         let Some(name) = self.name() else { return self.id.to_owned() };

@@ -35,7 +35,7 @@ impl What {
     }
 }
 
-/// A card that was dealt.
+/// A dealt card, identified by its position in the deck so that a down card stays secret.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CardDealt {
     /// The card's position in the deck.
@@ -161,7 +161,7 @@ pub enum What {
 pub fn of_hand(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<GameEvent>, Impossible> {
     let mut story = EventCollector { at, events: Vec::with_capacity(events.len()), dealing: None, missing: None };
     for event in events {
-        // Some facts are known only before the event, others only after it.
+        // Capture the facts that are available only before the event is applied. The others are read afterwards.
         let due = hand.due();
         let street = hand.street();
         let wager = |seat| hand.player(seat).map_or(Chips::ZERO, |player| player.wager);
@@ -205,7 +205,7 @@ struct EventCollector {
     events: Vec<GameEvent>,
     /// The street being dealt, and the index of its first `CardsDealt` event.
     dealing: Option<(Street, usize)>,
-    /// Set if the dealer takes the next action on a player's behalf, with the reason.
+    /// If the dealer takes the next action on a player's behalf, the reason why.
     missing: Option<Missing>,
 }
 

@@ -12,7 +12,8 @@ pub fn of_table(record: &TableRecord) -> Option<GameEvent> {
     of_table_after(None, record)
 }
 
-/// Like [`of_table`], but takes the display name of a leaving player from `before`, the state before the record.
+/// Like [`of_table`], but includes the display name of a player who leaves. The name comes from `before`, the table's
+/// state before the record.
 pub(crate) fn of_table_after(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
     let player = |seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
     let (about, what) = match &record.event {

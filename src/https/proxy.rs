@@ -1,4 +1,5 @@
-//! The proxy for outgoing HTTPS. Only `--https-proxy` sets it, because `HTTPS_PROXY` may be meant for other programs.
+//! The proxy for outgoing HTTPS requests. It is set only by `--https-proxy`. The variable `HTTPS_PROXY` is ignored,
+//! because it may be meant for other programs.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -37,7 +38,7 @@ impl Proxy {
         }
         let for_all = || Matcher::builder().https(url.as_str());
         let server = for_all().build().intercept(&Uri::from_static("https://any.invalid")).ok_or(BAD_URL)?;
-        // The matcher's `*` covers only host names, so add all IP addresses to it.
+        // The matcher applies `*` only to host names, so extend `*` to cover all IP addresses too.
         let exempt = exempt.join(",").replace('*', "*,0.0.0.0/0,::/0");
         Ok(Some(Proxy { server, matcher: Arc::new(for_all().no(exempt).build()) }))
     }

@@ -4,7 +4,7 @@ use serde_json::{Map, Value};
 
 use super::Role;
 
-/// Specifies which claims hold a token's roles, and which client IDs are accepted without an audience.
+/// Specifies which claims hold a token's roles, and which client IDs are accepted in a token that has no `aud` claim.
 #[derive(Clone, Debug)]
 pub(crate) struct ClaimRules {
     /// The names or dotted paths of the claims that hold roles. Never empty.
@@ -40,8 +40,8 @@ impl ClaimRules {
         self.client_ids.iter().any(|known| known == id)
     }
 
-    /// Returns this service's roles in a token, or `None` if the token has none of the role claims. Unknown roles are
-    /// ignored, because other services may use the same token.
+    /// Returns the roles that a token grants for this service, or `None` if the token has none of the role claims.
+    /// Unknown roles are ignored, because other services may use the same token.
     pub(super) fn roles(&self, claims: &Map<String, Value>, audience: &str) -> Option<Vec<Role>> {
         let lists: Vec<_> =
             self.role_claims.iter().filter_map(|claim| parse_names(find_claim(claims, claim)?)).collect();
@@ -56,7 +56,8 @@ impl ClaimRules {
     }
 }
 
-/// Looks up a claim by exact name, or else by dotted path. Names on the path may contain dots, and the longest wins.
+/// Looks up a claim by its exact name, or else as a dotted path into nested objects. A key on the path may itself
+/// contain dots, so longer keys are tried first.
 fn find_claim<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
     let below = |(dot, _)| find_claim(object.get(&path[..dot])?.as_object()?, &path[dot + 1..]);
     object.get(path).or_else(|| path.rmatch_indices('.').find_map(below))

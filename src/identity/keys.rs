@@ -1,4 +1,4 @@
-//! Reads the public keys that verify tokens from a JSON Web Key Set.
+//! Reads a JSON Web Key Set, which holds the public keys that verify tokens.
 
 use std::fmt;
 use std::ops::RangeInclusive;

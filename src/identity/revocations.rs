@@ -26,7 +26,7 @@ pub(crate) enum Revoked {
 pub(crate) struct Revocations(HashMap<String, Revocation>);
 
 struct Revocation {
-    /// The time of the revocation. It covers tokens issued up to the end of that second.
+    /// The time of the revocation. Tokens that were issued before or during the same second are revoked.
     at: Micros,
     is_restored: bool,
 }

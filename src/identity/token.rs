@@ -147,8 +147,8 @@ impl TokenRules {
 }
 
 impl Claims {
-    /// Returns the `iat` claim, unless it is after the expiry. Such a value is probably in milliseconds, and no
-    /// revocation would ever cover it.
+    /// Returns the `iat` (issued at) claim, or `None` if it is later than the expiry. Such a value is probably in
+    /// milliseconds, and would make the token look newer than any revocation.
     fn issued_at(&self) -> Option<Micros> {
         self.others.get("iat")?.as_f64().filter(|issued| *issued <= self.exp).map(seconds_to_micros)
     }

@@ -38,12 +38,13 @@ pub(crate) fn create(path: &Path, key: &Signer) -> anyhow::Result<()> {
 pub(crate) fn load(path: &Path) -> anyhow::Result<Option<Vec<Signer>>> {
     let context = || format!("key file {}", path.display());
     let contents = match read(path) {
-        // Keep only the description, because the advice in `Damaged` applies to deck keys.
+        // Report only the description of the problem, because the advice in the message of `Damaged` is meant for deck
+        // keys.
         Err(KeyFileError::Damaged { what, .. }) => return Err(anyhow!(what).context(context())),
         read => read?,
     };
     let Some(contents) = contents else { return Ok(None) };
-    // Parse before checking permissions, because suggesting `chmod` would be misleading for the wrong file.
+    // Parse before checking permissions. If this is not a key file at all, advice to run `chmod` would be misleading.
     let keys = parse(&contents.text).with_context(context)?;
     contents.check_private(path)?;
     Ok(Some(keys))

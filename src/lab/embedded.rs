@@ -22,8 +22,8 @@ use crate::world::World;
 struct TempFolder(PathBuf);
 
 impl Drop for TempFolder {
-    /// Deletes the folder, with retries. If a signal ends the command while the database is being opened, the database
-    /// thread may add a file during the deletion, which then fails because the folder is not empty.
+    /// Deletes the folder, and retries on failure. A deletion can fail if a signal ends the command while the database
+    /// is being opened, because the database thread may add a file to the folder at the same time.
     fn drop(&mut self) {
         let deletion_failed = |_: &u32| std::fs::remove_dir_all(&self.0).is_err_and(|error| error.kind() != NotFound);
         if (0..100).take_while(deletion_failed).inspect(|_| thread::sleep(Duration::from_millis(2))).count() == 100 {
@@ -49,7 +49,7 @@ enum ReportUpdates {
     InBackground,
 }
 
-/// A running service.
+/// A handle to a complete service that runs inside this process.
 pub struct Embedded {
     addr: SocketAddr,
     store: Arc<dyn Store>,
@@ -84,7 +84,7 @@ impl Embedded {
     }
 
     /// Like [`Embedded::start_with_store`], but keeps the reports up to date. Unlike `serve`, this service must not
-    /// take over tables, because it would encrypt their decks with a key that is lost when it stops.
+    /// take over existing tables, because it would encrypt their decks with a key that is lost when the service stops.
     pub(crate) async fn start_with_reports(store: Arc<dyn Store>, world: World) -> anyhow::Result<Embedded> {
         Embedded::serve(store, world, Decks::OsEntropy, Limits::default(), ReportUpdates::InBackground).await
     }

@@ -1,4 +1,5 @@
-//! Applies the decisions of [`Admission`] to live connections. Each connection has a ticket that signals its eviction.
+//! Applies the decisions of [`Admission`] to live connections. Each connection holds a ticket, which notifies the
+//! connection when it is evicted.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -12,14 +13,14 @@ use tokio::sync::watch;
 use super::admission::{Admission, Eviction, Id, Limit, Limits, Owner};
 use crate::identity::Caller;
 
-/// Issues a ticket to each connection.
+/// Registers new connections with the `Admission` that they all share, and issues a ticket to each.
 #[derive(Clone)]
 pub(super) struct TicketIssuer(Arc<Mutex<Shared>>);
 
 struct Shared {
     admission: Admission,
     evictions: HashMap<Id, watch::Sender<Option<Eviction>>>,
-    /// How many connections each limit has closed since the counts were last logged.
+    /// For each limit, the number of connections that were closed to enforce it since the counts were last logged.
     closed: BTreeMap<Limit, u64>,
 }
 
@@ -50,26 +51,28 @@ impl TicketIssuer {
         Ticket { tickets: self.clone(), id, address, eviction, admits_players, admits_others }
     }
 
-    /// Evicts connections beyond a limit that have not made a call in time. Call this every second.
+    /// While a connection limit is exceeded, evicts connections that have not made their first call in time. Call this
+    /// every second.
     pub fn tick(&self) {
         let mut shared = self.0.lock();
         let victims = shared.admission.tick();
         shared.evict(victims);
     }
 
-    /// Returns how many connections each limit has closed, and resets the counts.
+    /// Returns the number of connections that were closed to enforce each limit, and resets the counts.
     pub fn take_closed(&self) -> BTreeMap<Limit, u64> {
         mem::take(&mut self.0.lock().closed)
     }
 }
 
-/// A connection's handle to its admission state, shared with its calls.
+/// A handle to the admission state of one connection. The connection shares it with the calls that it carries.
 pub(in crate::grpc) struct Ticket {
     tickets: TicketIssuer,
     id: Id,
     address: IpAddr,
     eviction: watch::Receiver<Option<Eviction>>,
-    /// These flags cache a successful admission, so that only the first call takes the lock shared by all connections.
+    /// This flag and the next cache a successful admission, so that later calls need not take the lock that all
+    /// connections share.
     admits_players: AtomicBool,
     admits_others: AtomicBool,
 }
@@ -110,14 +113,16 @@ impl Ticket {
         self.eviction.borrow().map(|eviction| eviction.limit)
     }
 
-    /// Waits until the connection is evicted, either gracefully or immediately, as `is_graceful` selects.
+    /// Waits for a graceful eviction of the connection if `is_graceful` is true, and otherwise for an immediate
+    /// eviction.
     pub(super) async fn wait_for_eviction(&self, is_graceful: bool) {
         let is_due = |eviction: &Option<Eviction>| eviction.is_some_and(|pending| pending.is_graceful == is_graceful);
         // `wait_for` cannot fail, because the sender lives as long as the ticket.
         _ = self.eviction.clone().wait_for(is_due).await;
     }
 
-    /// Frees the connection's slot once the socket is closed. A call or a player's presence may hold the ticket longer.
+    /// Frees the connection's slot. Call this when the socket is closed, because the ticket may outlive the socket: it
+    /// can still be held by a call, or to track a player's presence.
     pub(super) fn release(&self) {
         self.tickets.0.lock().admission.remove(self.id);
     }

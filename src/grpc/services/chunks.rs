@@ -1,4 +1,5 @@
-//! Builds long list responses without blocking other calls or exceeding a client's message size limit.
+//! Builds large responses for the `List` methods, without blocking other calls or exceeding a client's message size
+//! limit.
 
 use prost::Message;
 use tokio::task::yield_now;
@@ -21,8 +22,9 @@ pub(super) async fn convert_in_chunks<T: Sync, M: Send>(rows: &[T], message: imp
     messages
 }
 
-/// Responds with a page of at most `size` rows. If the encoded page is too large, it is rebuilt with fewer rows, which
-/// is rare and works with any kind of page token. Lists whose rows are always under 2 kB do not need this function.
+/// Responds with a page of at most `size` rows. In the rare case that the encoded page is too large, builds it again
+/// with fewer rows. This approach works with any kind of page token. A list does not need this function if its rows are
+/// always under 2 kB.
 pub(super) async fn size_limited_page<M: Message, F: Future<Output = Result<M, Status>>>(
     mut size: u32,
     build_page: impl Fn(u32) -> F,

@@ -1,5 +1,5 @@
-//! In-process API calls, for subcommands that open a database directly. The calls are validated and recorded like those
-//! to a server without access control.
+//! In-process API calls, for subcommands that open a database directly. The calls are validated and recorded as they
+//! would be by a server without access control.
 
 use std::sync::Arc;
 

@@ -75,7 +75,8 @@ impl FairnessService for FairnessApi {
             .all()?;
         let (table, hand) = self.0.locate(id).await?;
         let context = RequestContext { hand: Some(id), ..context };
-        // Pass the caller's view so that `spectator_delay` applies, because a rejection reveals the hand's progress.
+        // A rejection reveals how far the hand has progressed, so pass the caller as the viewer to make
+        // `spectator_delay` apply.
         let viewer = requester.caller.player.clone().map_or(Viewer::Public, Viewer::Player);
         self.0.play(table, &context, &TableRequest::Cut { hand, player, cut, next_pledge }, &viewer).await?;
         Ok(Response::new(pb::CutResponse {}))

@@ -1,5 +1,6 @@
-//! Reports health through `grpc.health.v1`. The empty service name reports liveness: whether the process needs a
-//! restart. Each named service reports readiness, which requires the database to respond and accept writes.
+//! Reports health through `grpc.health.v1`. A check with an empty service name tests liveness: if it fails, the process
+//! needs a restart. A check of a named service tests readiness, which requires the database to respond and accept
+//! writes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -89,7 +90,7 @@ async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: 
 /// Checks that the database responds and accepts writes. On failure, returns a description of the problem and its
 /// cause.
 async fn check_database(dealer: &Dealer, writable: Option<&dyn Writable>) -> Result<(), (&'static str, String)> {
-    // This table does not exist, but looking it up forces a database query.
+    // No poker table has this ID. The lookup only serves to force a database query.
     with_timeout(dealer.store().position(TableId([0; 16]), None))
         .await
         .map_err(|error| ("is not responding", error))?;

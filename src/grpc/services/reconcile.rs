@@ -75,8 +75,8 @@ async fn reconcile_and_send(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sende
     };
     let last = match (result, scope.only) {
         (Err(error), _) => Err(DealerError::from(error).into()),
-        // A missing table is the caller's mistake only if the signed log has no findings. If the log has entries for
-        // the table, it was erased, and that is reported as a finding.
+        // Report an unknown table as the caller's mistake only if the check of the signed log found nothing. If the log
+        // has entries for the table, then the table was erased, which is reported as a finding.
         (Ok(_), Some(table)) if report.records.progress.tables == 0 && report.log.is_empty() => {
             _ = sender.send(Err(DealerError::TableUnknown(table).into())).await;
             return;

@@ -38,7 +38,8 @@ impl WalletApi {
                 return Ok((transfers, next.as_ref().map(convert::encode_transfer_cursor)));
             }
         };
-        // A table filter implies the table's currency. Any other explicit currency matches no transfers.
+        // When filtering by table, use the table's currency. If the request specifies a different currency, no
+        // transfers match.
         if let TransfersOf::Table(table) | TransfersOf::Wallet { table: Some(table), .. } = query.of {
             match self.0.currency_of_transfers(table).await? {
                 Some(table_currency) if currency.is_default() || currency == table_currency => {
@@ -103,8 +104,8 @@ impl WalletService for WalletApi {
         let (requester, request) = access::authorise(request)?;
         let (list, size) = (convert::parse_transfer_list(&request), convert::page_size(request.page_size)).all()?;
         let (mut stored, mut next) = self.read_transfer_page(list, size).await?;
-        // A client must never miss a transfer silently, so a page ends before a damaged transfer and the next page
-        // fails.
+        // A client must never miss a transfer without noticing. So end the page before a damaged transfer, and fail the
+        // request for the next page.
         let mut transfers = convert_in_chunks(&stored, convert::transfer).await;
         while let Some(at) = (0_u32..).zip(&transfers).find_map(|(at, one)| one.is_err().then_some(at))
             && stored.len() > 1
@@ -150,7 +151,8 @@ impl WalletService for WalletApi {
     }
 }
 
-/// Returns the error for an unreadable transfer. Its metadata has the page token that continues the list.
+/// Returns the error for an unreadable transfer. Its metadata has a page token with which the client can skip that
+/// transfer.
 fn damaged_transfer_status(transfer: &StoredTransfer, why: &str, next_page_token: String) -> Status {
     let wallet = transfer.transfer.wallet();
     let seq = transfer.stored.record.seq.0;
@@ -160,7 +162,8 @@ fn damaged_transfer_status(transfer: &StoredTransfer, why: &str, next_page_token
     Status::with_error_details(cause.code(), cause.message(), details)
 }
 
-/// Reads a wallet after a command has moved its chips. An error is marked as having occurred after the commit.
+/// Reads a wallet after a command has moved its chips. If the read fails, the error says that the command was
+/// committed.
 pub(super) async fn wallet_after_commit(dealer: &Dealer, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
     dealer.wallet(player).await.map_err(DealerError::after_commit)
 }

@@ -28,7 +28,7 @@ use crate::grpc::{access, status};
 use crate::pb;
 use crate::pb::watch_service_server::SERVICE_NAME;
 
-/// An encoded message.
+/// A response that is already encoded as protobuf, so that several watchers can share its bytes.
 type EncodedMessage = Arc<[u8]>;
 type StreamResponse = Response<Pin<Box<dyn Stream<Item = Result<EncodedMessage, Status>> + Send>>>;
 

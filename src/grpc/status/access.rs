@@ -15,7 +15,7 @@ pub(in crate::grpc) fn not_authenticated(cause: Option<&'static str>, message: S
     }
 }
 
-/// Returns the status for a stream whose caller's token expired while it was open.
+/// Returns the status that ends a stream when the caller's token expires.
 pub(in crate::grpc) fn token_expired() -> Status {
     let message = "the token has expired: retry with a new token, and pass the last resume_token if you have one";
     not_authenticated(Some("TOKEN_EXPIRED"), message.to_owned())

@@ -109,7 +109,7 @@ pub(super) fn internal_error() -> Status {
     StatusParts::new(Code::Internal, ErrorReason::Internal).into_status(INTERNAL_ERROR_MESSAGE.to_owned())
 }
 
-/// Returns the status for an export's `resume_token` that is malformed or belongs to another filter.
+/// Returns the status for an export whose `resume_token` is malformed or was issued for a different filter.
 pub(super) fn invalid_export_token() -> Status {
     let message = "the resume_token is not from an export with this filter; omit the token to restart the export";
     StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid).into_status(message.to_owned())
@@ -134,7 +134,7 @@ pub(super) fn no_such_method() -> Status {
     StatusParts::new(Code::Unimplemented, ErrorReason::MethodNotFound).into_status(message.to_owned())
 }
 
-/// Returns the status for a stream that would exceed its connection's limit.
+/// Returns the status for a new stream on a connection that already has the maximum number of streams.
 pub(super) fn too_many_streams(limit: usize) -> Status {
     let message =
         format!("this connection already has {limit} streams of this kind: close one, or open another connection");
@@ -148,7 +148,8 @@ pub(super) fn too_many_partial_requests() -> Status {
     parts.into_status("too many requests on this connection are incomplete".to_owned())
 }
 
-/// Returns the status for a call that exceeds one of its caller's limits. `what` is a plural, such as "open streams".
+/// Returns the status for a call that exceeds one of its caller's limits. `what` says what is limited, in the plural,
+/// such as "open streams".
 pub(super) fn rate_limited(what: &str, limit: u32, retry_after: Duration) -> Status {
     let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::RateLimited).with_metadata("limit", &limit);
     parts.retry_after(retry_after).into_status(format!("too many {what}: the limit for each caller is {limit}"))
@@ -163,8 +164,8 @@ pub(super) fn too_many_connections(limit: Limit) -> Status {
     parts.retry_after(RETRY_DELAY).into_status(message)
 }
 
-/// Returns the final status of a stream whose connection is closing. `evicted_for` is the limit that caused this, if
-/// any.
+/// Returns the final status of a stream whose connection is closing. If the connection was evicted, `evicted_for` is
+/// the limit that caused the eviction.
 pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
     let Some((count, scope)) = evicted_for.map(describe_limit) else { return DealerError::Closed.into() };
     let message = format!(
@@ -196,7 +197,8 @@ fn add_status_headers(headers: &mut HeaderMap, status: &Status) {
     }
 }
 
-/// Adds a reason to transport errors, which occur before a request reaches its service.
+/// Adds an `ErrorReason` to the response if it is a transport error, that is, an error that occurred before the request
+/// reached its service.
 pub(super) fn with_reason(mut response: Response<Body>) -> Response<Body> {
     let bare = Status::from_header_map(response.headers()).filter(|status| status.details().is_empty());
     let Some(status) = bare.as_ref().and_then(transport_error) else { return response };
@@ -214,7 +216,8 @@ fn transport_error(status: &Status) -> Option<Status> {
             let parts = StatusParts::new(Code::InvalidArgument, ErrorReason::RequestUnreadable);
             parts.with_metadata("limit", &MAX_REQUEST_BYTES).into_status(message)
         }
-        // The method exists, but the compression is not supported. The message lists the supported ones.
+        // The method exists, but the request's compression algorithm is not supported. The original message lists the
+        // supported algorithms.
         Code::Unimplemented if !original.is_empty() => unreadable_request(Code::Unimplemented, original),
         Code::Unimplemented => no_such_method(),
         _ => return None,
@@ -227,7 +230,7 @@ impl From<BadRequest> for Status {
     }
 }
 
-/// Builds a `FIELD_INVALID` status that lists each invalid field with its expected value.
+/// Builds a `FIELD_INVALID` status that lists each invalid field and what was expected there.
 fn invalid_field_parts(error: &BadRequest) -> StatusParts {
     let violation = |(field, expected): &(String, String)| FieldViolation {
         field: field.clone(),
@@ -305,7 +308,8 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
         }
         DealerError::AnswerUnread(why) => {
             let failure = match dealer_error_parts(why) {
-                // The failure is temporary, so a retry with the same `request_id` gets the response.
+                // The command was committed, but reading its result failed temporarily. A retry with the same
+                // `request_id` gets the response.
                 StatusParts { code: Code::Unavailable | Code::ResourceExhausted, .. } => {
                     StatusParts::new(Code::Unavailable, ErrorReason::OutcomeUnknown)
                 }
@@ -345,7 +349,8 @@ fn log_parts(error: &LogError) -> StatusParts {
 fn store_parts(error: &StoreError) -> StatusParts {
     let unavailable = |reason| StatusParts::new(Code::Unavailable, reason);
     match error {
-        // An operator must fix these errors. A later retry may succeed, or may reach another dealer.
+        // These errors need an operator, but a retry is still worthwhile: it may arrive after the fix, or reach another
+        // dealer.
         StoreError::Unreachable(_)
         | StoreError::Busy
         | StoreError::Held

@@ -14,7 +14,7 @@ const INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of distinct errors that are logged per `INTERVAL`. Further errors are dropped.
 const MAX_DISTINCT_ERRORS: usize = 20;
 
-/// When each error was last logged, and how many calls have failed with it since.
+/// For each error, the time since it was last logged and the number of calls that have failed with it in that time.
 static LOGGED: Mutex<BTreeMap<String, (Stopwatch, u64)>> = Mutex::new(BTreeMap::new());
 
 /// Logs an error, unless the same error was logged within `INTERVAL`. The next line for that error includes the number

@@ -71,8 +71,8 @@ pub(super) fn rejection_parts(why: &Rejection, hand: Option<HandId>) -> StatusPa
     }
 }
 
-/// Converts an error of `AddChips` into a status. The engine's rejection is about the player's total stack, but the
-/// caller needs to know how many chips can be added.
+/// Converts an error of `AddChips` into a status. The engine reports the limit on the player's total stack, so this
+/// function computes what the caller needs to know: how many chips can still be added.
 pub(in crate::grpc) fn add_chips_status(error: DealerError, amount: Chips) -> Status {
     let DealerError::Rejected { why: why @ Rejection::BuyInOutOfRange { chips, max: Some(max), .. }, .. } = error
     else {
@@ -87,8 +87,8 @@ pub(in crate::grpc) fn add_chips_status(error: DealerError, amount: Chips) -> St
     ))
 }
 
-/// Returns the status for `CloseTable` during a hand at a table with `deal_after`. Waiting for the hand to end does not
-/// help there, because the next hand is dealt automatically.
+/// Returns the status for a `CloseTable` call that arrives during a hand, at a table that has `deal_after` set. It
+/// gives different advice, because waiting for the hand to end does not help when the next hand is dealt automatically.
 pub(in crate::grpc) fn close_while_dealing_status(number: u64, hand: Option<HandId>) -> Status {
     rejection_parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
         "hand {number} is still open, and this table deals automatically: set after_hand, or clear deal_after with \

@@ -6,11 +6,11 @@ use super::{LineResult, Move, MoveKind, Player, Problem, Show};
 use crate::engine::{Card, Street};
 
 const ACTION_FORMS: &str = "d dh pN CARDS, d db CARD, pN pb, pN cbr AMOUNT, pN cc, pN f, pN sm, pN sm - or pN sm CARDS";
-/// The number of cards that a player has on third street. The next constant is the number on seventh street.
+/// The number of cards that a player has on third street.
 const THIRD_STREET_CARDS: usize = 3;
 const SEVENTH_STREET_CARDS: usize = 7;
 
-/// A card that was dealt.
+/// A card from a dealing action, with the action's text and line number for error messages.
 #[derive(Clone, Copy, Debug)]
 pub struct DealtCard<'a> {
     pub card: CardPattern,
@@ -19,7 +19,7 @@ pub struct DealtCard<'a> {
 }
 
 impl DealtCard<'_> {
-    /// Returns the error for this card being unknown where it must be known.
+    /// Returns the error to report if this card is unknown but the replay needs it. `reason` says why it is needed.
     fn unknown_card_error(&self, reason: &'static str) -> (usize, Problem) {
         (self.line, Problem::UnknownCard { text: normalise_action(self.action), reason })
     }
@@ -30,7 +30,7 @@ impl DealtCard<'_> {
 pub struct Actions<'a> {
     /// The cards of each player, in the order in which they were dealt.
     pub hands: Vec<Vec<DealtCard<'a>>>,
-    /// The players who were dealt a card on each street after third street.
+    /// For each street after third street, the players who were dealt a card.
     pub later_streets: Vec<Vec<usize>>,
     /// The common card of seventh street.
     pub common_card: Option<DealtCard<'a>>,
@@ -38,7 +38,7 @@ pub struct Actions<'a> {
     pub shows: Vec<Show>,
     /// The last street on which a card was dealt.
     pub street: Street,
-    /// Whether several players are still in, but the last cards were not dealt.
+    /// Whether the file ends before the last cards are dealt, although several players are still in the hand.
     pub lacks_cards: bool,
     /// The players who reach the showdown with unknown cards, each with the error to report if those cards decide a
     /// pot.
@@ -82,7 +82,7 @@ fn read_cards(action: &str, cards: &str) -> Result<Vec<CardPattern>, Problem> {
     cards::read(cards).map_err(|card| Problem::Card { text: normalise_action(action), card: card.to_owned() })
 }
 
-/// The kind of an `sm` action.
+/// What a player does in an `sm` (show or muck) action.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ShowKind {
     Muck,
@@ -98,7 +98,7 @@ struct Reader<'a> {
     folded: Vec<bool>,
     /// The combined effect of each player's `sm` actions so far.
     last_shows: Vec<Option<ShowKind>>,
-    /// The current street, as the number of cards that each player has once it is dealt.
+    /// The current street, identified by the number of cards that each player holds on it (3 to 7).
     street: usize,
     /// The line on which each known card was dealt, indexed by card.
     first_lines: [Option<usize>; Card::COUNT],
@@ -255,8 +255,8 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Records an `sm` action, and checks it against the player's earlier ones. A hand may be shown twice, as some
-    /// programs do after an all-in.
+    /// Records an `sm` (show or muck) action, and checks it against the player's earlier `sm` actions. A player may
+    /// show twice, because some programs write a second show after an all-in.
     fn record_show(&mut self, action: &str, player: usize, kind: ShowKind) -> Result<(), Problem> {
         let done = match (self.last_shows[player], kind) {
             (Some(ShowKind::Muck), _) => "mucked",
@@ -308,8 +308,8 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Replaces a player's unknown cards with the cards that they have shown. Returns false if the shown cards cannot
-    /// be theirs.
+    /// Replaces a player's unknown cards with the cards that the player has shown. Returns false if the shown cards
+    /// contradict the cards dealt.
     fn fill_in_unknown_cards(&mut self, line: usize, player: usize, shown: &[Card]) -> Result<bool, Problem> {
         let mut hand = self.actions.hands[player].clone();
         let is_new = |card: &Card| hand.iter().all(|dealt| dealt.card.known() != Some(*card));

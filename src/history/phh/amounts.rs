@@ -1,4 +1,5 @@
-//! Converts between the exact decimal amounts of a file and the engine's whole chips. Each hand has its own unit.
+//! Converts between the exact decimal amounts of a file and the engine's whole chips. The value of one chip is chosen
+//! separately for each hand.
 
 use std::fmt::Write;
 
@@ -7,9 +8,9 @@ use crate::engine::{Chips, Legal};
 /// The maximum number of decimal places in an amount.
 const MAX_PLACES: u32 = 9;
 
-/// The expected value in the error for an invalid amount.
+/// The text that an error shows as the expected value when an amount is invalid.
 pub const EXPECTED_AMOUNT: &str = "an amount, such as 25 or 0.25";
-/// The expected value in the error for a number that [`Unit::amount_to_chips`] rejects.
+/// The text that an error shows as the expected value when [`Unit::amount_to_chips`] rejects a number.
 pub const EXPECTED_PRECISION: &str = "an amount with at most 15 digits, of which at most 9 are decimal places";
 
 /// A non-negative number: `digits` times ten to the power of `exponent`.
@@ -49,7 +50,7 @@ impl Decimal {
     }
 }
 
-/// The value of one chip in a hand's amounts: 1, 0.1, 0.01 and so on.
+/// The amount in the file that one chip represents: 1, 0.1, 0.01 and so on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Unit {
     places: u32,

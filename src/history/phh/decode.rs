@@ -15,8 +15,8 @@ enum Encoding {
 }
 
 impl Encoding {
-    /// Detects the encoding from the first two bytes. TOML begins with an ASCII character, so a zero byte identifies
-    /// UTF-16 even without a byte order mark.
+    /// Detects the encoding from the first two bytes. A TOML file begins with an ASCII character, so a zero byte
+    /// indicates UTF-16 even without a byte order mark.
     fn detect(start: &[u8]) -> Encoding {
         match start {
             [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => Encoding::Utf16(u16::from_le_bytes),

@@ -2,7 +2,7 @@
 
 use crate::engine::Card;
 
-/// A file or hand that cannot be read or played.
+/// An error that prevents a PHH file or hand from being read or played, with its file name and line number.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{file}: line {line}: {problem}")]
 pub struct PhhError {
@@ -26,7 +26,7 @@ pub enum Problem {
     /// A `.phhs` file contains no hands.
     #[error("the file has no hands; expected a table for each hand, such as [1]")]
     NoHands,
-    /// A file of several hands has a field outside any hand's table.
+    /// A file with several hands has a field outside the TOML tables of those hands.
     #[error("{0} is not a hand; expected a table for each hand, such as [1]")]
     NotAHand(String),
     /// Two hands have the same name.
@@ -56,7 +56,7 @@ pub enum Problem {
         /// A description of the expected value.
         expected: String,
     },
-    /// An action does not exist in this game.
+    /// An action is not one that Razz has.
     #[error("'{text}' is not an action of fixed-limit Razz; expected {expected}")]
     Action {
         /// The text of the action.
@@ -124,7 +124,7 @@ pub enum Problem {
     Refused(String),
 }
 
-/// A text, and an index of its lines.
+/// A text with an index that maps byte offsets to line numbers.
 pub struct LineIndex<'a> {
     pub text: &'a str,
     /// The line number in the file at which the text begins.

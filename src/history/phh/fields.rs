@@ -25,11 +25,11 @@ const AMOUNT_FIELDS: [&str; 11] = [
 const EXPECTED_AMOUNTS: &str = "an array of amounts, one for each player";
 const EXPECTED_STRINGS: &str = "an array of strings";
 
-/// The fields of one hand, from either the top level of a file or one of its tables.
+/// The fields of one hand, from either the top level of a file or one of its TOML tables.
 pub struct Fields<'a> {
     lines: &'a LineIndex<'a>,
     table: &'a Table,
-    /// The line on which the table begins.
+    /// The line on which the hand's TOML table begins.
     pub line: usize,
     pub unit: Unit,
 }
@@ -40,9 +40,9 @@ pub struct Setup {
     pub bring_in: i64,
     pub small_bet: i64,
     pub players: Vec<Player>,
-    /// The seats whose stack is `inf`. These players get enough chips never to be all-in.
+    /// The seats whose stack is `inf` (unknown). These players are given so many chips that they are never all-in.
     pub unknown_stacks: SeatSet,
-    /// The `ante_trimming_status` field.
+    /// The file's `ante_trimming_status`: whether a player with a short ante wins only that much from each opponent.
     pub trims_antes: bool,
 }
 
@@ -195,8 +195,8 @@ impl<'a> Fields<'a> {
         if self.read_amount(big_bet)? != small_bet * 2 {
             return Err(big_bet.value_error(&format!("{}, twice small_bet (R5)", self.unit.format(small_bet * 2))));
         }
-        // Compute a stack large enough to replace an unknown one. The ante and each action add at most one big bet, and
-        // the engine may offer one more action after the last.
+        // Compute a stand-in for unknown stacks that cannot run out. The ante and each action cost at most one big bet.
+        // Also allow for one more action, which the engine may offer after the last recorded one.
         let actions = self.table.get("actions").and_then(Item::as_array).map_or(0, toml_edit::Array::len);
         let enough = (small_bet * 2).saturating_mul(i64::try_from(actions + 3).unwrap_or(i64::MAX));
         let seated = seats.into_iter().zip(stacks);
@@ -205,8 +205,8 @@ impl<'a> Fields<'a> {
         Ok(Setup { ante, bring_in, small_bet, players, unknown_stacks, trims_antes })
     }
 
-    /// Reads the ante, which must be the same for all players. A player who cannot cover it may be listed with their
-    /// whole stack instead (R8).
+    /// Reads the ante, which must be the same for all players. For a player who cannot cover the ante, the file may
+    /// give that player's whole stack instead (R8).
     fn read_ante(&self, stacks: &[Option<i64>]) -> LineResult<i64> {
         let field = self.require("antes", EXPECTED_AMOUNTS)?;
         let antes = self.read_amounts(field, stacks.len())?;

@@ -12,12 +12,13 @@ use super::fields::Fields;
 use super::parts::{Part, Parts};
 use super::{LineResult, ParsedHand, PhhError, Problem, RecordedHand, nested, play, read_hand};
 
-/// The codes of the other games in the specification. Any other code may be a misspelt `FR`.
+/// The `variant` codes of the other games in the PHH specification. A code that is not listed here may be a misspelling
+/// of `FR` (Razz).
 const OTHER_GAMES: [&str; 10] = ["FT", "NT", "NS", "PO", "FO/8", "F7S", "F7S/8", "N2L1D", "F2L3D", "FB"];
 /// Phrases that identify a hand history from a poker site.
 const POKER_SITE_PHRASES: [&str; 7] = ["PokerStars", "Hand #", "Game #", "Hand History", "\nSeat ", "*** ", "<game"];
 
-/// A hand of a file, or an error in the file.
+/// One item that is read from a file: a hand or an error.
 #[derive(Debug)]
 pub struct Entry {
     /// The name of the hand's TOML table, or `1` for a hand at the top level. `None` for an error outside any hand.
@@ -80,7 +81,8 @@ pub struct HandReader<R> {
     /// Whether the file has the extension `.phhs`, which indicates several hands. This only affects how errors are
     /// handled.
     is_phhs: bool,
-    /// Whether the file begins with the fields of a hand. If so, its tables may be user-defined fields of that hand.
+    /// Whether the file begins with the fields of a hand. If so, the TOML tables that follow may be user-defined fields
+    /// of that hand.
     has_top_level_hand: bool,
     has_only_other_games: bool,
     names: RecentNames,
@@ -132,8 +134,8 @@ impl<R: Read> HandReader<R> {
         }
     }
 
-    /// Reads the tables in a part, which is usually one hand. A part can also contain fields outside any hand, or
-    /// sub-tables of other hands.
+    /// Reads the TOML tables in one part of the file. A part usually holds one hand, but can also contain fields
+    /// outside any hand, or sub-tables of other hands.
     fn read_tables(&mut self, lines: &LineIndex<'_>, root: &Table) {
         for (name, item) in root {
             if self.has_top_level_hand && !item.as_table().is_some_and(is_hand) {
@@ -166,7 +168,7 @@ impl<R: Read> HandReader<R> {
         self.ready.extend(error.map(|error| (None, ParsedEntry::from_error(error))));
     }
 
-    /// Reads parts until an entry is ready. Returns false at the end of the file.
+    /// Reads parts of the file until an entry is queued. Returns false at the end of the file.
     fn fill_queue(&mut self) -> bool {
         while self.ready.is_empty() {
             let Some(part) = self.parts.next() else { return false };
@@ -186,7 +188,7 @@ impl<R: Read> Iterator for HandReader<R> {
             self.has_only_other_games = false;
             return Some((name, found));
         };
-        // A file without any Razz hand is an error, which is reported on its last hand.
+        // If the file has no Razz hand at all, report its last hand as an error.
         let is_error = self.has_only_other_games && !self.fill_queue();
         Some((name, if is_error { ParsedEntry::from_error(not_razz_error(line, code)) } else { found }))
     }
@@ -204,8 +206,8 @@ fn parse<'a>(lines: &LineIndex<'a>) -> LineResult<Document<&'a str>> {
     })
 }
 
-/// Detects a file that is in another format rather than broken PHH. `text` is the start of the file, which failed to
-/// parse.
+/// Returns an error if the file is in some other format, as opposed to being invalid PHH. `text` is the start of the
+/// file, which failed to parse.
 fn detect_other_format(text: &str) -> Option<Problem> {
     if text.lines().any(|line| line.trim_start().starts_with("variant")) {
         return None;
@@ -220,18 +222,18 @@ fn detect_other_format(text: &str) -> Option<Problem> {
     })
 }
 
-/// Returns the name in the header of a part that cannot be parsed.
+/// Extracts the hand's name from the table header of text that is not valid TOML.
 fn name_in_header(text: &str) -> Option<String> {
     let header = Document::parse(text.lines().next()?).ok()?;
     let (name, item) = header.as_table().iter().next()?;
     item.is_table().then(|| name.to_owned())
 }
 
-/// The minimum number of recent names that are remembered. A hand that duplicates an older name is played like any
-/// other.
+/// At least this many recent hand names are remembered. A duplicate of an older name may go undetected, and that hand
+/// is then played normally.
 const MIN_REMEMBERED_NAMES: usize = 50_000;
 
-/// Finds hands with the same name in constant memory. It holds the hashes of recent names, each with its line number.
+/// Detects duplicate hand names, using constant memory. It stores the hash and the line number of each recent name.
 #[derive(Default)]
 pub struct RecentNames {
     newer: BTreeMap<u64, usize>,
@@ -239,7 +241,7 @@ pub struct RecentNames {
 }
 
 impl RecentNames {
-    /// Remembers a name, and returns the line on which it was last seen.
+    /// Remembers a name. If the name is a duplicate, returns the line of its previous occurrence.
     pub fn insert(&mut self, name: &str, line: usize) -> Option<usize> {
         if self.newer.len() == MIN_REMEMBERED_NAMES {
             self.older = std::mem::take(&mut self.newer);

@@ -11,8 +11,8 @@ use toml_parser::lexer::TokenKind::{
 pub const MAX_BYTES: usize = 1024 * 1024;
 /// The maximum number of tokens (words, strings, punctuation marks and line ends) in one hand. An action takes three.
 const MAX_TOKENS: usize = 150_000;
-/// The maximum number of keys in one hand. Each dot counts too, because it creates a table, which costs the parser a
-/// kilobyte.
+/// The maximum number of keys in one hand. Each dot in a key also counts, because it creates a TOML table, for which
+/// the parser needs a kilobyte.
 const MAX_KEYS: usize = 10_000;
 /// The maximum nesting depth of brackets, and the maximum number of parts in a dotted key.
 const MAX_DEPTH: usize = 32;
@@ -62,8 +62,8 @@ struct HeaderScanner<'a> {
     arrays: usize,
     /// The nesting depth of open inline tables.
     tables: usize,
-    /// The offset of the last line inside an open array that looks like a header. It is a real header if the array is
-    /// never closed.
+    /// The offset of the most recent line that looks like a header but is inside an open array. If the array is never
+    /// closed, that line is a real header.
     possible_header: Option<usize>,
 }
 
@@ -97,8 +97,8 @@ impl HeaderScanner<'_> {
         Ok(None)
     }
 
-    /// Returns the offset of a header if the current line, which begins at `start`, is a header or shows that an
-    /// earlier line was one.
+    /// Returns the offset of the next hand's header, if the current line reveals it. The header is either the current
+    /// line, which begins at `start`, or an earlier line that turns out to be a header.
     fn detect_header(&mut self, start: usize) -> Result<Option<usize>, Limit> {
         match self.line[..] {
             [LeftSquareBracket, Atom | LiteralString | BasicString, RightSquareBracket] if self.arrays > 0 => {
@@ -116,7 +116,8 @@ impl HeaderScanner<'_> {
         }
     }
 
-    /// Counts the brackets of the current line. Returns `possible_header` if the line shows that it is a real header.
+    /// Updates the nesting depths with the brackets of the current line. If the line shows that an array was never
+    /// closed, returns `possible_header`.
     fn count_brackets(&mut self) -> Result<Option<usize>, Limit> {
         for kind in &self.line {
             match kind {

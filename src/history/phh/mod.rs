@@ -29,8 +29,8 @@ pub(crate) use write::{write_at_level, write_table_at_level};
 use crate::engine::{Card, CardSet, Deck, HouseRules, Seat, SeatSet, Street};
 use fields::Fields;
 
-/// A hand read from a PHH file. All amounts are in units of the smallest decimal place that the hand uses. Players are
-/// indexed from 0, in file order.
+/// A hand read from a PHH file. Amounts are integers in units of the smallest decimal place that the hand uses, such as
+/// 0.01. Players are indexed from 0, in file order.
 #[derive(Clone, Debug)]
 pub struct RecordedHand {
     /// The line on which the hand begins.
@@ -144,12 +144,12 @@ pub(crate) struct ParsedHand {
     stacks: Option<Vec<Option<i64>>>,
     /// The `winnings` field, in player order.
     winnings: Option<Vec<i64>>,
-    /// The `ante_trimming_status` field. The dealer always trims antes (R8), so this is only used to explain a
-    /// difference.
+    /// The `ante_trimming_status` field. The dealer always trims antes (R8), so the field only serves to explain why
+    /// the replay's result differs from the file's.
     trims_antes: bool,
     /// The last street on which the file deals a card.
     street: Street,
-    /// Whether the file ends before the last cards although several players are still in.
+    /// Whether the file ends before the last cards are dealt, although several players are still in the hand.
     lacks_cards: bool,
     /// The cards that the file never mentions, which fill the rest of the deck.
     fillers: CardSet,

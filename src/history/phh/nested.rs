@@ -1,5 +1,5 @@
-//! Finds hands in sub-tables and inline tables. The reader does not support them, so they are reported rather than
-//! silently skipped.
+//! Finds hands that are nested in TOML sub-tables or inline tables. The reader does not support such hands, so it
+//! reports them instead of silently skipping them.
 
 use toml_edit::{Item, TableLike, Value};
 

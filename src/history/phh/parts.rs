@@ -7,8 +7,8 @@ use super::Problem;
 use super::decode::Decoder;
 use super::headers::{self, Limit, MAX_BYTES};
 
-/// The maximum distance to search for the next header after a hand that exceeds a limit, because the input may be
-/// endless.
+/// How many bytes are searched for the next header after a hand that exceeds a limit. The search is bounded because the
+/// input may be endless.
 const MAX_SKIPPED_BYTES: usize = 16 * MAX_BYTES;
 /// The number of bytes retained from a part that exceeds a limit.
 const EXCERPT_BYTES: usize = 4096;
@@ -106,7 +106,7 @@ impl<R: Read> Parts<R> {
                 self.is_done = true;
                 return Ok(true);
             }
-            // Keep the incomplete last line unless it is long, because it may turn out to be a header.
+            // Keep the incomplete last line, because it may turn out to be a header. A long line is dropped anyway.
             let rest = self.rest();
             let dropped = rest.rfind('\n').filter(|end| rest.len() - end <= EXCERPT_BYTES).unwrap_or(rest.len());
             skipped += dropped;

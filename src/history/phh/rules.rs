@@ -12,7 +12,7 @@ use crate::engine::{
     FirstToShow, Hand, HeadsUpCap, HouseRules, LosingHands, MuckedHands, OddChip, Preset, Rake, SuitOrder,
 };
 
-/// The name in a PHH file for each value of a rule.
+/// Maps each value of a house rule to its name in a PHH file.
 type ValueNames<T> = [(T, &'static str)];
 
 const SUIT_ORDER: &ValueNames<SuitOrder> =
@@ -66,7 +66,8 @@ fn quoted_name<T: PartialEq>(words: &ValueNames<T>, value: &T) -> String {
     format!("'{}'", word.copied().unwrap_or_default())
 }
 
-/// Writes the rake fields. Of the caps, only the one for this hand's number of players is written.
+/// Writes the rake fields. The cap depends on the number of players, and only the cap that applies to this hand is
+/// written.
 fn write_rake(rake: &Rake, hand: &Hand) -> String {
     let mut text = format!("_rake_amount = {}\n_rake_step = {}\n", rake.amount(), rake.step());
     let players = hand.opening().dealt_in.len();

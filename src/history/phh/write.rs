@@ -12,8 +12,8 @@ use crate::text::for_json;
 
 /// Writes a hand as a complete `.phh` file. Returns `None` for a voided hand, which the format cannot represent.
 ///
-/// A card that the viewer may not see is written as `??`. A hand does not record the tournament's schedule, so `level`
-/// counts breaks as levels too.
+/// A card that the viewer may not see is written as `??`. The `level` field counts tournament breaks as levels, because
+/// a hand does not record the tournament's schedule.
 pub fn write(ended: &EndedHand) -> Option<String> {
     write_at_level(ended, ended.hand.opening().level)
 }
@@ -82,7 +82,7 @@ pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<St
     Some(text)
 }
 
-/// Writes a hand as one table of a `.phhs` file, named after the hand's ID. Returns `None` for a voided hand.
+/// Writes a hand as one TOML table of a `.phhs` file, with the hand's ID as its name. Returns `None` for a voided hand.
 pub fn write_table(ended: &EndedHand) -> Option<String> {
     write_table_at_level(ended, ended.hand.opening().level)
 }
@@ -137,8 +137,8 @@ impl ActionWriter {
             actions.write_line(&match (is_shown, wins) {
                 (true, _) => format!("{player} sm {held}"),
                 (false, false) => format!("{player} sm"),
-                // The last player in a side pot wins it without showing (R34). Write the cards anyway, because a bare
-                // `sm` forfeits every pot.
+                // The only player left in a side pot wins it without showing (R34). Write the cards anyway, because an
+                // `sm` without cards forfeits every pot.
                 (false, true) => format!("{player} sm {held} # not shown"),
             });
             show_order.push(player);
@@ -149,7 +149,7 @@ impl ActionWriter {
     fn add_event(&mut self, ended: &EndedHand, event: &GameEvent) {
         let cards = || event.cards(&ended.known).into_iter().map(format_card).collect::<String>();
         let Some((seat, _)) = event.about else {
-            // The common card is the only one that no player gets.
+            // If cards are dealt but the event has no player, it is the common card.
             if matches!(event.what, What::CardsDealt(_)) {
                 self.write_line(&format!("d db {}", cards()));
             }

@@ -42,7 +42,7 @@ fn tournament_number(currency: &Currency) -> u64 {
     Sha256::digest(currency.as_str()).iter().take(5).fold(0, |number, &byte| number << 8 | u64::from(byte))
 }
 
-/// Formats a Roman numeral. Trackers know no numeral above C, so larger numbers repeat C.
+/// Formats a number as a Roman numeral. Trackers do not recognise D or M, so each hundred is written as C.
 fn roman_numeral(number: u32) -> String {
     const NUMERALS: [(u32, &str); 9] =
         [(100, "C"), (90, "XC"), (50, "L"), (40, "XL"), (10, "X"), (9, "IX"), (5, "V"), (4, "IV"), (1, "I")];

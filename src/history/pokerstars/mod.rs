@@ -16,8 +16,8 @@ use crate::ledger::HandId;
 /// Writes a hand, including its trailing empty lines. Returns `None` for a voided hand, because trackers would count it
 /// as played.
 ///
-/// The table is written with eight seats, and as if no player was sitting out at the deal. A hand does not record the
-/// tournament's schedule, so the level number counts breaks as levels too.
+/// The output assumes that the table has eight seats and that no player was sitting out at the deal. The level number
+/// counts tournament breaks as levels, because a hand does not record the tournament's schedule.
 pub fn write(ended: &EndedHand) -> Option<String> {
     write_at_table(ended, Seat::LAST.number(), SeatSet::default(), ended.hand.opening().level)
 }
@@ -153,8 +153,8 @@ impl<'a> HandWriter<'a> {
         let player = &self.names[*seat];
         match &event.what {
             What::AntePaid { chips, all_in } => {
-                // An unmatched part of the ante is returned before the first card. Subtract it here, because trackers
-                // only understand returned bets.
+                // Subtract any part of the ante that no opponent matched. The dealer returns that part before the first
+                // card, but trackers understand only returned bets, not returned antes.
                 let paid = format_amount(self.ended, chips.less(self.unmatched_ante(*seat)));
                 self.write_line(&format!("{player}: posts the ante {paid}{}", all_in_suffix(*all_in)));
             }
@@ -190,11 +190,11 @@ impl<'a> HandWriter<'a> {
         }
     }
 
-    /// Writes a line if the player has started or stopped sitting out. A hand records absence only on the player's
-    /// turn, so the line appears there.
+    /// Writes a line if the player has started or stopped sitting out. The line appears at the player's turn, because
+    /// that is the only point at which a hand records an absence.
     fn write_absence(&mut self, seat: Seat, is_away: bool) {
-        // Only in tournaments does being away mean sitting out. At a cash table, a player who sits out finishes the
-        // hand, and one who is away may be leaving.
+        // An absent player is reported as sitting out only in a tournament. At a cash table, a player who sits out
+        // still finishes the hand, so an absent player may be leaving instead.
         let is_tournament = self.ended.hand.opening().level.is_some();
         if is_tournament && std::mem::replace(&mut self.sitting_out[seat], is_away) != is_away {
             let words = if is_away { "is sitting out" } else { "has returned" };
@@ -214,7 +214,7 @@ impl<'a> HandWriter<'a> {
         let is_own = self.ended.own_seat() == Some(seat);
         let cards: Vec<Card> = match &event.what {
             _ if is_own => event.cards(&self.ended.known).into_iter().flatten().collect(),
-            // Skip seventh street, where the card counts as down even if the hand was already shown.
+            // Skip seventh street, because its card counts as a down card even if the player has already shown.
             What::CardsDealt(cards) if self.street != Some(Street::Seventh) => {
                 cards.iter().filter_map(|dealt| dealt.card).collect()
             }

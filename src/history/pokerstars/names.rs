@@ -6,8 +6,8 @@ use crate::engine::PerSeat;
 use crate::history::{EndedHand, PlayerLabel};
 use crate::text::for_history;
 
-/// Phrases that trackers search for anywhere in a hand, not only at the start of a line. In a name, they would add a
-/// player, a bet or a street, or make the tracker drop the hand.
+/// Phrases that trackers search for anywhere in a hand, not only at the start of a line. If a name contained one, the
+/// tracker would see an extra player, bet or street, or would drop the hand.
 const TRACKER_PHRASES: &[&str] = &[
     "*** 3rd STREET",
     "*** 4th STREET",
@@ -51,10 +51,11 @@ const PLAIN_WIN_PHRASE: &str = "collected ";
 const PLAYER_NAME_PHRASES: &[&str] =
     &[": ", "[", PLAIN_WIN_PHRASE, "has timed out", "sits out", "wins ", "finished the tournament"];
 
-/// Prefixes of other kinds of line. A player's name also begins lines, so it must not start with any of these.
+/// The prefixes by which trackers recognise certain lines. A player's name can also begin a line, so it must not start
+/// with any of these.
 const LINE_STARTS: &[&str] = &["Seat ", "Table ", "Board ", "***"];
 
-/// The length to which fpdb-3 truncates a player's name.
+/// The length to which the tracker fpdb-3 truncates a player's name.
 const MAX_NAME_CHARS: usize = 32;
 
 /// Returns the table's escaped name, or its ID if it has none. Apostrophes are replaced, because they delimit the name.
@@ -77,11 +78,12 @@ pub(super) fn player_names(ended: &EndedHand) -> PerSeat<String> {
     names
 }
 
-/// Prefixes a hash of the ID to a name that is so long that truncation would cut off the ID at its end. The result does
-/// not depend on other players, so it is the same in every hand.
+/// Puts a hash of the ID in front of a long name, because a tracker would truncate the name and lose the ID at its end.
+/// The result does not depend on other players, so it is the same in every hand.
 fn disambiguate_long_name(name: String, id: &str) -> String {
-    // A random UUID needs no prefix: its start is as unique as the hash, and the player keeps their tracker statistics.
-    // A counter formatted as a UUID is recognised by the zeros before its last digits.
+    // A random UUID needs no prefix, because its first characters are as unique as the hash. Leaving it unchanged
+    // preserves the player's tracker statistics. A UUID with zeros before its last digits is a counter, and so is not
+    // random.
     let is_random = uuid::Uuid::try_parse(id)
         .is_ok_and(|id| matches!(id.get_version_num(), 4 | 7) && id.as_bytes()[10..14] != [0; 4]);
     if name.chars().count() <= MAX_NAME_CHARS || is_random && name == id {
@@ -91,14 +93,16 @@ fn disambiguate_long_name(name: String, id: &str) -> String {
     }
 }
 
-/// Formats a player's name, such as `Big C <u17>`. The ID is always included, because trackers combine all hands with
-/// the same name. It is not in parentheses, where trackers look for a position such as `(button)`.
+/// Formats a player's name, such as `Big C <u17>`. The ID is always included, because trackers treat all players with
+/// the same name as one. The ID is in angle brackets, because trackers search parentheses for a position such as
+/// `(button)`.
 ///
-/// IDs are not escaped. They are printable ASCII without spaces, so none can be mistaken for a phrase.
+/// IDs are not escaped. They are printable ASCII without spaces, so none can be mistaken for a phrase that trackers
+/// search for.
 fn format_player_name(player: PlayerLabel<'_>) -> String {
     let Some(name) = player.name() else { return player.id.to_owned() };
-    // The surrounding text can complete a phrase, so take into account the `Seat 1: ` before the name and the space
-    // after it.
+    // The name could form a tracker phrase together with the text around it, so include the `Seat 1: ` before the name
+    // and the space after it in the check.
     let name = format!("{name} ");
     let starts_badly = begins_with_any(&name, LINE_STARTS) || begins_with_any(&format!(": {name}"), TRACKER_PHRASES);
     let is_phrase = |rest: &str| {

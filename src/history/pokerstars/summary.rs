@@ -22,7 +22,8 @@ pub fn write(ended: &EndedHand, names: &PerSeat<String>, outcomes: &PerSeat<Play
     text
 }
 
-/// Lists the pots net of rake, if there are several. Together with the rake, they add up to the total.
+/// Lists the amount of each pot after the rake, if there are several pots. These amounts plus the rake equal the total
+/// pot.
 fn format_pots(ended: &EndedHand) -> String {
     let [sides @ .., main] = ended.hand.awards() else { return String::new() };
     if sides.is_empty() {

@@ -22,7 +22,8 @@ const BOT_IDS: [&str; 8] =
     ["bot-ada", "bot-bela", "bot-chen", "bot-dora", "bot-emil", "bot-fay", "bot-gus", "bot-hana"];
 /// How often the bots retry a deal during a tournament break.
 const BREAK_POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Error reasons that only mean that another caller changed the table first. The next table update shows the new state.
+/// Error reasons that just mean that another caller changed the table first. The bots ignore them, because the next
+/// table update shows the new state.
 const LOST_RACE_REASONS: [&str; 13] = [
     "ALREADY_SEATED",
     "HAND_ALREADY_DEALT",
@@ -69,7 +70,7 @@ pub struct Plan {
     pub pace: Duration,
 }
 
-/// Bots at a table.
+/// A group of bots that play at one table through the API.
 pub struct TableBots {
     client: RetryingClient,
     plan: Plan,
@@ -90,13 +91,13 @@ impl TableBots {
         }
     }
 
-    /// Plays until `stop` completes or the table is closed. The bots then leave with their chips. A bot that is in a
-    /// hand gives it up, and leaves when the hand ends. Calls `lost` whenever the connection is lost.
+    /// Plays until `stop` completes or the table is closed. The bots then leave with their chips. A bot that is still
+    /// in a hand forfeits the hand, and leaves when it ends. Calls `lost` whenever the connection is lost.
     ///
     /// # Errors
     /// If the service rejects a request with a permanent error.
     pub async fn play(mut self, stop: impl Future<Output = ()>, lost: fn(&Failed)) -> Result<(), Failed> {
-        // Watch as the first bot, because a spectator's updates may be delayed.
+        // Watch the table under the first bot's player ID, because updates to a spectator may be delayed.
         let viewer = self.players.first().copied().unwrap_or_default();
         let mut latest = watch_latest_table(follow(self.client.inner(), &self.plan.table_id, viewer), lost);
         let mut cutters = None;
@@ -115,7 +116,7 @@ impl TableBots {
                     () = tokio::time::sleep(self.delay_before(&step, &table)) => {}
                 }
                 match self.execute_step(step, &table).await {
-                    // Poll during a break, because no table update announces its end.
+                    // Poll during a tournament break, because no table update announces the end of the break.
                     Err(failed) if failed.reason == "TOURNAMENT_PAUSED" => tokio::select! {
                         () = &mut stop => return self.leave_table().await,
                         () = tokio::time::sleep(BREAK_POLL_INTERVAL) => continue,
@@ -131,7 +132,8 @@ impl TableBots {
         }
     }
 
-    /// Starts a separate cutting task for each bot, so that a bot's thinking time never delays a cut.
+    /// Starts a task for each bot that cuts the deck. The tasks are separate from play, so that thinking time never
+    /// delays a cut.
     fn start_cutters(&self) -> Option<JoinSet<anyhow::Result<()>>> {
         let table = TableId(uuid::Uuid::try_parse(&self.plan.table_id).ok()?.into_bytes());
         let players = self.players.iter().copied().filter_map(PlayerId::new).collect();
@@ -159,7 +161,7 @@ impl TableBots {
     fn delay_before(&mut self, step: &Step, table: &pb::Table) -> Duration {
         let pace = self.plan.pace;
         match step {
-            // Think for 0.5 to 1.5 times the pace, but for at most half of the time left to act.
+            // Think for 0.5 to 1.5 times `pace`, but use at most half of the time that is left to act.
             Step::Act(..) => {
                 let thinking_time = pace / 2 + pace * u32::try_from(self.dice.below(1000)).unwrap_or_default() / 1000;
                 let turn = table.hand.as_ref().and_then(|hand| hand.turn.as_ref());

@@ -7,7 +7,7 @@ use crate::pb;
 pub enum Step {
     /// This player sits down.
     Sit(&'static str),
-    /// This player has no chips left, and buys more before the hand with this number.
+    /// This player has no chips left, and buys more. The second field is the number of the next hand.
     Refill(&'static str, i32),
     /// This player stops sitting out.
     SitIn(&'static str),

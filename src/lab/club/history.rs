@@ -1,7 +1,7 @@
 //! Plays three days of hands in a few seconds, on a simulated clock.
 //!
-//! The cards and the actions are always the same, so the cheaters are always detected. Each hand delays the start of
-//! the demo, so the history has only slightly more hands than detection needs.
+//! The cards and the actions are always the same, so the cheaters are always detected. Every extra hand delays the
+//! start of the demo, so the history has only a few more hands than are needed to detect them.
 
 use std::sync::Arc;
 
@@ -20,13 +20,14 @@ use crate::ledger::TableId;
 use crate::store::Store;
 use crate::world::World;
 
-/// A seed that produces side pots and clearly flags the cheaters. `tests/service/cli/web_demo.rs` checks the margin.
+/// A seed for which the history has side pots and the cheaters are clearly detected. `tests/service/cli/web_demo.rs`
+/// checks that they are detected with a safe margin.
 const SEED: u64 = 3;
 const SECOND: i64 = 1_000_000;
 const MINUTE: i64 = 60 * SECOND;
 const HOUR: i64 = 60 * MINUTE;
 const BANKROLL: Chips = chips(10_000);
-/// The buy-in of each session's first player, in small bets. The short stack causes side pots and rebuys.
+/// The buy-in of each session's first player, in small bets. It is low in order to cause side pots and rebuys.
 const SHORT_BUY_IN: i64 = 5;
 /// The table and the number of the hand that is voided.
 const VOIDED_HAND: (TableId, u64) = (MID_STAKES.id, 5);
@@ -34,8 +35,8 @@ const VOIDED_HAND: (TableId, u64) = (MID_STAKES.id, 5);
 /// Each cheater's name, method and partner.
 const CHEATERS: [(&str, Cheat, &str); 2] = [("Max", Cheat::BuildAndFold, "Rita"), ("Rita", Cheat::Collect, "Max")];
 
-/// For each session: how long ago it began, its table, its number of hands, and its players. The cheaters also play
-/// apart, because the report compares the hands that they share with their other hands.
+/// For each session: how long ago it began, its table, its number of hands, and its players. Each cheater also plays
+/// without the other, because the fraud report compares the hands that they play together with their other hands.
 const SESSIONS: [(i64, ClubTable, u64, &[&str]); 12] = [
     (71 * HOUR, LOW_STAKES, 16, &["Bela", "Ada", "Max", "Chen"]),
     (66 * HOUR, MID_STAKES, 16, &["Emil", "Rita", "Gus", "Juno"]),
@@ -51,8 +52,8 @@ const SESSIONS: [(i64, ClubTable, u64, &[&str]); 12] = [
     (15 * MINUTE, LOW_STAKES, 6, &["Bela", "Chen", "Gus", "Ada", "Emil"]),
 ];
 
-/// Fills an empty store with the club's history. The store must take its time from `world`, a [`World::settable`],
-/// whose clock is reset to real time afterwards. The records mark the decks as scripted.
+/// Fills an empty store with the club's history. `world` must be a [`World::settable`], and the store must use its
+/// clock. That clock is reset to real time afterwards. The records mark the decks as scripted.
 pub(crate) async fn generate_history(store: Arc<dyn Store>, world: &World, key: SealingKey) -> Result<()> {
     let script = |table: TableId, hand| Some(players::deck(SEED + u64::from(table.0[0]), hand));
     let dealer = Arc::new(Dealer::new(store, world.clone(), key, Decks::Scripted(Arc::new(script))));
@@ -72,7 +73,8 @@ pub(crate) async fn generate_history(store: Arc<dyn Store>, world: &World, key: 
 
 struct HistoryGenerator {
     client: LocalClient,
-    /// The real time when the simulation began. The simulated clock stops here, so the reset never moves it backwards.
+    /// The real time when the simulation began. The simulated clock never passes this time, so resetting the clock to
+    /// real time cannot move it backwards.
     end: i64,
     random: ChaCha8Rng,
 }
@@ -118,8 +120,8 @@ impl HistoryGenerator {
         Ok(())
     }
 
-    /// Plays one hand. Uses the auditor's view, which saves a read per action and is harmless because scripted decks
-    /// are not secret. A [`Turn`] takes only the acting player's down cards from the view.
+    /// Plays one hand. The bots share the auditor's view, which saves one read per action. This is harmless, because
+    /// scripted decks are not secret and a [`Turn`] uses only the acting player's down cards.
     async fn play_hand(&mut self, table: TableId, number: u64) -> Result<()> {
         let mut hand = self.client.play(table, TableRequest::Deal { hand: number }, &Viewer::Auditor).await?;
         while let Some((bot, seat)) = bot_to_act(&hand.view) {

@@ -1,7 +1,7 @@
-//! Plays for the club's bots in real time, at any table where they are seated.
+//! Runs the club's bots in real time, at any table where they are seated.
 //!
-//! The visitor also has staff roles, and can change anything at any moment. The bots therefore keep no state: each step
-//! reads the table again, and a rejected step is dropped.
+//! The visitor (the person using the demo) also has staff roles, and can change anything at any moment. The bots
+//! therefore keep no state: each step reads the table again, and a rejected step is dropped.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,7 +31,7 @@ const DISCOVERY_INTERVAL: Duration = Duration::from_secs(2);
 const CUT_TIME_MS: u32 = 1000;
 const MAX_TABLES: u32 = 1000;
 
-/// The club during live play.
+/// Seats the bots of the demo and makes them play in real time.
 pub(crate) struct Club(LocalClient);
 
 impl Club {
@@ -77,7 +77,7 @@ impl Club {
     }
 }
 
-/// Plays for the bots of a table until it is closed.
+/// Runs the bots at one table until the table is closed.
 async fn run_table_bots(client: LocalClient, id: TableId, mut random: ChaCha8Rng) {
     loop {
         sleep(TABLE_POLL_INTERVAL).await;
@@ -107,7 +107,8 @@ async fn take_next_step(client: &LocalClient, table: &TableAnswer, random: &mut 
     client.play(table.id, action_request(hand, seat, action), &Viewer::Public).await.map(drop)
 }
 
-/// Reseats a removed bot, but only if its usual cash table has too few players for a hand.
+/// Seats a bot again after it was removed from its usual cash table, but only if that table has too few players for a
+/// hand.
 async fn reseat_bot_if_needed(client: &LocalClient, table: &TableAnswer) -> Result<()> {
     let seated: Vec<_> =
         table.state.seats.iter().filter_map(|(_, occupant)| Some(occupant.as_ref()?.player.clone())).collect();

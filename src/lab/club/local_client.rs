@@ -99,7 +99,8 @@ fn clamped_buy_in(settings: &TableSettings, bets: i64) -> Chips {
     settings.max_buy_in.map_or(wanted, |most| wanted.min(most))
 }
 
-/// Returns the bot whose turn it is, if any. Every action goes through this check, so no bot acts for the visitor.
+/// Returns the bot whose turn it is, if any. Every bot action begins with this lookup, so the bots never act for the
+/// human visitor.
 pub(super) fn bot_to_act(view: &View) -> Option<(Bot, &SeatView)> {
     let seat = view.seats.iter().find(|seat| Some(seat.seat) == view.legal.seat)?;
     Some((Bot::from_player_id(&seat.player)?, seat))

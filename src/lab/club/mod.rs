@@ -1,7 +1,7 @@
-//! The club of `demo --web`: bots at a real dealer, with three days of past hands.
+//! The small card room that `demo --web` runs: bots that play on a real dealer, and three days of past hands.
 //!
-//! `roster` defines the bots and tables, `history` generates the history, and `live` plays in real time. The last two
-//! call the dealer through `local_client`.
+//! `roster` defines the bots and tables, `history` generates the past hands, and `live` plays in real time. `history`
+//! and `live` call the dealer through `local_client`.
 
 mod history;
 mod live;

@@ -27,7 +27,7 @@ const STYLES: [(&str, [f64; 3]); 12] = [
     ("Rita", [0.7, 1.0, 0.4]),
 ];
 
-/// A simulated player.
+/// One of the club's simulated players, with a name and a playing style.
 #[derive(Clone, Copy)]
 pub(super) struct Bot {
     pub name: &'static str,

@@ -1,4 +1,5 @@
-//! Connections to the services. Each call goes to a random service, and is retried at another if it gets no response.
+//! Connections to the services under test. Each call goes to a random service. If there is no response, the call is
+//! retried at another service.
 
 use std::time::Duration;
 
@@ -9,8 +10,8 @@ use crate::client::{Address, Client, Done, Failed, Request};
 use crate::lab::players::Dice;
 use crate::world::World;
 
-/// The number of callers that share one connection to each address. Extra connections cost both sides more work: with
-/// 64 callers, both the load test and the echo test are fastest over a single connection.
+/// How many callers share each connection to a service. Extra connections mean more work for client and server: with 64
+/// callers, the load test and the echo test are both fastest over a single connection.
 pub(super) const CALLERS_PER_CONNECTION: u32 = 64;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);

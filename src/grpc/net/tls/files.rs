@@ -29,7 +29,7 @@ pub struct TlsFiles {
     pub accepts_no_certificate: bool,
 }
 
-/// The contents of the TLS files.
+/// The bytes of the TLS files, before they are parsed.
 pub(super) struct Contents {
     certificate: Vec<u8>,
     key: Zeroizing<Vec<u8>>,

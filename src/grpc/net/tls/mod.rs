@@ -28,7 +28,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often the warning about an expiring certificate is repeated.
 const EXPIRY_WARNING_INTERVAL: Duration = Duration::from_hours(24);
 
-/// The server's TLS state, which always uses the current certificate.
+/// Performs the server's TLS handshakes, always with the most recently loaded certificate.
 pub(in crate::grpc) struct Tls {
     files: TlsFiles,
 

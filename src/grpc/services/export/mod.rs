@@ -21,11 +21,12 @@ type ExportItem = Result<pb::ExportHandsResponse, Status>;
 
 pub(super) type ResponseStream = ReceiverStream<ExportItem>;
 
-/// The number of parts that can be queued for a slow caller. The next part is read from the store once there is room.
+/// The number of parts of an export that can be queued for a slow caller. The next part is not read from the store
+/// until the queue has room.
 const QUEUE_CAPACITY: usize = 1;
 
-/// The maximum numbers of damaged hands that an error lists in its metadata and in its message, respectively. Clients
-/// accept 8 KiB of trailers.
+/// How many IDs of damaged hands an error lists at most: first in its metadata, then in its message. The lists are
+/// limited because clients accept only 8 KiB of trailers.
 const MAX_LISTED_HANDS: (usize, usize) = (80, 5);
 
 /// Starts an export, which stops early if the caller disconnects.
@@ -116,7 +117,7 @@ async fn export_and_send(
     skipped.map_or(Ok(()), |skipped| Err(skipped_hands_status(skipped, &listed, cause)))
 }
 
-/// Returns the final error of an export that sent all hands except the damaged ones. It has the reason of `cause`.
+/// Returns the error that ends an export which skipped damaged hands. The error takes its code and reason from `cause`.
 fn skipped_hands_status(skipped: SkippedHands, listed: &[HandId], cause: Option<DealerError>) -> Status {
     let cause = cause.unwrap_or_else(|| DealerError::Corrupt("see the dealer's log for details".to_owned()));
     let cause = Status::from(cause);

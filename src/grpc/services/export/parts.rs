@@ -9,7 +9,8 @@ use crate::store::HandEnd;
 /// The maximum size of a part in bytes, unless the part is a single long hand.
 const PART_BYTES: usize = 1 << 20;
 
-/// The maximum size of a hand that is sent unsplit. Clients accept 4 MiB by default, including the other fields.
+/// The size in bytes above which one hand is split across parts. By default, clients accept messages of up to 4 MiB,
+/// which must also hold the other fields.
 const MAX_UNSPLIT_BYTES: usize = (4 << 20) - 1024;
 
 pub(super) struct Part {
@@ -42,8 +43,8 @@ impl PartSplitter {
         self.cursor.skipped
     }
 
-    /// Adds the next hand, whose `text` is `None` if the format omits it. Returns the parts that are full, or `None` if
-    /// the resume position belongs to a different text.
+    /// Adds the next hand, and returns the parts that are now full. `text` is `None` if the export format omits this
+    /// hand. Returns `None` if the export was resumed in the middle of this hand, but `text` does not match the cursor.
     pub fn add(&mut self, end: HandEnd, text: Option<String>) -> Option<Vec<Part>> {
         let is_written = text.is_some();
         let text = text.unwrap_or_default();
@@ -82,8 +83,9 @@ impl PartSplitter {
         (self.cursor != self.sent).then(|| self.take_part())
     }
 
-    /// Returns the final part, if one is needed to send the header of an empty export or to clear the skipped hands
-    /// from the cursor. The skipped hands are reported next, and a resumed export must not report them again.
+    /// Returns a final part if one is needed, either to send the header of an empty export or to clear the skipped
+    /// hands from the cursor. They are cleared because they are about to be reported, and a resumed export must not
+    /// report them again.
     pub fn finish(mut self) -> Option<Part> {
         self.cursor.skipped = None;
         (self.cursor != self.sent || !self.text.is_empty()).then(|| self.take_part())

@@ -5,7 +5,7 @@ use super::{Game, player_name};
 use crate::engine::{Card, CardSet, Player, Seat};
 use crate::history::phh::{ParsedHand, RecordedHand, Show};
 
-/// Compares what the engine offers next with `_legal`.
+/// Compares the actions that the engine offers next with the file's `_legal` field.
 pub(super) fn diff_legal_actions(parsed: &ParsedHand, seat: Seat, game: &Game) -> Option<String> {
     let expected = parsed.recorded.expected.legal.as_ref()?;
     let decisions = game.turns.len();
@@ -18,7 +18,8 @@ pub(super) fn diff_legal_actions(parsed: &ParsedHand, seat: Seat, game: &Game) -
     }
 }
 
-/// Compares everything except the final amounts.
+/// Compares the number of decisions, the showdown order, and the shown and mucked hands with the file. Does not compare
+/// the final amounts.
 pub(super) fn diff_play(parsed: &ParsedHand, game: &Game, is_unfinished: bool, checks_order: bool) -> Option<String> {
     let hand = &parsed.recorded;
     let has_showdown = !is_unfinished && game.hand.live().len() > 1;
@@ -72,7 +73,7 @@ fn diff_shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card
     // Compare only the cards dealt so far, because the player may have shown early.
     let held = held.get(..show.held).unwrap_or(&held);
     let unordered = |cards: &[Card]| cards.iter().copied().collect::<CardSet>();
-    // Filler cards do not come from the file, so they never match and are printed as `??`.
+    // Filler cards stand in for cards that the file does not give, so they never match and are printed as `??`.
     let is_filler = |card: &Card| parsed.fillers.contains(*card);
     if held.len() == cards.len() && unordered(held) == unordered(cards) && !held.iter().any(is_filler) {
         return None;

@@ -1,4 +1,4 @@
-//! Plays the actions of a recorded hand with one deck.
+//! Plays the actions of a recorded hand in the engine, using a given deck.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use super::{END_OF_ACTIONS, compare, last_move_line, player_name, shows_of};
 use crate::engine::{Action, Command, Deck, Due, Event, Hand, Legal, Opening, Refused, Seat, Street, decide};
 use crate::history::phh::{LineResult, Move, MoveKind, ParsedHand, Problem, RecordedHand};
 
-/// A decision of a player.
+/// One turn of a replayed hand: the seat, the actions offered and the action taken.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Turn {
     pub seat: Seat,
@@ -29,8 +29,8 @@ pub(crate) struct Game {
     pub(super) has_played_all_moves: bool,
     /// Whether the file ends before the betting or the dealing does.
     pub(super) is_unfinished: bool,
-    /// The last wager that the file reduced to what the opponents can call: its seat, its street and the size of the
-    /// reduction.
+    /// The seat, street and shortfall of the last wager that the file records as less than a full wager because no
+    /// opponent could call more.
     reduced_wager: Option<(Seat, Street, i64)>,
 }
 
@@ -53,7 +53,7 @@ impl Game {
         let mut moves = recorded.moves.iter();
         while let Due::Bet(seat) = game.hand.due() {
             let Some(next) = moves.next() else {
-                // Later cards or a showdown mean that an action is missing, not that the file ends early.
+                // If the file has later cards or a showdown, it did not simply end early: an action is missing.
                 if parsed.street > game.hand.street() || !recorded.shows.is_empty() {
                     return Err(game.missing_action_error(recorded));
                 }
@@ -87,8 +87,8 @@ impl Game {
         )
     }
 
-    /// Returns the chips that `seat` has wagered in the engine but not in the file. The engine returns them when the
-    /// round ends (R21).
+    /// Returns how many more chips `seat` has wagered in the engine than in the file. The engine gives these chips back
+    /// when the round ends (R21).
     pub(super) fn excess_wager(&self, seat: Seat) -> i64 {
         let is_open = |street| matches!(self.hand.due(), Due::Bet(_)) && street == self.hand.street();
         self.reduced_wager.filter(|&(whose, street, _)| whose == seat && is_open(street)).map_or(0, |(_, _, cut)| cut)
@@ -126,9 +126,9 @@ impl Game {
         self.act(seat, legal, action).map_err(in_unit)
     }
 
-    /// Returns the most that any opponent can wager in this round, if that exceeds the highest wager so far. Wagering
-    /// this amount is equivalent to a full wager, because no opponent can raise it and the excess would be returned
-    /// (R18, R21).
+    /// Returns the largest total that an opponent can wager in this round, if it exceeds the highest wager so far. A
+    /// wager of this amount is equivalent to a full wager, because no opponent can raise and anything above it would be
+    /// returned (R18, R21).
     fn max_callable_wager(&self, seat: Seat) -> Option<i64> {
         let opponents = self.hand.players().filter(|&(other, player)| other != seat && !player.folded);
         let most = opponents.map(|(_, player)| player.wager + player.stack).max()?;

@@ -1,6 +1,6 @@
-//! Chooses cards for hands that reach the showdown without being shown. The engine evaluates all hands (R31), but in
-//! PHH a hand that is not shown loses. Such a hand is therefore given losing cards, from those that the file never
-//! mentions.
+//! Chooses cards for hands that reach the showdown without being shown. In PHH such a hand loses, but the engine
+//! evaluates all hands (R31). The hand must therefore be given losing cards, which are taken from the cards that the
+//! file never mentions.
 
 use super::{Game, shows_of};
 use crate::engine::{Card, CardSet, Deck, Low, PerSeat, Player, Rank, Seat, SeatSet};
@@ -15,23 +15,23 @@ const MAX_STEPS: u32 = 20_000;
 struct RankCounts(u64);
 
 impl RankCounts {
-    /// The highest bit of each count. A count is at most 4, so this bit is free.
+    /// A mask of the highest bit of each four-bit count. A count is at most 4, so it never uses this bit.
     const SPARE_BITS: u64 = 0x8888_8888_8888_8888;
 
     const fn with(self, rank: Rank) -> RankCounts {
         RankCounts(self.0 + (1 << (4 * rank.index())))
     }
 
-    /// Subtracts `other`. Returns `None` if there are too few cards of a rank, in which case the subtraction borrows
-    /// that rank's spare bit.
+    /// Subtracts `other`, or returns `None` if there are too few cards of some rank. A shortage is detected because the
+    /// subtraction borrows from that rank's spare bit.
     fn without(self, other: RankCounts) -> Option<RankCounts> {
         let rest = (self.0 | RankCounts::SPARE_BITS) - other.0;
         (rest & RankCounts::SPARE_BITS == RankCounts::SPARE_BITS).then_some(RankCounts(rest & !RankCounts::SPARE_BITS))
     }
 }
 
-/// Returns a deck in which no unknown card decides a pot. If none exists because a player mucks a hand that cannot
-/// lose, returns an arbitrary deck, and the comparison then reports the muck.
+/// Returns a deck in which no unknown card decides a pot. No such deck exists if a player mucks a hand that cannot
+/// lose. In that case, returns an arbitrary deck, and the comparison with the file reports the muck.
 ///
 /// # Errors
 /// If the file does not say who wins a pot.
@@ -39,8 +39,8 @@ pub(super) fn choose_cards(parsed: &ParsedHand, game: &Game, checks_order: bool)
     let mut showdown = Showdown::new(parsed, game, checks_order);
     let mut chosen = Vec::new();
     if let Some(seat) = showdown.unseen_winner()? {
-        // All other players in a pot have mucked. Give the winner the best cards, so that the others can most easily
-        // lose.
+        // This player wins a pot because all opponents in it have mucked. Give the winner the best cards, so that it is
+        // easiest to find losing cards for the opponents.
         let best = showdown.losing_choices(seat).into_iter().min_by_key(|(_, low)| *low);
         let Some((ranks, low)) = best else { return Err(showdown.undecided_error(seat)) };
         showdown.lows[seat] = Some(low);
@@ -60,11 +60,11 @@ pub(super) fn choose_cards(parsed: &ParsedHand, game: &Game, checks_order: bool)
     Ok(showdown.deck_with(&chosen).unwrap_or_else(|| game.deck.clone()))
 }
 
-/// A seat, and the ranks that its unknown cards may have, each with the resulting low.
+/// A seat, and the possible sets of ranks for its unknown cards. Each set is paired with the low that it would make.
 type Choices = (Seat, Vec<(RankCounts, Low)>);
 
-/// Assigns each hand one of its choices from the `free` cards, by backtracking. Starts with the hand that has the
-/// fewest choices.
+/// Picks one choice for each hand, so that the `free` cards suffice for all hands together. Uses backtracking, and
+/// starts with the hand that has the fewest choices.
 fn assign_ranks(hands: &[&Choices], free: RankCounts, steps: &mut u32) -> Option<Vec<(Seat, RankCounts)>> {
     let possible = |hand: &Choices| hand.1.iter().filter(|(ranks, _)| free.without(*ranks).is_some()).count();
     let Some((seat, choices)) = hands.iter().min_by_key(|hand| possible(hand)) else { return Some(Vec::new()) };
@@ -130,8 +130,8 @@ impl<'a> Showdown<'a> {
         hidden.iter().find(|(other, _)| *other == seat).unwrap_or(&hidden[0]).1.clone()
     }
 
-    /// Returns the player who wins a pot with unknown cards because all others muck. There is at most one, because each
-    /// pot includes all players of the next.
+    /// Returns the player whose cards are unknown but who wins a pot because all opponents muck. There is at most one
+    /// such player, because everyone in a side pot is also in all earlier pots.
     fn unseen_winner(&self) -> LineResult<Option<Seat>> {
         let shows = |seat| shows_of(&self.parsed.recorded, seat).any(|show| show.cards.is_some());
         let mut winner = None;
@@ -147,8 +147,8 @@ impl<'a> Showdown<'a> {
         Ok(winner)
     }
 
-    /// Returns the low that `seat` must be worse than in order to lose every pot that a known hand claims. If the
-    /// showdown order is checked, a player may muck only against hands shown before theirs (R30).
+    /// Returns the low that the hand of `seat` must lose to. Any worse hand loses every pot that is claimed by a known
+    /// hand. If the showdown order is checked, a player may muck only against hands that were shown earlier (R30).
     fn losing_threshold(&self, seat: Seat) -> Option<Low> {
         let earlier: SeatSet = self.game.hand.show_order().take_while(|&other| other != seat).collect();
         let follows_order = self.checks_order && self.muckers.contains(seat);
@@ -160,8 +160,8 @@ impl<'a> Showdown<'a> {
         self.pots.iter().filter(|pot| pot.contains(seat)).filter_map(best).max()
     }
 
-    /// Lists the ranks of unknown cards with which `seat` loses. Low cards come first, because the other losers need
-    /// them least.
+    /// Lists the sets of ranks that the unknown cards of `seat` can have for the hand to lose. Sets with low cards come
+    /// first, because the other losing hands have the least need for low cards.
     fn losing_choices(&self, seat: Seat) -> Vec<(RankCounts, Low)> {
         let bound = self.losing_threshold(seat);
         let mut choices = Vec::new();

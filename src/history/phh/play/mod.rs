@@ -13,7 +13,7 @@ use super::{LineResult, ParsedHand, Problem, RecordedHand, Show};
 use crate::engine::{Preset, Seat, Street};
 use payout::Payout;
 
-/// The rules to use for a hand that specifies none.
+/// The rules to use for a hand whose file does not specify any.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum FallbackRules {
     /// The user chose this preset.
@@ -55,7 +55,8 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
         opening::build(parsed, fallback.preset()).map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
     let mut game = Game::play(parsed, &opening, recorded.deck.clone())?;
     let mut is_unfinished = game.is_unfinished || payout::ends_before_showdown(parsed, &game);
-    // Down cards have no effect before the showdown, so the first run already has the right pots and showdown order.
+    // Down cards have no effect before the showdown, so the first replay has the right pots and showdown order even
+    // with arbitrary unknown cards.
     if !parsed.hidden.is_empty() && !is_unfinished && game.has_played_all_moves {
         match hidden::choose_cards(parsed, &game, checks_order) {
             Ok(deck) => game = Game::play(parsed, &opening, deck)?,

@@ -4,14 +4,15 @@ use super::{Game, shows_of};
 use crate::engine::{Award, Seat};
 use crate::history::phh::{ParsedHand, Unit};
 
-/// An implied rake may be at most the pot divided by this. A larger shortfall is reported as a wrong result.
+/// The replay infers a rake only up to the pot divided by this number. If more chips are missing from the file's
+/// winnings, the result is reported as wrong.
 const RAKE_DIVISOR: i64 = 4;
 
 /// Which of the `finishing_stacks` can be compared.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ComparedStacks {
     All,
-    /// Some stacks are unknown, so only the known ones, if any, are compared.
+    /// Some stacks are unknown. Only the known stacks are compared, and there may be none.
     Known,
     /// The file has no `finishing_stacks`.
     Nothing,
@@ -27,7 +28,7 @@ impl ComparedStacks {
     }
 }
 
-/// The chips of a player.
+/// One player's chips at the end of the hand.
 struct PlayerChips {
     seat: Seat,
     /// The chips that the player did not put into the pot.
@@ -36,22 +37,22 @@ struct PlayerChips {
 }
 
 pub(super) struct Payout {
-    /// One account for each player, in file order.
+    /// The chips of each player, in file order.
     accounts: Vec<PlayerChips>,
     rake: i64,
     is_unfinished: bool,
     pub implied_rake: Option<i64>,
 }
 
-/// Whether the file ends after the betting but before all players have shown, so that its stacks do not include the pot
-/// yet.
+/// Whether the file ends after the betting but before all players have shown. If so, its finishing stacks do not
+/// include the pot.
 pub(super) fn ends_before_showdown(parsed: &ParsedHand, game: &Game) -> bool {
     let live = game.hand.live();
     let recorded = &parsed.recorded;
     let lacks_show = live.len() > 1 && live.iter().any(|seat| shows_of(recorded, seat).next().is_none());
     let agree = |is_unfinished| Payout::compute(parsed, game, is_unfinished).stacks_agree(parsed);
-    // Require that all stacks are known and differ from the full payout, because the pot may have gone to an unknown
-    // stack or entirely to the rake.
+    // A pot can also seem unpaid because it went to an unknown stack or was entirely taken as rake. To rule that out,
+    // require that all stacks are known and that they differ from those after the payout.
     lacks_show && ComparedStacks::for_hand(parsed) == ComparedStacks::All && agree(true) && !agree(false)
 }
 
@@ -70,7 +71,8 @@ impl Payout {
         payout.with_implied_rake(parsed, awards).unwrap_or(payout)
     }
 
-    /// Returns the payout according to `winnings`, if the file has no rake rules but a rake would explain its results.
+    /// Returns the payout that the file's `winnings` field gives, provided that the file has no rake rules and a rake
+    /// would explain its results.
     fn with_implied_rake(&self, parsed: &ParsedHand, awards: &[Award]) -> Option<Payout> {
         let winnings = parsed.winnings.as_ref().filter(|_| parsed.recorded.rake.is_none())?;
         let pot: i64 = self.accounts.iter().map(|account| account.won).sum();
