@@ -37,22 +37,22 @@ pub struct ServeConfig {
     #[arg(long, env = "RAZZ_TRUST_CALLERS", value_parser = parse_switch)]
     pub trust_callers: bool,
 
-    /// Authentication options.
+    /// The options that control how callers' tokens are checked.
     #[command(flatten)]
     pub identity: IdentityConfig,
 
-    /// TLS options.
+    /// The server's TLS certificate, and the CA for client certificates.
     #[command(flatten)]
     pub tls: TlsConfig,
 
-    /// The maximum number of connections. At the limit, a new connection evicts one from a caller that has more than
-    /// its fair share. If there is no such caller, calls on the new connection are refused. Health checks are always
-    /// accepted. The maximum is reduced if the open file limit is too low.
+    /// The maximum number of connections. At the limit, a new connection replaces a connection of a caller that has
+    /// more than its fair share. If there is no such caller, calls on the new connection are refused. Health checks are
+    /// always accepted. The maximum is reduced if the limit on open files is too low.
     #[arg(long, env = "RAZZ_MAX_CONNECTIONS", default_value = "1000", value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub max_connections: u32,
 
-    /// Per-client limits.
+    /// The limits on each client's connections, calls and streams.
     #[command(flatten)]
     pub limits: LimitsConfig,
 
@@ -86,7 +86,7 @@ pub struct ServeConfig {
     )]
     pub database: String,
 
-    /// Postgres connection options.
+    /// The connection counts and time limits for Postgres.
     #[command(flatten)]
     pub postgres: PostgresConfig,
 
@@ -106,10 +106,10 @@ pub struct ServeConfig {
     #[command(flatten)]
     pub log_keys: LogKeysConfig,
 
-    /// A verifier key from before a key rotation or a new log, or a file with such keys. The console and its link to
-    /// the players' page need these keys to verify older evidence. For several keys, repeat the option or separate them
-    /// with spaces. Keys in the `.tlog-key.pub` file of an SQLite database are used automatically. Never pass a stolen
-    /// key.
+    /// A verifier key that was in use before you rotated keys or started a new log, or a file with such keys. The
+    /// console and its link to the players' page need these keys to verify older evidence. For several keys, repeat the
+    /// option or separate them with spaces. Keys in the `.tlog-key.pub` file of an SQLite database are used
+    /// automatically. Never pass a stolen key.
     #[arg(long, env = "RAZZ_OLD_VERIFIER_KEY", value_name = "KEY", hide_env_values = true)]
     #[arg(value_parser = parse_public_key)]
     pub old_verifier_key: Vec<String>,
@@ -193,8 +193,8 @@ impl LogKeysConfig {
 /// and `sslkey`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct PostgresConfig {
-    /// The number of Postgres connections for reads, and for changes to tables and wallets. The connections of
-    /// --database-writers are additional.
+    /// The number of Postgres connections for reads, and for changes to tables and wallets. This does not include the
+    /// connections for --database-writers.
     #[arg(long, env = "RAZZ_DATABASE_CONNECTIONS", default_value = "8", value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=1_000))]
     pub database_connections: u32,
@@ -219,7 +219,8 @@ pub struct PostgresConfig {
     pub database_pooler: bool,
 }
 
-/// Returns whether `text` contains a log key, a deck key, a webhook secret or a token, which no message may quote.
+/// Returns whether `text` contains a log key, a deck key, a webhook secret or a token. Messages must never quote such
+/// text.
 pub(crate) fn has_secret_key(text: &str) -> bool {
     ["PRIVATE+KEY+", "razz-dealer-key v"].iter().any(|prefix| text.contains(prefix))
         || webhooks::has_secret(text)
@@ -241,7 +242,7 @@ fn parse_public_key(text: &str) -> Result<String, &'static str> {
     if has_secret_key(text) { Err("expected a verifier key, not the secret key") } else { Ok(text.to_owned()) }
 }
 
-/// Parses a boolean from the environment. An empty value means off, because scripts often pass on unset variables.
+/// Parses a boolean from the environment. An empty value means `false`, because scripts often pass on unset variables.
 pub(crate) fn parse_switch(text: &str) -> Result<bool, String> {
     match text.to_ascii_lowercase().as_str() {
         "1" | "true" | "yes" | "on" => Ok(true),
@@ -265,7 +266,7 @@ fn parse_optional_address(text: &str) -> Result<Option<SocketAddr>, &'static str
     if text.is_empty() { Ok(None) } else { parse_listen_address(text).map(Some) }
 }
 
-/// Parses an address to listen on.
+/// Parses an IP address and port to listen on.
 pub(crate) fn parse_listen_address(text: &str) -> Result<SocketAddr, &'static str> {
     text.parse().map_err(|_| "expected an IP address and a port, such as 127.0.0.1:50051")
 }

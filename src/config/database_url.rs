@@ -114,13 +114,14 @@ fn looks_like_server_address(path: &str) -> bool {
     path.split_once(':').is_some_and(scheme_or_password) || has_connection_keywords(path)
 }
 
-/// Returns whether the URL's host is unambiguous. If a password contains `/`, `?` or `#`, the rest of the password and
-/// the `@` end up after the parsed host.
+/// Returns whether the URL's host is unambiguous. It is ambiguous if a password contains `/`, `?` or `#`, because the
+/// parser then takes the text before that character for the host and port.
 fn has_unambiguous_host(url: &Url) -> bool {
     url.fragment().is_none() && ![url.path(), url.query().unwrap_or_default()].iter().any(|part| part.contains('@'))
 }
 
-/// Returns an option's value unchanged if it cannot contain a password, and otherwise only the URL's safe parts.
+/// Returns an option's value in a form that is safe to print. A value that might contain a password is reduced to the
+/// safe parts of its URL, and any other value is unchanged.
 pub fn without_password(text: &str) -> String {
     if let (Ok(url @ DatabaseUrl::Postgres(_)), Ok(parts)) = (DatabaseUrl::parse(text), UrlParts::parse(text)) {
         return if parts.has_secret() { url.to_string() } else { text.to_owned() };
@@ -156,7 +157,7 @@ fn redacted_url(text: &str) -> Option<String> {
     parts.iter().all(is_plain).then(|| format!("{}://{role}{at}{host}{port}{path}", url.scheme()))
 }
 
-/// Parameters that are accepted because they do not change the dealer's behaviour.
+/// SQLite URL parameters that are accepted, because they do not change the dealer's behaviour.
 const NO_OP_PARAMETERS: [&str; 5] = ["mode=rwc", "cache=private", "cache=shared", "immutable=false", "immutable=0"];
 
 /// Returns the file path from the text after `sqlite:`, and rejects unsupported query parameters.

@@ -39,7 +39,8 @@ pub struct FileMistake {
     pub message: String,
 }
 
-/// Parses the text of a configuration file. Returns its options, and an error for each value of an unsupported type.
+/// Parses the text of a configuration file. Returns the options, together with an error for each value that has an
+/// unsupported type.
 ///
 /// # Errors
 /// If the text is not valid TOML.

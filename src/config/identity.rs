@@ -71,8 +71,8 @@ pub struct TlsConfig {
 }
 
 impl TlsConfig {
-    /// Returns an error message if a required TLS option is missing. `clap` cannot check this, because it sees options
-    /// from the configuration file as defaults.
+    /// Returns an error message if a required TLS option is missing. `clap` cannot check this, because it treats values
+    /// from the configuration file as defaults, not as options that were given.
     pub fn missing(&self) -> Option<&'static str> {
         match (&self.tls_certificate, &self.tls_key, &self.client_ca) {
             (Some(_), None, _) => Some("--tls-certificate also needs --tls-key, the file with its private key"),

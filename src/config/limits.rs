@@ -10,8 +10,9 @@ pub struct LimitsConfig {
     #[arg(long, env = "RAZZ_MAX_CONNECTIONS_PER_ADDRESS", value_name = "N", value_parser = at_least_one())]
     pub max_connections_per_address: Option<u32>,
 
-    /// Close connections at this age, in seconds, or up to 20% earlier. Calls in progress finish first, and streams can
-    /// resume on a new connection. This lets clients discover new dealers. 0 keeps connections open indefinitely.
+    /// Close each connection after this many seconds, or up to 20% earlier, so that clients discover new dealers. Calls
+    /// in progress finish first, and streams can resume on a new connection. A value of 0 keeps connections open
+    /// indefinitely.
     #[arg(long, env = "RAZZ_MAX_CONNECTION_AGE", default_value = "600", value_name = "SECONDS")]
     pub max_connection_age: u32,
 

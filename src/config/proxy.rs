@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// The proxy for webhooks and for the keys of an identity provider.
+/// The proxy through which the dealer delivers webhooks and fetches an identity provider's keys.
 #[derive(Clone, clap::Args)]
 #[doc(hidden)]
 pub struct ProxyConfig {

@@ -27,7 +27,7 @@ pub struct WebhooksConfig {
           value_parser = parse_named_file)]
     webhook_secret_file: Vec<Option<WebhookValue<PathBuf>>>,
 
-    /// Start a webhook with a new name at the end of the feed. By default, it receives the feed from the beginning.
+    /// Send a newly added webhook only future entries. By default, a webhook whose name is new receives the whole feed.
     #[arg(long, env = "RAZZ_WEBHOOK_FROM_NOW", value_parser = super::parse_switch)]
     pub(crate) webhook_from_now: bool,
 
@@ -84,7 +84,8 @@ impl WebhooksConfig {
         }
     }
 
-    /// Reduces a `--webhook-url` value to its name and origin, because many receivers have a token in their path.
+    /// Reduces a `--webhook-url` value to the webhook's name and the URL's origin, because the path often contains a
+    /// token.
     pub(crate) fn without_credentials(text: &str) -> Option<String> {
         let WebhookValue { name, value } = parse_named_url(text).ok()??;
         Some(format!("{name}={}/...", value.origin().ascii_serialization()))

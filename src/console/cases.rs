@@ -13,7 +13,7 @@ pub fn is_about_player(record: &pb::StaffRecord) -> bool {
 
 /// Returns the player's open cases, newest first.
 pub async fn list_open(context: &PageContext, player: &str) -> PageResult<Vec<pb::OpenCase>> {
-    // An empty subject would list the records of all players.
+    // Without a player ID, the call below would list the records of all players.
     if player.is_empty() {
         return Ok(Vec::new());
     }
@@ -21,7 +21,8 @@ pub async fn list_open(context: &PageContext, player: &str) -> PageResult<Vec<pb
     loop {
         let page = call!(context, staff.list_staff_records(request.clone()))?;
         match page.records.into_iter().find(is_about_player) {
-            // A dealer of release 0.2.0 does not list cases, so treat its newest suspension as the shared case.
+            // A dealer of release 0.2.0 does not list cases, so report the newest suspension as a single case without
+            // an ID.
             Some(record)
                 if (record.kind(), record.case_status()) == (Kind::PlayerSuspended, pb::CaseStatus::Unspecified) =>
             {

@@ -1,5 +1,5 @@
-//! The context of one request from a visitor whom the dealer has identified. Pages make all their calls to the dealer
-//! through this context.
+//! The context of one HTTP request, created once the dealer has identified the visitor. Pages make all their calls to
+//! the dealer through this context.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -48,7 +48,8 @@ impl PageContext {
         Ok(PageContext { console, caller, id, path: path.to_owned(), params, token, lease })
     }
 
-    /// Creates a context for the same visitor at another path. It has its own lease, so it can open one more stream.
+    /// Creates a context for the same visitor at another path. The new context has its own API client, so it can open
+    /// another stream.
     pub fn fork(&self, id: String, path: String) -> PageResult<PageContext> {
         let console = Arc::clone(&self.console);
         let caller = self.caller.clone();
@@ -57,8 +58,8 @@ impl PageContext {
         Ok(PageContext { console, caller, id, path, params: Params::default(), token, lease })
     }
 
-    /// Returns the milliseconds until `time`, which are negative if it has passed. Uses the console's clock, because
-    /// the browser's clock may be wrong.
+    /// Returns the number of milliseconds until `time`, or a negative number if `time` has passed. Uses the console's
+    /// clock, because the browser's clock may be wrong.
     pub fn millis_until(&self, time: prost_types::Timestamp) -> i64 {
         time.seconds.saturating_mul(1000) - self.console.world.now() / 1000 + i64::from(time.nanos / 1_000_000)
     }
@@ -102,8 +103,8 @@ impl PageContext {
         self.roles_for(method).iter().any(|role| self.has_role(*role))
     }
 
-    /// Returns an error if the visitor may not call `method`. Pages that are useless without the method call this
-    /// first.
+    /// Returns an error if the visitor may not call `method`. A page that cannot work without `method` starts with this
+    /// check.
     pub fn require(&self, method: &str) -> PageResult<()> {
         let roles: Vec<_> = self.roles_for(method).iter().map(|role| role.name()).collect();
         let why = format!("this page needs the role {}", roles.join(" or "));
@@ -120,8 +121,8 @@ impl PageContext {
         !self.has_role(Role::Player) || self.caller.player_id == player
     }
 
-    /// Returns the `as_player` value for API calls, and is its only source. The value never comes from the HTTP
-    /// request, so staff cannot see down cards (promise 3 in `docs/guarantees.md`).
+    /// Returns the `as_player` value for API calls. All pages get the value from here and never from the HTTP request,
+    /// so staff cannot see down cards (promise 3 in `docs/guarantees.md`).
     pub fn as_player(&self) -> String {
         if let Access::Demo { player } = &self.console.access { player.clone() } else { String::new() }
     }
@@ -159,14 +160,15 @@ pub(super) async fn identify(console: &Console, token: Option<&str>) -> PageResu
             result => break result?,
         }
     };
-    // Check on every request, because the dealer may have been restarted with other options. The name is empty only if
-    // the dealer does not authenticate callers.
+    // Check on every request that the dealer authenticates callers, because it may have been restarted with other
+    // options. If it does not, `caller_name` is empty.
     match (caller.caller_name.is_empty(), token) {
         (true, _) if needs_token => {
             let why = "the dealer does not check tokens: give it --token-keys, or restart the console on loopback";
             Err(Problem::new(ProblemKind::NotAllowed, why))
         }
-        // A name without a token comes from a proxy's own client certificate, and does not identify the visitor.
+        // Without a token, the name can only come from a proxy's client certificate, which does not identify the
+        // visitor.
         (false, None) => sign_in(),
         _ => Ok(caller),
     }

@@ -42,11 +42,11 @@ fn host(request: &Parts) -> Option<Authority> {
     request.uri.authority().cloned().or_else(|| header(request, "host").parse().ok())
 }
 
-/// Checks the request's `Host` and `Origin`. Returns the reason as the error if the request is rejected.
+/// Checks the request's `Host` and `Origin` headers. On failure, returns a message that explains the rejection.
 pub(super) fn check_host_and_origin(request: &Parts, access: &Access) -> Result<(), &'static str> {
     let host = host(request).ok_or("the request names no host")?;
-    // Without tokens, accept only loopback hosts, because any site can point its own DNS name at 127.0.0.1. A proxy
-    // that adds neither header and sends a loopback host cannot be distinguished from a local browser.
+    // Without tokens, accept only a loopback `Host`, because any site can point its own DNS name at 127.0.0.1. Reject
+    // proxies too. A proxy goes undetected if it sends a loopback `Host` and neither of these two headers.
     let is_forwarded = ["forwarded", "x-forwarded-for"].iter().any(|name| request.headers.contains_key(*name));
     if *access != Access::Tokens && (is_forwarded || !is_loopback(host.host())) {
         return Err("the dealer has no access control, so the console answers only at localhost, and to no proxy");
@@ -79,8 +79,8 @@ pub(super) fn is_token(text: &str) -> bool {
     (1..=MAX_TOKEN_BYTES).contains(&text.len()) && text.bytes().all(is_allowed)
 }
 
-/// Returns the name of the token cookie. Cookies are shared across ports, so the name includes the port to keep two
-/// consoles on one host from signing each other out.
+/// Returns the name of the token cookie. Browsers share cookies across ports, so the name includes the port. Otherwise
+/// two consoles on one host would overwrite each other's cookie.
 fn cookie_name(request: &Parts) -> String {
     let port = host(request).and_then(|host| host.port_u16());
     port.map_or_else(|| "razz_token".to_owned(), |port| format!("razz_token_{port}"))
@@ -94,8 +94,8 @@ pub(super) fn token_from_cookie(request: &Parts) -> Option<String> {
     tokens.find(|token| is_token(token)).map(str::to_owned)
 }
 
-/// Builds the `Set-Cookie` value for the response to a POST. `Origin` shows whether the browser uses TLS, even behind a
-/// proxy. Without `lifetime_seconds`, the cookie expires when the browser closes.
+/// Builds the `Set-Cookie` value for the response to a POST. TLS is detected from the `Origin` header, which works even
+/// behind a proxy. Without `lifetime_seconds`, the cookie expires when the browser closes.
 pub(super) fn build_cookie(request: &Parts, token: &str, lifetime_seconds: Option<i64>) -> String {
     let secure = if header(request, "origin").starts_with("https:") { "; Secure" } else { "" };
     let age = lifetime_seconds.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default();

@@ -13,8 +13,8 @@ use url::form_urlencoded;
 
 use crate::client::{Problem, ProblemKind};
 
-/// The label that pages show for the default currency, which has no name. It is not a valid name for any other
-/// currency.
+/// The label that pages show for the default currency, which has no name. The label is not a valid currency name, so it
+/// cannot clash with another currency.
 pub(super) const DEFAULT_CURRENCY: &str = "(default)";
 const MAX_FORM_BYTES: usize = 32 * 1024;
 const FORM_TIMEOUT: Duration = Duration::from_secs(10);
@@ -64,7 +64,7 @@ pub(super) fn encode_query(pairs: &[(&str, &str)]) -> String {
     form_urlencoded::Serializer::new(String::new()).extend_pairs(given).finish()
 }
 
-/// Builds a URL from a path and a query. Put user input only in the query, because a player's ID can be `..`.
+/// Builds a URL from a path and a query. Never put user input in the path, because a player's ID can be `..`.
 pub(super) fn url(path: &str, query: &[(&str, &str)]) -> String {
     let query = encode_query(query);
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }

@@ -10,7 +10,7 @@ use crate::client::{Problem, ProblemKind};
 use crate::identity::Role;
 use crate::text;
 
-/// The success notice that a page shows after a form redirects to it, keyed by the `done` parameter.
+/// The success notices, keyed by the `done` parameter that a form sets when it redirects to its result.
 const SUCCESS_NOTICES: [(&str, &str); 20] = [
     ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),

@@ -1,7 +1,7 @@
 //! The console: the web interface for staff and players.
 //!
 //! The console is an API client and has no rights of its own. Each call carries the visitor's token, so the dealer's
-//! table of roles is the only access control. The console stores nothing.
+//! role check is the only access control. The console stores nothing.
 //!
 //! A request passes through `routes` and `guard`, gets a `PageContext`, and is handled in `pages` or `forms`.
 

@@ -7,7 +7,7 @@ use prost_types::Timestamp;
 use crate::engine::{Chips, PerSeat, Seat, pots};
 use crate::pb::{self, ActionType, GameEventType as Type, HandPlayerStatus as Status};
 
-/// Events that are shown together.
+/// One step of the replayer: a group of events that are shown together.
 pub(super) struct Step<'a> {
     pub events: &'a [pb::GameEvent],
     /// The main event, which gives the step its label.

@@ -1,4 +1,4 @@
-//! Watches a table for a [`Cutter`], and applies its effects.
+//! Runs a [`Cutter`]: watches the table, passes each message to the cutter, and applies the resulting effects.
 
 use std::time::Duration;
 
@@ -16,8 +16,8 @@ use crate::world::World;
 
 /// How long a stream may be silent before it counts as lost. This equals three heartbeat intervals.
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(45);
-/// The error reasons after which a stream must restart without its resume token. Restarting loses no hand, because a
-/// resumed stream also shows only the latest one.
+/// The error reasons after which a stream must restart without its resume token. Restarting loses nothing, because a
+/// resumed stream would also show only the latest hand.
 const UNRESUMABLE_REASONS: [&str; 2] = ["RESUME_TOKEN_INVALID", "HAND_ARCHIVED"];
 /// The timeout for each attempt of a call.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -101,8 +101,8 @@ async fn send_with_retries(mut client: Client, call: CutterCall, ids: [String; 3
     let reason = loop {
         match timeout(ATTEMPT_TIMEOUT, Box::pin(send_once(&mut client, &call, ids.clone()))).await {
             Ok(Ok(())) => return None,
-            // Retry on an expired token, which may be renewed soon. For other rejections, keep only the reason, because
-            // the message could contain the cut.
+            // Retry if the token has expired, because it may be renewed soon. For other rejections, report only the
+            // error reason, because the error message could contain the cut.
             Ok(Err(failed)) if !failed.again && failed.reason != "NOT_AUTHENTICATED" => break failed.reason,
             _ => sleep(backoff).await,
         }

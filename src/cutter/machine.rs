@@ -1,5 +1,5 @@
-//! The cutting program's state machine, which runs five steps for each message. It receives randomness as an argument,
-//! and returns its effects as values.
+//! The cutting program's state machine. For each message, it runs the five steps in `docs/audit/cut-format.md`. It
+//! receives randomness as an argument, and returns its effects as values.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
@@ -14,7 +14,7 @@ use crate::ledger::{HandId, TableId};
 use crate::pb;
 
 const MAX_UNUSED_CUTS: usize = 8;
-/// The maximum number of receipts that one message can produce for hands that were not shown.
+/// The maximum number of hands that one message may skip. Each skipped hand gets a receipt.
 pub(super) const MAX_NOT_SHOWN: usize = 10_000;
 
 /// The effects of one message. The caller must apply them in the order of the fields.
@@ -48,13 +48,14 @@ pub struct Cutter {
     unused: VecDeque<(Pledge, Cut)>,
     /// The pledge of the latest cut that was sent.
     sent_pledge: Option<Pledge>,
-    /// The latest hand number as of the previous message.
+    /// The highest hand number reported by the previous message.
     latest_hand: u64,
     has_watched: bool,
-    /// The pending range of uncounted hands. It is written once the file has a line whose hand number it can repeat.
+    /// The range of uncounted hands that has yet to be saved. Its line must copy the hand number of an earlier line, so
+    /// the range stays here until the file has one.
     not_counted: Option<(u64, u64)>,
     session: SeatSession,
-    /// The last reported reason why the player cannot cut, if it still applies.
+    /// The reason why the player cannot cut, as last reported to them. `None` if they can cut.
     obstacle: Option<Notice>,
 }
 
@@ -95,7 +96,7 @@ impl Cutter {
     /// Loads this player's receipts for this table from the text of a receipts file.
     ///
     /// # Errors
-    /// Reports the first line that is neither a receipt nor torn.
+    /// Reports the first line that is not a receipt. Lines that a crash left incomplete are ignored.
     pub fn load_receipts(&mut self, file: &str) -> Result<(), String> {
         let mut receipts = Receipts::default();
         receipts.add_file(file)?;
@@ -105,7 +106,8 @@ impl Cutter {
         Ok(())
     }
 
-    /// Runs the five steps for one message, and returns their effects. `fresh` must be newly generated random bytes.
+    /// Processes one message of the table's stream, and returns the effects. `fresh` must be newly generated random
+    /// bytes.
     pub fn handle_message(&mut self, message: &pb::WatchTableResponse, fresh: Cut) -> Effects {
         let mut effects = Effects::default();
         let Some(table) = &message.table else { return effects };
@@ -158,7 +160,7 @@ impl Cutter {
         effects
     }
 
-    /// Saves a receipt for each hand that was not shown while the player was seated (step 1).
+    /// Saves a receipt for each hand that the house skipped while the player was seated (step 1).
     fn record_hands_not_shown(
         &mut self,
         new_numbers: RangeInclusive<u64>,
@@ -199,8 +201,8 @@ impl Cutter {
         Some(CutterCall::Cut { hand: hand.id, number, cut, next_pledge: self.store_unused_cut(fresh) })
     }
 
-    /// Saves a receipt for a hand that was not cut, or for a second opening (step 3). Does nothing directly after a
-    /// cut.
+    /// Saves a receipt if the player is dealt into a hand that this program did not cut, or if the house shows a second
+    /// opening hash for a hand that it did cut (step 3). Does nothing directly after a cut.
     fn record_shown_hand(&mut self, hand: &ShownHand<'_>, effects: &mut Effects) {
         let ShownHand { id, number, .. } = *hand;
         if let Some(seat) = hand.seat.filter(|seat| !self.saved.hands.contains(&(number, id, *seat))) {

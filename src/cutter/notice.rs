@@ -9,9 +9,9 @@ pub enum Notice {
     Ready(u64),
     Cutting(u64),
     NotDealtIn(u64),
-    /// The first and last of a run of hands that the house did not show.
+    /// The house did not show these consecutive hands. Holds the first and last hand number.
     NotShown(u64, u64),
-    /// The first and the last hand that passed while the player was sitting out.
+    /// These hands were played while the player was sitting out. Holds the first and last hand number.
     NotCounted(u64, u64),
     /// The hand is not waiting for the player's cut.
     NotAwaited(u64),
@@ -20,9 +20,9 @@ pub enum Notice {
     /// The house shows a different hand or seat under a hand number that was already cut.
     Replaced(u64),
     SecondOpening(u64),
-    /// The table does not have the next pledge, which was sent with the cut for this hand.
+    /// The table lacks the pledge for the next hand, although that pledge was sent with this hand's cut.
     PledgeMissing(u64),
-    /// The table has a pledge whose cut this program does not have.
+    /// The table holds a pledge for the player, but this program does not have the matching cut.
     OtherPledge(u64),
     /// The house rejected the cut for this hand, with this error reason.
     CutRefused(u64, String),

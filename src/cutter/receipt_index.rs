@@ -10,7 +10,8 @@ use crate::ledger::HandId;
 pub(super) struct ReceiptIndex {
     pub numbers: BTreeSet<u64>,
     pub hands: BTreeSet<(u64, HandId, Seat)>,
-    /// Every opening in the receipts, including second openings.
+    /// Every hand ID and opening hash in the receipts. A hand appears again if the house showed a different hash for
+    /// it.
     pub openings: BTreeSet<(HandId, [u8; 32])>,
     pub cut_numbers: BTreeSet<u64>,
     /// The hand number and seat of each hand that was cut.

@@ -7,7 +7,7 @@ use crate::ledger::HandId;
 use crate::pb;
 use crate::record::Hash;
 
-/// A hand shown by the house, whose fields are all valid for a receipt.
+/// A hand as the house showed it, validated so that its fields can go into a receipt.
 pub(super) struct ShownHand<'a> {
     pub id: HandId,
     pub number: u64,
@@ -44,7 +44,8 @@ pub(super) fn decode_seat(shown: i32) -> Option<Seat> {
     Seat::new(shown.try_into().ok()?)
 }
 
-/// Returns whether this is a cash table. A tournament table differs in dealing in players who sit out (R42).
+/// Returns whether this is a cash table. This matters because only a tournament table deals cards to players who are
+/// sitting out (R42).
 pub(super) fn is_cash_table(table: &pb::Table) -> bool {
     table.level.is_none() && table.settings.as_ref().is_none_or(|settings| settings.tournament.is_none())
 }

@@ -77,13 +77,13 @@ pub enum DealerError {
     /// The position in a watcher's resume token is not in the event log.
     #[error("this resume_token does not match any position in the history: start again without a resume_token")]
     PlaceUnknown,
-    /// A watcher reads too slowly.
+    /// The watcher read its stream too slowly, and fell too far behind.
     #[error("the stream was read too slowly: watch again with its last resume_token")]
     TooSlow,
     /// The dealer closed the stream early.
     #[error("the stream was closed by the dealer: watch again with its last resume_token")]
     Closed,
-    /// Other callers kept changing the table.
+    /// Other callers kept changing the table or wallet. The request can be retried.
     #[error("other callers are changing this table or wallet: try again")]
     Busy,
     /// The dealer is overloaded.
@@ -147,7 +147,7 @@ pub enum Crowd {
     Commands,
     /// The limit on commands in progress at one table.
     Table,
-    /// The limit on commands to one wallet, including the wallets that share its queue.
+    /// The limit on commands in progress for one wallet. Wallets that share a queue also share this limit.
     Wallet,
     /// The limit on waiting reads.
     Reads,
@@ -203,7 +203,7 @@ impl DealerError {
             || matches!(self, DealerError::Busy | DealerError::Crowded { .. } | DealerError::Store(StoreError::Busy))
     }
 
-    /// Marks this error as having occurred after the commit, so that the caller knows that the command took effect.
+    /// Marks this error as having occurred after the commit. The caller then knows that the command took effect.
     #[must_use]
     pub fn after_commit(self) -> DealerError {
         match self {

@@ -29,7 +29,7 @@ pub struct Form {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Subject {
     Room,
-    /// The caller whose tokens have the name in the `name` parameter.
+    /// The caller identified by the `name` parameter, as named in their tokens.
     Name,
     /// The player identified by `player_id`.
     Player,
@@ -54,7 +54,7 @@ pub struct Field {
     pub is_required: bool,
     /// Whether the field is in the collapsible "More" section.
     pub is_advanced: bool,
-    /// The dealer's error reasons that are shown next to this field.
+    /// Errors from the dealer that have one of these reasons are shown next to this field.
     pub reasons: &'static [&'static str],
 }
 
@@ -138,8 +138,8 @@ pub fn parse_number(values: &Params, name: &str) -> Option<i64> {
     if name.ends_with("small_bet") { parse::small_bet(values.get(name)) } else { parse::whole_number(values.get(name)) }
 }
 
-/// Parses a field as an `i32`, or returns 0 if it is missing. An oversized value saturates, so that the dealer still
-/// rejects it.
+/// Parses a field as an `i32`, or returns 0 if it is missing. A value that is too large becomes `i32::MAX`, so that the
+/// dealer still rejects it.
 pub fn parse_i32(values: &Params, name: &str) -> i32 {
     parse_number(values, name).map_or(0, |number| number.try_into().unwrap_or(i32::MAX))
 }

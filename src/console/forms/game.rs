@@ -16,9 +16,9 @@ use crate::pb;
 
 const NAME: &str = "settings.display_name";
 const STAKES: &str = "settings.stakes.small_bet";
-/// With a smaller bet, the default ante would be less than one chip.
+/// The minimum small bet. Below it, the default ante would be less than one chip.
 const MIN_SMALL_BET: i64 = 5;
-/// Together with `MAX_REBUYS`, this limit keeps a deposit far below a wallet's maximum balance.
+/// The maximum starting stack. Together with `MAX_REBUYS`, it keeps a deposit far below a wallet's maximum balance.
 const MAX_CHIPS: i64 = 1_000_000_000;
 const MAX_REBUYS: i64 = 100;
 const MAX_PLAYERS: usize = TableSettings::MAX_GUESTS;
@@ -81,8 +81,8 @@ pub fn add_preview(values: &Params, details: &mut SubjectDetails) {
     }
 }
 
-/// Returns a warning if any of the players is already a guest at an open table. The host's link always leads to this
-/// form, even in the middle of a game.
+/// Returns a warning if any of the players is already a guest at an open table. A host can get here by accident,
+/// because their link leads to this form even in the middle of a game.
 pub async fn open_table_warning(page: &PageContext) -> Option<Markup> {
     let players = parse_players(page.params.get("players")).ok()?;
     let newest = call!(page, tables.list_tables(pb::ListTablesRequest::default())).ok()?.tables;
@@ -134,8 +134,8 @@ fn parse_players(typed: &str) -> Result<Vec<String>, String> {
     Ok(names)
 }
 
-/// Creates the table and then deposits the chips, so that no chips have moved if the dealer rejects the table. Request
-/// IDs are scoped to one table or wallet, so all calls can share the form's ID.
+/// Creates the table and then deposits the chips. In this order, no chips move if the dealer rejects the table. All
+/// calls can share the form's request ID, because request IDs are scoped to one table or wallet.
 async fn start_game(page: &PageContext) -> PageResult {
     let game = parse_game(&page.params)?;
     let settings = pb::TableSettings {
@@ -164,8 +164,8 @@ async fn start_game(page: &PageContext) -> PageResult {
     Ok(redirect_to_result(page, &format!("/tables/{id}"), &[]))
 }
 
-/// Rewrites a rejected deposit's error to say that the table exists and who still lacks chips. Without this, a
-/// rejection would suggest that nothing was done.
+/// Rewrites the error of a rejected deposit to say that the table was created, and to list the players who still lack
+/// chips. The original error would suggest that nothing was done.
 fn partial_failure_error(why: Problem, players: &[String]) -> Problem {
     if !matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) || why.reason == "REQUEST_ID_REUSED" {
         return why;

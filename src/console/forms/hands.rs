@@ -48,13 +48,14 @@ async fn void_hand(page: &PageContext) -> PageResult {
         .map(|_| redirect_to_result(page, &path, &[]))
 }
 
-/// Opens the deck, and shows the cards directly in the response to the POST. There is no redirect, so that no URL can
-/// reveal the cards without recording an opening.
+/// Opens the deck, and shows the cards directly in the response to the POST. A redirect would need a URL that reveals
+/// the cards without recording a deck opening.
 async fn open_deck(page: &PageContext) -> PageResult {
     let [hand_id, opened_by, reason, request_id] =
         ["hand_id", "opened_by", "reason", "request_id"].map(|name| page.param(name));
     let quiet = page.params.has("quiet");
-    // Check for support first: a dealer on schema 1 would ignore `quiet` and notify the table.
+    // Check that the dealer supports `quiet`, because a dealer on schema 1 would ignore it and notify the table's
+    // watchers.
     let probe = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
     if quiet && !call!(page, audits.list_deck_openings(probe))?.quiet_available {
         return Err(validation_error(&[("quiet", "this needs `razz-dealer migrate --finish`")]));

@@ -3,7 +3,7 @@
 
 use prost_types::Duration;
 
-/// The accepted spellings of each unit, and its length in seconds.
+/// Each unit of time, as its accepted spellings and its length in seconds.
 const UNITS: [(&[&str], u32); 4] = [
     (&["s", "sec", "secs", "second", "seconds"], 1),
     (&["m", "min", "mins", "minute", "minutes"], 60),

@@ -75,7 +75,7 @@ pub const REMOVE: Form = Form {
     run: |visit| Box::pin(leave_seat(visit, false)),
 };
 
-/// Replaces [`REMOVE`] for visitors who may not act for the player.
+/// The variant of [`REMOVE`] for visitors who may not call `Act`. It lets the player finish their hand.
 const REMOVE_AFTER_PLAY: Form = Form {
     effect: "The player's chips go to their wallet. A player who is in a hand first plays it to its end.",
     run: |visit| Box::pin(leave_seat(visit, true)),
@@ -113,8 +113,8 @@ pub fn select_variant(page: &PageContext, values: &Params, form: &'static Form) 
     }
 }
 
-/// Sets whether the newly seated player starts by sitting out. This requires tokens, because without them the player
-/// could not sign in to sit in.
+/// Sets the form's `sitting_out` value. A player whom staff seat at a cash table starts out sitting out, but only if
+/// the console uses tokens. Without tokens, the player would have no way to sign in and join the game.
 pub fn fill_sitting_out(page: &PageContext, values: &mut Params, table: Option<&pb::TableSettings>) {
     let is_cash = table.is_some_and(|table| table.tournament.is_none());
     let sits_out = is_cash && page.console.access == Access::Tokens && !page.has_role(Role::Player);

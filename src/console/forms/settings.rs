@@ -91,8 +91,8 @@ pub async fn create_table(page: &PageContext, settings: pb::TableSettings) -> Pa
     let needs_newer_dealer = uses_new_settings(&settings);
     let request = pb::CreateTableRequest { table_id: id.clone(), settings: Some(settings), request_id: id.clone() };
     let created = call!(page, tables.create_table(request))?.table.unwrap_or_default();
-    // An older dealer ignores these settings, so check that they were applied. Check only at the table's first record,
-    // because staff may have changed them afterwards.
+    // An older dealer ignores the guest list and self-service, so check that they were applied. Skip the check if the
+    // table has later records, because staff may have changed the settings since.
     if needs_newer_dealer && created.seq <= 1 && !created.settings.as_ref().is_some_and(uses_new_settings) {
         let why = "the table is open, but it is public and has no self-service: those need a newer dealer";
         return Err(Problem::new(ProblemKind::Refused, why));
@@ -161,8 +161,8 @@ fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
     })
 }
 
-/// Parses the guest list. Trailing commas are dropped, but an ID may contain a comma, so the IDs of existing guests are
-/// accepted unchanged.
+/// Parses the space-separated guest list, and drops a comma after an ID. The IDs of existing guests are accepted
+/// unchanged, because an ID may itself contain a comma.
 fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
     let typed = values.get(GUESTS);
     let before = Params::parse(values.get("before").as_bytes());

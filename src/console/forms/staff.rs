@@ -124,8 +124,8 @@ pub fn select_variant(page: &PageContext, form: &'static Form) -> &'static Form 
     if form.name == SUSPEND.name && has_case_param(page) { &CHANGE_CASE } else { form }
 }
 
-/// Redirects a reinstatement link that specifies no case, such as a bookmark, to the form for the player's only open
-/// case. Returns `None` if no redirect applies.
+/// Redirects to the reinstatement form for the player's only open case, if the URL (a bookmark, for example) specifies
+/// no case. Returns `None` if no redirect applies.
 pub async fn redirect_to_only_case(page: &PageContext, form: &Form) -> PageResult<Option<Response>> {
     if form.name != REINSTATE.name || has_case_param(page) {
         return Ok(None);
@@ -135,7 +135,7 @@ pub async fn redirect_to_only_case(page: &PageContext, form: &Form) -> PageResul
     Ok(only.map(|case| http::redirect(&page.url_with("case_id", &case.case_id))))
 }
 
-/// Adds the case that the form changes, and the player's other open cases, to `details`.
+/// Adds the selected case to `details`, with a warning that lists the player's other open cases.
 pub async fn describe_case(page: &PageContext, form: &Form, details: &mut SubjectDetails) -> PageResult<()> {
     let mut others = cases::list_open(page, page.params.get("player_id")).await?;
     if form.name == REINSTATE.name || has_case_param(page) {
@@ -165,8 +165,8 @@ async fn suspend(page: &PageContext) -> PageResult {
     let mut request =
         pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
     let response = match call!(page, staff.suspend_player(request.clone())) {
-        // Fall back to the shared case. `REQUEST_ID_REUSED` occurs if a form that used the shared case is submitted
-        // again after the upgrade.
+        // Until the upgrade is finished, a case cannot have an ID, so retry without one. If the same form is submitted
+        // again after the upgrade, it gets `REQUEST_ID_REUSED` and needs the same fallback.
         Err(problem) if is_new && ["UPGRADE_NOT_FINISHED", "REQUEST_ID_REUSED"].contains(&&*problem.reason) => {
             request.case_id.clear();
             call!(page, staff.suspend_player(request))?

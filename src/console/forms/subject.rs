@@ -17,12 +17,12 @@ pub struct SubjectDetails {
     /// The heading above the fields. Defaults to the form's title.
     pub heading: Option<&'static str>,
     pub facts: Vec<(&'static str, Markup)>,
-    /// The wallet's balance, shown only on the confirmation page. Next to the fields, it would be wrong as soon as the
-    /// visitor typed another player's ID.
+    /// The wallet's balance. It is shown only on the confirmation page, because on the input page it would be wrong as
+    /// soon as the visitor typed another player's ID.
     pub balance: Option<Markup>,
     /// The hidden parameters that identify the subject. They are not input fields.
     pub keys: &'static [&'static str],
-    /// The target of the "Cancel" link. Defaults to the room.
+    /// The target of the "Cancel" link. Defaults to the start page.
     pub cancel_url: Option<String>,
     pub settings: Option<pb::TableSettings>,
     /// An error in the fields that identify the subject.
@@ -83,8 +83,8 @@ async fn look_up_subject(page: &PageContext, subject: Subject) -> PageResult<Sub
     }
 }
 
-/// Returns a warning if no player has the given name. The dealer has no list of names, but every player has a wallet,
-/// so this looks for one.
+/// Returns a warning if no player has the name in the form. The dealer has no list of players, so this looks for a
+/// wallet, which every player has.
 async fn unknown_name_warning(context: &PageContext) -> Option<Markup> {
     let name = Some(context.param("name")).filter(|name| !name.is_empty())?;
     let request = pb::ListWalletsRequest { player_id: name.clone(), all_currencies: true, ..Default::default() };
@@ -125,8 +125,8 @@ async fn look_up_table(page: &PageContext, id: &str) -> PageResult<SubjectDetail
     })
 }
 
-/// Adds the balance of the form's player to `details`. Uses the table's currency if there is a table, and the form's
-/// otherwise.
+/// Adds the player's balance to `details`. The balance is in the table's currency, or in the form's currency if there
+/// is no table.
 async fn with_wallet(page: &PageContext, mut details: SubjectDetails) -> SubjectDetails {
     let player_id = form_player_id(page);
     if player_id.is_empty() {

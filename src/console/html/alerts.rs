@@ -1,5 +1,5 @@
-//! The markup and data with which `alerts.js` notifies the visitor, on any page, of their turn and of their token's
-//! expiry.
+//! The markup and data for `alerts.js`. On any page, that script notifies the visitor when it is their turn, and warns
+//! them about their token's expiry.
 
 use maud::{Markup, html};
 use serde_json::{Value, json};
@@ -40,7 +40,7 @@ pub fn millis_until_expiry(page: &PageContext) -> Option<i64> {
 /// this table.
 pub fn seat_state(page: &PageContext, table: &pb::Table) -> Value {
     let is_open = |hand: &&pb::Hand| hand.end_time.is_none() && hand.status() != pb::HandStatus::PlayedOut;
-    // Require a seat, because a visitor without one may still see a finished hand as open.
+    // Check that the visitor is seated, because a spectator's delayed view can show a finished hand as still open.
     let is_seated = table.players.iter().any(|player| player.player_id == page.player());
     let Some(hand) = table.hand.as_ref().filter(is_open).filter(|hand| is_seated && page.plays_in(hand)) else {
         return json!({});

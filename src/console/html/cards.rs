@@ -46,8 +46,8 @@ fn render_card(code: &str, is_down: bool, counts: bool) -> Markup {
     }
 }
 
-/// Splits a card code into its face, suit name and suit symbol. The variation selector after the symbol keeps phones
-/// from drawing it as an emoji.
+/// Splits a card code into its rank, suit name and suit symbol. The symbol ends with a Unicode variation selector,
+/// which keeps phones from drawing it as an emoji.
 fn parse_card(code: &str) -> Option<(&str, &'static str, &'static str)> {
     let (rank, suit) = code.split_at_checked(1)?;
     let face = if rank == "T" { "10" } else { rank };
@@ -65,15 +65,15 @@ pub fn format_card(code: &str) -> String {
     parse_card(code).map_or_else(|| code.to_owned(), |(face, _, sign)| [face, sign].concat())
 }
 
-/// Formats the player's low, such as `10-7-4-2-A (ten-seven low)`. Returns `None` if any card is hidden: with a common
-/// card, the API also reports the low of the five up cards, which is not the player's hand.
+/// Formats the player's low, such as `10-7-4-2-A (ten-seven low)`. Returns `None` if any card is hidden. In that case
+/// the API may still report a low, made of the four up cards and a common card, but that is not the player's real hand.
 pub fn describe_low(player: &pb::HandPlayer) -> Option<String> {
     let is_known = !player.best_hand.is_empty() && player.cards.iter().all(|card| card != "??");
     is_known.then(|| player.best_hand.replace("T-", "10-"))
 }
 
-/// Formats only the ranks of the player's low, such as `10-7-4-2-A`. Falls back to the description, because older
-/// dealers do not send `low_cards`.
+/// Formats only the ranks of the player's low, such as `10-7-4-2-A`. Older dealers do not send `low_cards`, so the
+/// ranks are then taken from `best_hand`.
 pub fn low_ranks(player: &pb::HandPlayer) -> Option<String> {
     let words = describe_low(player)?;
     let faces: Vec<&str> = player.low_cards.iter().filter_map(|code| Some(parse_card(code)?.0)).collect();

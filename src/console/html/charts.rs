@@ -1,4 +1,4 @@
-//! Renders SVG charts. The charts stretch to any width, so their labels are HTML to avoid distortion.
+//! Renders SVG charts. The charts stretch to any width, which would distort SVG text, so their labels are HTML.
 
 use maud::{Markup, html};
 

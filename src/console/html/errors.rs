@@ -4,7 +4,7 @@
 use super::format;
 use crate::client::{InvalidField, Problem};
 
-/// Messages by `ErrorReason`. A key may list several reasons, separated by spaces.
+/// The message for each `ErrorReason`. A key may list several reasons, separated by spaces.
 const REASON_MESSAGES: &[(&str, &str)] = &[
     ("REQUEST_ID_REUSED", "This form was already carried out, with other values. Open a new one."),
     ("DATABASE_UNAVAILABLE", "The dealer cannot use its database. Try again in a moment."),
@@ -55,7 +55,7 @@ const REASON_MESSAGES: &[(&str, &str)] = &[
     ("NOT_A_TOURNAMENT", "This is a cash table. To stop its deals, empty “Pause between hands” in its settings."),
 ];
 
-/// Messages by the `cause` in the error's metadata, which is more specific than the reason.
+/// The message for each `cause` in an error's metadata. A cause is more specific than a reason.
 const CAUSE_MESSAGES: &[(&str, &str)] = &[
     ("OTHER_PLAYER", "You can only see and change what is your own."),
     ("NOT_OWN_HAND", "You may only ask for hands that you were dealt into."),
@@ -71,7 +71,7 @@ const CAUSE_MESSAGES: &[(&str, &str)] = &[
     ("ALREADY_LEAVING", "This player is already leaving after the hand."),
 ];
 
-/// Messages by the reason of a field violation.
+/// The message for each reason that a field violation can have.
 const VIOLATION_MESSAGES: &[(&str, &str)] = &[
     ("TOURNAMENT_STAKES", "expected nothing at a tournament table: its levels set the stakes"),
     ("TOURNAMENT_RAKE", "expected no rake at a tournament table"),
@@ -129,7 +129,7 @@ pub fn explain(problem: &Problem) -> String {
         .unwrap_or_else(|| to_plain_sentence(&problem.message))
 }
 
-/// Returns an explanation that includes values from the error's metadata, or `None` if those are missing.
+/// Returns an explanation that includes values from the error's metadata, or `None` if the metadata lacks them.
 fn explain_with_metadata(problem: &Problem) -> Option<String> {
     let number = |key: &str| problem.metadata_value(key)?.parse::<i64>().ok();
     let chips = |amount| format::count(amount, "chip");
@@ -196,8 +196,8 @@ fn to_plain_sentence(message: &str) -> String {
     sentence
 }
 
-/// Formats one word of a message. Adds thousands separators to a number, and replaces the underscores in a field name
-/// that [`PLAIN_TERMS`] does not cover.
+/// Formats one word of a message. A number gets thousands separators. A field name that [`PLAIN_TERMS`] does not cover
+/// has its underscores replaced.
 fn format_word(word: &str) -> String {
     let (start, end) = word.split_at(word.trim_end_matches([',', '.', ':', ';']).len());
     match start.parse() {

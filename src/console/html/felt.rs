@@ -8,11 +8,11 @@ use super::{cards, rules};
 use crate::engine::Street;
 use crate::pb::{self, Coded, HandPlayerStatus as Status, HandStatus};
 
-/// The screen positions of the seats, indexed by the number of seats. Positions run clockwise from 0 at the bottom.
+/// The screen positions to use for each seat count. Each digit is one position, counted clockwise from 0 at the bottom.
 const POSITIONS: [&str; 9] = ["", "0", "04", "035", "0246", "02356", "013457", "0123567", "01234567"];
 
-/// Renders a live table, with the seat of the player `own` at the bottom. A free seat is drawn only if `button` returns
-/// a button for it.
+/// Renders a live table, with the visitor's seat at the bottom. `own` is the visitor's player ID. A free seat is drawn
+/// only if `button` returns a button for it.
 pub fn render_table(
     table: &pb::Table,
     actions: &LastActions,
@@ -26,8 +26,8 @@ pub fn render_table(
     let is_closing = table.closing || table.status() == pb::TableStatus::Closed;
     let seat = |number| {
         let seated = table.players.iter().find(|player| player.seat == number);
-        // Keep showing a showdown until the next hand, even if its players leave. The exception is a seat that the
-        // visitor has since taken, which must show the visitor.
+        // Keep a showdown on screen until the next hand, even if its players leave. But if the visitor has since taken
+        // one of those seats, show the visitor there.
         let dealt = dealt_in.iter().find(|player| player.seat == number).filter(|dealt| match seated {
             Some(seated) if seated.player_id == dealt.player_id => true,
             Some(seated) => seated.player_id != own && is_in_showdown(dealt),
@@ -189,8 +189,8 @@ fn turn_timer(turn: &pb::Turn) -> Markup {
     html! { " " (countdown(left.seconds * 1000 + i64::from(left.nanos / 1_000_000))) }
 }
 
-/// Renders a countdown. A script counts down from `data-ms` rather than to a deadline, because the browser's clock may
-/// be wrong.
+/// Renders a countdown. The browser's clock may be wrong, so the page's script gets the remaining time (`data-ms`)
+/// instead of a deadline.
 pub fn countdown(left_ms: i64) -> Markup {
     html! { span role="timer" data-ms=(left_ms.max(0)) { (format_clock(left_ms.max(0) / 1000)) } }
 }

@@ -19,12 +19,12 @@ pub fn name(display_name: &str, id: &str) -> Markup {
     text(if display_name.trim().is_empty() { id } else { display_name })
 }
 
-/// Renders a message as a sentence. For a `Problem`, use [`super::refusals::explain`].
+/// Renders a message as a sentence. For a `Problem`, use [`super::errors::explain`].
 pub fn sentence(message: &str) -> Markup {
     text(&as_sentence(message))
 }
 
-/// Adds a full stop and capitalises the first word. Only known words are capitalised, because any other could be a
+/// Adds a full stop, and capitalises the first word if it is in `KNOWN_FIRST_WORDS`. Any other word could be a
 /// case-sensitive ID.
 pub fn as_sentence(message: &str) -> String {
     const KNOWN_FIRST_WORDS: [&str; 12] =
@@ -78,8 +78,8 @@ pub fn stakes_and_level(settings: &pb::TableSettings, level: Option<&pb::Current
     if level.is_some_and(|level| level.paused) { game + ", paused" } else { game }
 }
 
-/// Returns the table's display name. An unnamed table is labelled with the end of its ID, because many IDs start with a
-/// timestamp.
+/// Returns the table's display name. An unnamed table is labelled with the last characters of its ID, because many IDs
+/// start with a timestamp and so begin alike.
 pub fn table_name(id: &str, settings: Option<&pb::TableSettings>) -> String {
     let name = settings.map(|settings| settings.display_name.clone()).filter(|name| !name.trim().is_empty());
     name.unwrap_or_else(|| format!("Table {}", id.get(28..).unwrap_or(id)))
@@ -136,12 +136,12 @@ fn format_event_text(event: &pb::GameEvent) -> String {
     line
 }
 
-/// Whether the action increases the wager.
+/// Whether the action is a completion, a bet or a raise.
 pub const fn increases_wager(action: ActionType) -> bool {
     matches!(action, ActionType::Complete | ActionType::Bet | ActionType::Raise)
 }
 
-/// Renders a note such as `by player ann`, if the visitor is allowed to know the actor.
+/// Renders a note on who made a request, such as `by player ann`. Renders nothing if the dealer withheld the actor.
 pub fn actor_note(actor: Option<&pb::Actor>) -> Markup {
     html! { @if let Some(actor) = actor { " " small.actor { "by " (text(&actors::describe(actor))) } } }
 }

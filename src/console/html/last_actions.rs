@@ -10,8 +10,8 @@ use crate::pb::{self, ActionType, GameEventType as Type};
 #[derive(Default)]
 pub struct LastActions {
     by_seat: BTreeMap<i32, pb::LegalAction>,
-    /// Whether the betting round has ended. The next street arrives together with the round's last action, so the old
-    /// actions stay visible until the next player acts.
+    /// Whether the betting round has ended. The round's actions then stay visible until the next player acts, because
+    /// the last of them arrives in the same update as the next street.
     is_round_over: bool,
 }
 
@@ -39,7 +39,7 @@ impl LastActions {
         }
     }
 
-    /// Renders the player's last action. If the visitor missed that action, shows only the amount bet.
+    /// Renders the player's last action. If the page did not receive that action, shows only the amount of the bet.
     pub fn label(&self, player: &pb::HandPlayer, is_playing: bool) -> Markup {
         // A finished hand still contains the bets of its last round, so ignore them.
         let bet = if is_playing { player.bet } else { 0 };

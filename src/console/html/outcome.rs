@@ -24,7 +24,7 @@ fn describe_pot(hand: &pb::Hand, index: usize, shows_id: bool) -> Markup {
     let shares = &hand.pots[index].winners;
     let winners: Vec<_> = hand.players.iter().filter(|it| shares.iter().any(|share| share.seat == it.seat)).collect();
     let amount = number(shares.iter().map(|share| share.amount).sum());
-    // Use only shown hands, because a winner's view includes their own low even if they did not show it.
+    // Use only hands that were shown, because the API sends a winner their own low even if they did not show it.
     let low = winners.iter().filter(|it| it.status() == Status::Shown).find_map(|it| cards::low_ranks(it));
     html! {
         @for (place, winner) in winners.iter().enumerate() {

@@ -7,8 +7,8 @@ use crate::client::Problem;
 use crate::console::http::PageResult;
 use crate::pb;
 
-/// Renders a titled section of a page. If `content` is an error, the panel shows it, so the rest of the page still
-/// appears. The element's ID is the title in lower case.
+/// Renders a titled section of a page. If `content` is an error, the section shows the error, and the rest of the page
+/// still appears. The element's ID is the title in lower case.
 pub fn panel(title: &str, content: PageResult<Markup>) -> Markup {
     html! {
         section.panel id=(title.to_lowercase().replace(' ', "-")) {
@@ -22,7 +22,7 @@ pub fn error_notice(problem: &Problem) -> Markup {
     html! { p.notice.bad role="alert" { (format::text(&errors::explain(problem))) } }
 }
 
-/// Renders a notice for each hand or table that is missing from a list because it could not be read.
+/// Renders a notice for each unreadable hand or table that was left out of a list.
 pub fn damage_notices(noun: &str, ids: &[String]) -> Markup {
     html! {
         @for id in ids {

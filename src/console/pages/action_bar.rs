@@ -91,8 +91,8 @@ fn turn_buttons(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
     }
 }
 
-/// Renders the buttons with which `advance.js` lets a player choose an action before their turn. They submit nothing,
-/// and each has the same position as the button of the real action.
+/// Renders the buttons for choosing an action ahead of one's turn. They submit nothing themselves, and are handled by
+/// `advance.js`. Each is in the same position as the matching button during the turn.
 fn advance_buttons(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
     let to_call = (bet_to_match(hand) - own.bet).min(own.stack);
     html! {
@@ -111,8 +111,8 @@ fn advance_buttons(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
     }
 }
 
-/// Returns a key for the current betting round. It changes with the hand, with the street, and whenever this seat pays,
-/// even from another device.
+/// Returns a key for the current betting round. The key changes with each hand and street, and whenever this seat puts
+/// in chips, even from another device.
 fn round_key(hand: &pb::Hand, seat: i32) -> String {
     let paid = hand.players.iter().find(|player| player.seat == seat).map_or(0, |player| player.paid_in);
     format!("{} {} {paid}", hand.hand_id, hand.street)

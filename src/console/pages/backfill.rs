@@ -6,8 +6,8 @@ use crate::pb::{self, GameEventType as Type};
 /// The maximum number of events that a page shows.
 const MAX_EVENTS: usize = 300;
 
-/// Returns whether the visitor watches with a spectator delay. For staff, `spectator_delay` applies only to streams, so
-/// other calls would reveal too much.
+/// Returns whether the visitor watches with a spectator delay. For staff, the dealer delays only streams, so any other
+/// call would show them play that the stream still hides.
 fn is_delayed(page: &PageContext, table: &pb::Table) -> bool {
     table.settings.as_ref().is_some_and(|settings| settings.spectator_delay.is_some())
         && !table.players.iter().any(|player| player.player_id == page.player())

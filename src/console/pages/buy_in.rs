@@ -13,8 +13,8 @@ use crate::pb;
 const DEFAULT_BUY_IN_BETS: i64 = 20;
 /// A stack counts as short if it is below this many small bets and also below half of the default buy-in.
 const SHORT_STACK_BETS: i64 = 10;
-/// How long a stream caches the wallet's balance. Table updates do not report deposits, so the wallet must be read
-/// again, but not on every action.
+/// How long a stream caches the wallet's balance, in microseconds. The balance must be polled, because table updates do
+/// not report deposits. Caching avoids a read on every action.
 const BALANCE_TTL_US: i64 = 3_000_000;
 
 /// Returns whether the visitor can buy in and rebuy at this table without staff.
@@ -35,7 +35,8 @@ fn offer_kind(page: &PageContext, table: &pb::Table) -> Option<OfferKind> {
     let settings = table.settings.as_ref().filter(|settings| can_self_serve(page, settings) && is_open(table))?;
     let Some(own) = own_seat(page, table) else { return has_free_seat(table, settings).then_some(OfferKind::Seat) };
     let dealt = open_hand(table).and_then(|hand| hand.players.iter().find(|it| it.player_id == own.player_id));
-    // Offer no rebuy during a hand: if the player's turn began as they tapped, they could hit a bet button instead.
+    // Offer no rebuy during a hand. If the player's turn began just as they tapped, they could hit a bet button
+    // instead.
     let is_in_hand = dealt.is_some_and(|dealt| dealt.status() != pb::HandPlayerStatus::Folded);
     // Count the chips in the pot too, because voiding the hand would return them.
     let held = own.chips + dealt.map_or(0, |dealt| dealt.paid_in);
@@ -75,13 +76,13 @@ impl Offer {
     }
 }
 
-/// The cached amounts that determine how much the visitor can and must bring to one table. If a call fails, the default
-/// buy-in is offered.
+/// The visitor's cached balance and recent cash-out, which set their maximum and minimum buy-in at one table. If these
+/// cannot be loaded, the default buy-in is offered.
 #[derive(Default)]
 pub struct Funds {
     balance: Option<i64>,
     recent_cash_out: i64,
-    /// The table's `seq` and the time of the last refresh.
+    /// The table's `seq` at the last refresh, and the time of that refresh.
     read_at: Option<(i32, i64)>,
 }
 
@@ -123,7 +124,8 @@ pub async fn fetch_balance(page: &PageContext, currency: &str) -> Option<i64> {
     Some(call!(page, wallets.get_wallet(request)).ok()?.wallet?.balance)
 }
 
-/// Returns the chips with which the visitor left the table within its `return_window`, or 0.
+/// Returns the chips that the visitor took from the table, if they left within its `return_window`. Returns 0
+/// otherwise.
 async fn fetch_recent_cash_out(page: &PageContext, table_id: &str, settings: &pb::TableSettings) -> i64 {
     let Some(window) = settings.return_window else { return 0 };
     let seconds = page.console.world.now() / 1_000_000 - window.seconds - i64::from(window.nanos > 0);

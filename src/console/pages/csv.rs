@@ -1,4 +1,4 @@
-//! Exports lists as CSV files, with the same columns as the command line. All pages are read before the response
+//! Exports lists as CSV files, with the same columns as the command line. The whole list is read before the response
 //! starts, so that a failure never leaves a truncated file that looks complete.
 
 use std::collections::BTreeMap;
@@ -18,8 +18,8 @@ const MAX_BYTES: usize = 64 << 20;
 /// The number of pages of table names to load. As on the command line, this covers the newest 5,000 tables.
 const TABLE_NAME_PAGES: usize = 5;
 
-/// Defines the function `file`. Each entry gives a list's name, its columns, its API call, and an expression for a
-/// page's rows and whether they are complete.
+/// Defines the function `file`, which serves a list as CSV. Each entry gives the list's name, its columns and its API
+/// call. The expression after `=>` returns the rows of one response, and whether they are complete.
 macro_rules! lists {
     (
         $context:ident, $page:ident;

@@ -1,4 +1,4 @@
-//! Converts between calendar days in the console's time zone and timestamps.
+//! Converts between timestamps and calendar days, using the console's time zone.
 
 use jiff::civil::Date;
 use prost_types::Timestamp;

@@ -33,7 +33,8 @@ pub async fn serve_file(page: &PageContext, id: &str, name: &str) -> PageResult 
     Ok(http::download(&name.replace('.', &format!("-{}.", hand.hand_id)), "application/octet-stream", text))
 }
 
-/// Returns the `as_player` value for this hand. In the demo, the visitor sees other players' hands as staff do.
+/// Returns the `as_player` value for this hand. It is empty if the visitor did not play in the hand, so a demo visitor
+/// gets the same view as staff.
 fn viewer_id(page: &PageContext, hand: &pb::Hand) -> String {
     if page.plays_in(hand) { page.as_player() } else { String::new() }
 }
@@ -44,7 +45,8 @@ pub async fn fetch_evidence(page: &PageContext, hand: &pb::Hand) -> PageResult<S
     Ok(call!(page, log.get_evidence(request))?.evidence)
 }
 
-/// Exports one hand, by requesting the hands that its table dealt in the millisecond encoded in the hand's ID.
+/// Exports one hand. The export filter has no hand ID, so this filters by the table and by the millisecond encoded in
+/// the hand's ID.
 async fn export_hand(page: &PageContext, hand: &pb::Hand, format: ExportFormat) -> PageResult<String> {
     let began = HandId(uuid::Uuid::try_parse(&hand.hand_id).unwrap_or_default().into_bytes()).began_at();
     let [start_time, end_time] = [began, Micros(began.0 + 1000)].map(|time| Some(pb::timestamp(time)));

@@ -82,8 +82,8 @@ fn can_join(table: &pb::TableSummary) -> bool {
     !table.closing && table.settings.as_ref().is_some_and(|it| it.self_service && taken < it.seat_count)
 }
 
-/// Renders the player's balances. Each past tournament leaves an empty wallet, so empty wallets in named currencies
-/// appear only on the account page.
+/// Renders the player's balances. Empty wallets in named currencies are omitted, because each past tournament leaves
+/// one behind. They still appear on the account page.
 fn render_balances(wallets: &[pb::Wallet]) -> Markup {
     let shown: Vec<_> = wallets.iter().filter(|wallet| wallet.currency.is_empty() || wallet.balance > 0).collect();
     html! {

@@ -1,6 +1,6 @@
 //! Handles the token that `sign-in.js` posts from an invitation link. Status 204 means that the visitor is signed in.
-//! For any other response, the script shows the `section` element, whose button posts the token again together with the
-//! button's name.
+//! Any other response contains a `section` element for the script to show. If the visitor presses its button, the
+//! script posts the token again and adds the button's name as a parameter.
 
 use axum::response::IntoResponse;
 use hyper::StatusCode;

@@ -12,7 +12,8 @@ pub struct TableNames(Vec<pb::TableSummary>);
 impl TableNames {
     pub async fn load(page: &PageContext) -> TableNames {
         let mut tables = Vec::new();
-        // If the first page is full, also list only the open tables, so that closed ones cannot crowd them out.
+        // If the first page is full, make a second request for just the open tables, because closed tables may have
+        // crowded them out.
         for include_closed in [true, false] {
             if page.may_call("ListTables") && (include_closed || tables.len() == 100) {
                 let request = pb::ListTablesRequest { include_closed, all_currencies: true, ..Default::default() };

@@ -69,7 +69,7 @@ fn render_summary(page: &PageContext, pair: &pb::PlayerPair) -> Markup {
 pub async fn suspicious_pairs_page(page: &PageContext) -> PageResult {
     page.require("ListSuspiciousPairs")?;
     if !page.params.has("from") && !page.params.has("to") {
-        // Redirect to an explicit start date, so that a saved URL keeps the same start on later days.
+        // Redirect to a URL with an explicit start date, so that a bookmark keeps that date.
         return Ok(http::redirect(&page.url_with("from", &days::most_recent(page, DEFAULT_DAYS)[0].to_string())));
     }
     let content = html! {

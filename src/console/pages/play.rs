@@ -15,8 +15,8 @@ pub fn submit_path(table_id: &str) -> String {
     format!("/tables/{table_id}/play")
 }
 
-/// Returns the prefix of the request IDs for one table's forms, since a page can show several tables. The page and
-/// table IDs are truncated, so that the result still fits into 64 characters once suffixes are added.
+/// Returns the prefix of the request IDs in one table's forms. It includes the table ID, because a page can show
+/// several tables. The page ID and table ID are truncated, so that a full request ID fits into 64 characters.
 pub fn request_id_prefix(page: &PageContext, table_id: &str) -> String {
     format!("{:.23}-{}", page.id, table_id.get(24..).unwrap_or_default())
 }
@@ -101,7 +101,8 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
 async fn move_chips_to_table(page: &PageContext, id: &str, is_rebuy: bool, amount: i64) -> PageResult<()> {
     let table_id = id.to_owned();
     let player_id = page.player().to_owned();
-    // Add a suffix, because "Sit in" can share this form's ID. A missing ID stays empty, so the dealer rejects it.
+    // Add a suffix, because the "Sit in" button can use the same request ID. A missing ID gets no suffix, so that the
+    // dealer rejects it.
     let request_id = page.param("request_id") + if page.params.has("request_id") { "-buy" } else { "" };
     let result = if is_rebuy {
         call!(page, tables.add_chips(pb::AddChipsRequest { table_id, player_id, amount, request_id })).map(drop)

@@ -29,8 +29,8 @@ fn render_page(request: &Parts, params: &Params, error: Option<&str>) -> Respons
     let form = render_form(params, error);
     let site = guard::header(request, "sec-fetch-site");
     let next = next_url(params);
-    // The browser omits the cookie when it follows a link from another site, and over plain HTTP it omits
-    // `Sec-Fetch-Site` too. The visitor may still be signed in: a second request from this page has the cookie.
+    // After a link from another site, the browser omits the cookie. Over plain HTTP, `Sec-Fetch-Site` is missing too.
+    // The visitor may still be signed in, so the script checks with a second request, which does carry the cookie.
     let may_be_signed_in = guard::token_from_cookie(request).is_none() && ["", "cross-site"].contains(&site);
     let content = html! {
         script type="module" src="/assets/sign-in.js" {}

@@ -55,7 +55,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
 async fn fetch_initial_table(page: &PageContext, id: &str) -> PageResult<Option<pb::Table>> {
     let table_id = id.to_owned();
     let as_player = page.as_player();
-    // Use `GetTable` for a player, because closing their stream would report them as disconnected.
+    // For a player, use `GetTable` instead of a stream, because closing the stream would mark them as disconnected.
     if !page.player().is_empty() {
         return Ok(call!(page, tables.get_table(pb::GetTableRequest { table_id, as_player }))?.table);
     }
@@ -99,8 +99,8 @@ pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions,
         };
         Some(play::form(page, table, &button))
     };
-    // The level clock changes with every update. If it were in the title region, the buttons there would be redrawn
-    // while the visitor taps them.
+    // Keep the level's countdown out of the title region. It changes with every update, so the buttons in that region
+    // would be redrawn while the visitor taps them.
     html! {
         @if is_open(table) { (felt::render_level(table, page.console.world.now())) }
         (felt::render_table(table, actions, page.player(), &free_seat))
@@ -111,8 +111,8 @@ pub fn is_open(table: &pb::Table) -> bool {
     table.status() == pb::TableStatus::Open && !table.closing
 }
 
-/// Returns the current level if the tournament is paused. Closed tables are excluded, because their clock is frozen as
-/// it was at closing.
+/// Returns the current level if the tournament is paused. Returns `None` for a closed table, because its copy of the
+/// clock is no longer updated.
 pub fn paused_level(table: &pb::Table) -> Option<&pb::CurrentLevel> {
     table.level.as_ref().filter(|level| level.paused && is_open(table))
 }

@@ -13,9 +13,10 @@ const ICON: &str = include_str!("../assets/icon.svg");
 const STYLE: &str =
     concat!(include_str!("../assets/page.css"), include_str!("../assets/table.css"), include_str!("page.css"));
 
-/// The page's JavaScript modules. The offline file concatenates them into one scope, so each must come after the
-/// modules that it imports, each import must be a single line that renames nothing, and no two modules may declare the
-/// same name.
+/// The page's JavaScript modules. The offline file concatenates them into one scope, which imposes three rules:
+/// - A module must come after the modules that it imports.
+/// - An import must be a single line, and must rename nothing.
+/// - No two modules may declare the same name.
 const MODULES: &[(&str, &str)] = &[
     ("faults.js", include_str!("faults.js")),
     ("bytes.js", include_str!("bytes.js")),
@@ -68,8 +69,8 @@ static OFFLINE_PAGE: LazyLock<String> = LazyLock::new(|| {
     build_page(&head, "This copy works offline, and you can read all its code.")
 });
 
-/// Returns the text of an inline element and its CSP hash. The lines are joined with plain line feeds, which is the
-/// form that a browser hashes.
+/// Returns the text of an inline element and its CSP hash. The lines are joined with LF, because browsers normalise
+/// line endings to LF before they hash.
 fn inline_with_hash<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
     let text = lines.collect::<Vec<_>>().join("\n");
     let hash = format!("sha256-{}", STANDARD.encode(Sha256::digest(&text)));

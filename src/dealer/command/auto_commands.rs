@@ -27,8 +27,8 @@ pub(crate) fn auto_command_request(cached: &CachedTable, auto_command: AutoComma
     (RequestContext::for_dealer(&format!("{verb} {}", cached.tip.seq.0)), TableRequest::Table(auto_command.command()))
 }
 
-/// Runs the automatic commands that are due immediately, and returns the updated table. If one fails, the timer job
-/// retries it.
+/// Runs the automatic commands that have no waiting period, and returns the updated table. If a command fails, the
+/// timer job retries it.
 pub(super) async fn run_auto_commands(dealer: &Dealer, mut cached: Arc<CachedTable>) -> Arc<CachedTable> {
     for _ in 0..MAX_AUTO_COMMANDS {
         let Some((_, auto_command)) = cached.table.auto_commands().find(|(at, _)| at.is_none()) else { break };
@@ -43,7 +43,7 @@ pub(super) async fn run_auto_commands(dealer: &Dealer, mut cached: Arc<CachedTab
     cached
 }
 
-/// Executes a request. If the request is a deal that is blocked by pending eliminations (R44), records those first.
+/// Executes a request. If it is a deal that pending eliminations block (R44), records the eliminations first.
 pub(super) async fn execute_after_eliminations(
     dealer: &Dealer,
     table: TableId,

@@ -1,8 +1,9 @@
 //! Updates the shared clock of a tournament, and copies it to one table.
 //!
-//! No hand is dealt with a stale copy: each deal reads the shared clock first, and its commit conflicts with a later
-//! copy. A copy carries the clock's version, which must increase, so an old copy cannot replace a newer one. After a
-//! crash, any dealer's background job finishes copying each clock whose `copied` column is behind.
+//! No hand is dealt with a stale copy: each deal first reads the shared clock, and its commit fails if the table has
+//! received a newer copy since. Each copy carries the clock's version, which must increase, so an old copy cannot
+//! replace a newer one. If a crash interrupts the copying, the clock's `copied` column lags behind its version, and any
+//! dealer's background job finishes the work.
 
 use std::sync::Arc;
 
@@ -19,7 +20,8 @@ use crate::ledger::TableId;
 use crate::store::StoreError;
 use crate::store::tournaments::ClockChange;
 
-/// The heartbeat age, in microseconds, above which a command writes a new heartbeat without waiting for the job.
+/// The maximum age of a clock's heartbeat, in microseconds. A command that finds an older heartbeat writes a new one
+/// itself, instead of waiting for the heartbeat job.
 const MAX_HEARTBEAT_AGE: u64 = 4_000_000;
 
 /// Whether the clock's heartbeat is overdue: the heartbeat job is late, there was an outage, or the time was set back.
@@ -45,7 +47,7 @@ pub(super) async fn update_clock(
         let (old, now) = read_clock(state, key).await?;
         let new = change(if is_heartbeat_overdue(old, now) { old.after_heartbeat(now) } else { old }, now);
         let is_stored = new == old || state.clock_store()?.change_clock(ClockChange { key, old, new }).await?;
-        // A slow response from the store may itself have been an outage, so check again in that case.
+        // If the store was slow to respond, that delay may itself count as an outage, so check again.
         if is_stored && (new.alive_at.is_none() || state.now().0.abs_diff(began.0) <= MAX_HEARTBEAT_AGE) {
             return Ok(new);
         }
@@ -53,7 +55,8 @@ pub(super) async fn update_clock(
     Err(DealerError::Busy)
 }
 
-/// Returns `clock` with the heartbeats that a table with this schedule needs.
+/// Returns `clock` with its heartbeats started if `schedule` needs them, and with a new heartbeat if the level has
+/// changed since the last one.
 fn with_required_heartbeats(schedule: &Tournament, clock: TournamentClock, now: Micros) -> TournamentClock {
     match clock.alive_at {
         None => clock.with_heartbeats(schedule.stops_in_outage(), now),
@@ -63,8 +66,8 @@ fn with_required_heartbeats(schedule: &Tournament, clock: TournamentClock, now: 
     }
 }
 
-/// Copies the shared clock to a table if its copy is older. The caller must hold the table's lock. Returns whether
-/// `cached` is stale afterwards.
+/// Copies the shared clock to a table, if the table's copy is older. The caller must hold the table's lock. Returns
+/// whether `cached` is stale afterwards.
 pub(super) async fn copy_clock(
     dealer: &Dealer,
     slot: &Arc<Slot>,

@@ -43,13 +43,14 @@ pub(super) async fn commit(
     result.map(|()| after)
 }
 
-/// A commit in progress.
+/// A commit in progress. Dropping it before it succeeds invalidates the cached table.
 struct InFlightCommit {
     state: Arc<State>,
     hub: Arc<Hub>,
     slot: Arc<Slot>,
     before: Arc<CachedTable>,
-    /// Whether this dealer must follow the hand, because another dealer could continue it unaware of this table change.
+    /// Whether this dealer must poll the open hand after the commit, because another dealer could continue the hand
+    /// without noticing this table change.
     must_follow: bool,
     is_committed: bool,
 }
@@ -89,8 +90,8 @@ impl InFlightCommit {
     }
 }
 
-/// A failed or cancelled commit may still take effect, so dropping it makes the cache, the timer and the watchers check
-/// the store.
+/// Makes the cache, the timer and the watchers check the store after a failed or cancelled commit, because such a
+/// commit may still have taken effect.
 impl Drop for InFlightCommit {
     fn drop(&mut self) {
         if !self.is_committed {
@@ -122,8 +123,8 @@ pub(super) fn report_finished_hand(table: &CachedTable) {
         Some(Outcome::Voided(_)) => (Ending::Voided, 0),
         None => return,
     };
-    // Count rake only in the default currency. Currencies must not be summed, and a label per currency would add a time
-    // series with every tournament.
+    // Count rake only in the default currency. Different currencies cannot be added up, and a metric label for each
+    // currency would create a new time series with every tournament.
     let counted_rake = if hand.opening().currency.is_default() { rake.unsigned_abs() } else { 0 };
     telemetry::count_hand(ending, counted_rake);
     tracing::info!(

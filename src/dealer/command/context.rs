@@ -11,11 +11,11 @@ use crate::store::RequestKey;
 /// The maximum length of a request ID, in bytes.
 pub const REQUEST_ID_MAX_BYTES: usize = 64;
 
-/// The prefix of the actor in a player's own requests. It is followed by the player's ID.
+/// The prefix of a player's actor name. The player's ID follows it.
 pub const PLAYER: &str = record::PLAYER;
 
-/// The actor of all requests that do not come from players. These callers share one namespace of request IDs, so a
-/// platform can retry a request under a different name.
+/// The actor name that all callers other than players share. They therefore also share one namespace of request IDs, so
+/// a platform can retry a request under a different caller name.
 pub(crate) const PLATFORM: &str = "platform";
 
 /// A caller's ID for one request: 1 to 64 printable ASCII characters.
@@ -41,7 +41,7 @@ impl RequestId {
 pub struct RequestContext {
     /// The idempotency key, which makes it safe to retry the request.
     pub request_id: RequestId,
-    /// The owner of the request. All platforms count as one actor, and each player is a separate actor. Request IDs are
+    /// Who sent the request. All platforms count as one actor, and each player is a separate actor. Request IDs are
     /// unique per actor.
     pub actor: String,
     /// The caller's name, which is stored in the record. Empty for a player, because `actor` identifies them.
@@ -106,8 +106,8 @@ impl RequestContext {
     }
 }
 
-/// Hashes the verb and the fields of a request, each prefixed with its length. The viewer is not included, because a
-/// retry may use a different one.
+/// Hashes the verb and the fields of a request, each prefixed with its length. The viewer of the response is not
+/// hashed, because a retry may specify a different viewer.
 pub(super) fn request_hash(verb: &str, fields: &[&[u8]]) -> RequestHash {
     let mut sha = Sha256::new();
     sha.update(b"razz.request.v1");

@@ -6,8 +6,8 @@ use crate::dealer::state::{BorrowedHand, State};
 use crate::engine::{Command, Cut, Event, PlayerId, Pledge, Rejection, decide};
 use crate::fairness::{pledge_of, positions_of};
 
-/// Returns the events for a player's cut. A cut is accepted until the deck is cut, even after the deadline, because
-/// each missing cut gives the house a choice.
+/// Returns the events for a player's cut. A late cut is still accepted until the cards are dealt, because leaving a cut
+/// out would let the house choose between two deals.
 pub(super) async fn decide_cut(
     state: &State,
     hand: BorrowedHand<'_>,
@@ -23,8 +23,8 @@ pub(super) async fn decide_cut(
     Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::Cut { seat, cut, next_pledge, positions })?)
 }
 
-/// Returns the events that deal the hand from the cuts received so far. The hand is never reopened, because that would
-/// give the house a second try.
+/// Returns the events that deal the hand from the cuts received so far. The hand is never restarted, because that would
+/// give the house a second chance at a deal that it prefers.
 pub(super) async fn decide_end_of_wait(state: &State, hand: BorrowedHand<'_>) -> Result<Vec<Event>, DealerError> {
     let positions = positions_of(&hand.log.opening.0, hand.cuts());
     Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::EndCut { positions })?)

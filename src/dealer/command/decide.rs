@@ -11,11 +11,11 @@ use crate::dealer::view::show;
 use crate::engine::{CallerKind, Command, Event, TableCommand, TableEvent};
 use crate::record::{DEALER, Micros, Seq};
 
-/// The effect of a command.
+/// The events that a command causes, grouped by the kind of commit that stores them.
 pub(super) enum Effect {
     /// The events and the deck of a new hand.
     Deal(Vec<Event>, Box<NextDeck>),
-    /// Events of the latest hand.
+    /// Events to add to the latest hand.
     Hand(Vec<Event>),
     /// An event that affects the table rather than a hand.
     Table(TableEvent),
@@ -45,12 +45,12 @@ pub(super) async fn decide(
     Ok(decided.filter(|(_, at)| !is_from_dealer || is_still_due(cached, request, *at)))
 }
 
-/// Whether one of the dealer's own requests is still due. While it waited for the table's lock, a player may have
-/// returned or disconnected, or the settings may have changed.
+/// Whether a request that the dealer itself issued is still due. While the request waited for the table's lock, a
+/// player may have returned or disconnected, or the settings may have changed.
 fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bool {
     let due = cached.hand_task().filter(|scheduled| cached.waits_until(*scheduled, now).is_none());
     match request {
-        // Setting the clock back makes all tasks due, but must not end a turn, so compare the times directly.
+        // Compare the times directly. Setting the system clock back makes all tasks due, but must not end a turn.
         TableRequest::TimeOut { .. } => due.is_some_and(|scheduled| scheduled.at <= now),
         TableRequest::RestartClock { .. } => due.is_some_and(|scheduled| scheduled.task == Task::TimeOut),
         TableRequest::Settle { .. } => due.is_some() || cached.table.hand().opening().settings.settle_after_ms == 0,
@@ -89,7 +89,8 @@ async fn decide_effect(
         TableRequest::Act { hand, player, action, expected_seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
             if let Some(expected) = expected_seq {
-                // A restart of the clock does not count as a change.
+                // Accept a caller who has missed only a restart of the turn clock, because that does not change the
+                // play.
                 check_seq(state, latest, Seq(*expected), latest.log.acted)?;
             }
             let seat = latest.seat_of(player).ok_or(DealerError::NotInHand)?;
@@ -100,8 +101,8 @@ async fn decide_effect(
             let latest = hand_awaiting_action(cached, *hand)?;
             check_seq(state, latest, *seq, latest.log.tip.seq)?;
             let is_expired = !latest.waits_for().is_some_and(|seat| table.is_absent(seat));
-            // The time-out may have been queued behind other commands. If a timely action failed in the meantime, the
-            // player must be able to retry it.
+            // The time-out may have been queued behind other commands. If the player acted in time meanwhile and that
+            // action failed, they must get a chance to retry it.
             if is_expired && state.turn_fairness(cached, state.now(), QueueWait::default()) == TurnFairness::Interrupted
             {
                 return Err(DealerError::Busy);
@@ -141,7 +142,7 @@ async fn decide_effect(
     })
 }
 
-/// Classifies the caller of a command for the rules.
+/// Returns the kind of caller that the engine's rules should assume for this command.
 async fn caller_kind(
     state: &State,
     context: &RequestContext,
@@ -172,8 +173,8 @@ fn hand_awaiting_action(cached: &CachedTable, hand: u64) -> Result<BorrowedHand<
     Ok(latest)
 }
 
-/// Checks that the hand has not changed since the caller saw record `expected`. `oldest` is the earliest record that
-/// still counts as the current state.
+/// Checks that the hand has not changed since the caller saw record `expected`. Any record from `oldest` onwards counts
+/// as up to date.
 fn check_seq(state: &State, hand: BorrowedHand<'_>, expected: Seq, oldest: Seq) -> Result<(), DealerError> {
     if (oldest..=hand.log.tip.seq).contains(&expected) {
         return Ok(());
@@ -199,7 +200,8 @@ async fn decide_turn(
         let now = arrived.map_or(at, |arrived| arrived.max(hand.moved_at).min(at));
         let is_charged = |_: &Event| match state.turn_fairness(cached, now, state.timers.queue_wait(cached.id)) {
             TurnFairness::Fair => true,
-            // The timer job already found this time-out fair. A later delay must not refund the time bank.
+            // If the turn has expired, the timer job has already found the time-out fair, so charge the time bank
+            // despite the later stall.
             TurnFairness::Stalled => is_expired,
             TurnFairness::Interrupted => false,
         };

@@ -37,7 +37,7 @@ impl Dealer {
         self.open_deck_with(table, hand, DeckRequest { auditor, reason, quiet: false, context: context.clone() }).await
     }
 
-    /// Like [`Dealer::open_deck`], but also supports quiet openings.
+    /// Like [`Dealer::open_deck`], but can also hide the opening from the table's watchers.
     pub(crate) async fn open_deck_with(
         &self,
         table: TableId,

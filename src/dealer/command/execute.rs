@@ -102,8 +102,8 @@ struct Command<'a> {
 /// was stale.
 type AttemptResult = Result<Option<CommandResult>, DealerError>;
 
-/// The fast path, which decides on the cached table and commits without a read. The slow paths are boxed, because they
-/// would enlarge the future of every command.
+/// The fast path, which uses the cached table and commits without reading the store. It boxes its calls to the slow
+/// paths, because they would otherwise enlarge the future of every command.
 impl Command<'_> {
     /// Tries once to decide and commit the command. `was_locked` records whether an earlier attempt failed because its
     /// settlement had to wait for the table's row.
@@ -142,8 +142,8 @@ impl Command<'_> {
         }
     }
 
-    /// Returns the latest hand if the request is for its number, but the hand already contains the request's ID or is
-    /// not the hand that the request specifies.
+    /// Returns the latest hand if the request has its hand number but must not run against it. That is the case if the
+    /// hand already contains the request ID, or if the request specifies a different hand ID.
     fn retried_or_mismatched_hand<'a>(&self, cached: &'a CachedTable) -> Option<BorrowedHand<'a>> {
         let hand = cached.latest().filter(|latest| self.request.hand() == Some(latest.number()))?;
         (self.context.check_hand(hand.log.id).is_err() || retry::original_seq(hand, self.context).is_some())
@@ -183,8 +183,8 @@ impl Command<'_> {
                     let key = transfer.wallet();
                     let guard = Box::pin(dealer.wallet_locks.lock(&key)).await?;
                     let (_, wallet) = state.store.wallet(&key).await?;
-                    // The wait for the wallet can take seconds, so refresh the timestamp. It must not precede the
-                    // decision.
+                    // Take a new timestamp, because the wait for the wallet can last seconds. Never go below the time
+                    // of the decision.
                     let origin = Origin { at: state.now().max(at), ..origin };
                     let prepared = prepare_table(state, cached, context, origin, event, Some((transfer, &wallet)));
                     (Box::pin(prepared).await?, Some(guard))
@@ -196,14 +196,14 @@ impl Command<'_> {
     }
 }
 
-/// The slow paths. Each first compares the cached table with the store: another dealer may have changed the table, or a
-/// failover may have lost its last records.
+/// The slow paths. Each starts by comparing the cached table with the store, because another dealer may have changed
+/// the table, or a failover may have lost its last records.
 impl Command<'_> {
     async fn is_stale(&self, cached: &Arc<CachedTable>) -> Result<bool, DealerError> {
         Ok(!Arc::ptr_eq(&self.state.snapshot_from_slot(self.table, self.slot).await?, cached))
     }
 
-    /// Handles a request whose ID the latest hand already contains, or that specifies a different hand.
+    /// Handles a request that is a retry within the latest hand, or that specifies the ID of a different hand.
     async fn handle_retry_or_wrong_hand(&self, cached: &Arc<CachedTable>, hand: BorrowedHand<'_>) -> AttemptResult {
         if self.is_stale(cached).await? {
             return Ok(None);
@@ -278,9 +278,9 @@ impl Command<'_> {
     }
 }
 
-/// Whether an action charges the time bank at a table with `reconnect_time`, which must be used up first (R38). Another
-/// dealer may have recorded a disconnection, and the commit would not detect that, because an action never conflicts
-/// with a table record.
+/// Whether the effect depends on the player's connection status. It does if it charges the time bank at a table with
+/// `reconnect_time`, because a disconnected player uses that time first (R38). The commit would not notice a
+/// disconnection that another dealer recorded, because an action never conflicts with a table record.
 fn depends_on_connection(cached: &CachedTable, effect: &Effect) -> bool {
     matches!(effect, Effect::Hand(events) if matches!(events[..], [Event::TimeBankUsed { .. }, ..]))
         && cached.table.hand().opening().settings.clock.reconnect_ms > 0

@@ -59,9 +59,9 @@ impl Dealer {
         }
     }
 
-    /// Executes a request, and then any settlement that it deferred. At a table that settles immediately, the response
-    /// to the last action must show a settled hand, even if the settlement needs a separate commit or the request is a
-    /// retry.
+    /// Executes a request, and then settles the hand if the settlement was deferred. At a table that settles
+    /// immediately, the response to the last action must show a settled hand. This holds even if the settlement needs a
+    /// separate commit, or the request is a retry.
     async fn execute_and_settle(
         &self,
         table: TableId,
@@ -88,8 +88,8 @@ impl Dealer {
         .map_err(DealerError::after_commit)
     }
 
-    /// Responds to a request to a hand that accepts no more actions. A retry succeeds, as does settling a settled hand
-    /// or voiding a voided one.
+    /// Handles a request for a hand in which play has ended. A retry succeeds. So does a request to settle a hand that
+    /// is already settled, or to void one that is already voided.
     async fn respond_for_ended_hand(
         &self,
         table: TableId,

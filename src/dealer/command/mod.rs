@@ -1,7 +1,7 @@
 //! Executes requests that change state. This is the only write path.
 //!
-//! `hands`, `tables`, `wallets`, `decks` and `staff` contain the public methods. `execute` runs a table's `request`
-//! through `decide`, `prepare` and `commit`. `retry` recognises a retry of a request that was already executed.
+//! `hands`, `tables`, `wallets`, `decks` and `staff` contain the public methods. `execute` passes each request for a
+//! table through `decide`, `prepare` and `commit`. `retry` recognises a request that was already executed.
 
 mod auto_commands;
 mod clock_copy;

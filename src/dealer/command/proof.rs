@@ -1,4 +1,4 @@
-//! Builds the proof that a record stores for the cards that its events reveal.
+//! Builds the proof that each record stores for the cards revealed in it.
 
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, State};
@@ -9,8 +9,8 @@ use crate::record::{OpenDeck, Proof};
 /// Builds the proof for `events`, which have already been applied to `hand`. `was_over` is whether play had ended
 /// before these events. `new_deck` is the deck of a hand that is not stored yet.
 ///
-/// A hand can be settled or voided without its sealing key, so that no chip depends on a key. In that case only the
-/// proof is missing. An action needs the deck itself, and therefore the key.
+/// A hand can be settled or voided without the key to its deck, so a lost key never locks up chips. The record then
+/// only lacks its proof. An action does need the key, because it needs the deck itself.
 pub(super) async fn build_proof(
     state: &State,
     hand: BorrowedHand<'_>,

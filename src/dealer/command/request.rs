@@ -34,14 +34,16 @@ pub enum TableRequest {
     TimeOut {
         /// The hand's number.
         hand: u64,
-        /// The hand's last record. If there is a newer one, the hand has moved on and no player is timed out.
+        /// The hand's last record when the time-out was scheduled. If the hand has a newer record, no player is timed
+        /// out.
         seq: Seq,
     },
     /// Restart the clock of the player to act (R40). Only the dealer itself may request this.
     RestartClock {
         /// The hand's number.
         hand: u64,
-        /// The hand's last record, checked in the same way as for a time-out.
+        /// The hand's last record when the restart was scheduled. If the hand has a newer record, the clock is not
+        /// restarted.
         seq: Seq,
     },
     /// Settle the hand by paying out its pots.
@@ -126,7 +128,7 @@ impl TableRequest {
         matches!(self, TableRequest::Update(_) | TableRequest::Table(TableCommand::ChangeSettings(_)))
     }
 
-    /// Adds the table, the hand and the action to the details of a call.
+    /// Adds the request's table, hand and action to the call's telemetry.
     pub(super) fn describe(&self, table: TableId, call: &mut CallDetails) {
         call.table = Some(table.0);
         call.hand = self.hand();

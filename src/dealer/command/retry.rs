@@ -51,7 +51,8 @@ pub(super) async fn find_original(
         RequestIdScope::Hand(hand) => {
             let Some(seq) = original_seq(hand, context) else { return Ok(None) };
             let records = state.store.hand(hand.log.id).await?.records;
-            // The record existed a moment ago, so only a failover can have removed it. A retry detects that.
+            // The record existed a moment ago, so only a failover can have removed it. Return `Busy`, so that the
+            // caller retries and the failover is detected.
             let record = records.into_iter().find(|record| record.seq == seq).ok_or(DealerError::Busy)?;
             (HandRecord::decode(&record.bytes)?.origin, None)
         }

@@ -1,9 +1,10 @@
-//! Restricts table managers, who may not expose cards or influence how a player's hand continues.
+//! Limits the changes that a table manager may make. A table manager must not expose cards, or influence how a player's
+//! hand is played.
 
 use crate::dealer::error::DealerError;
 use crate::engine::{Clock, LosingHands, MuckedHands, Occupant, Settings, TableEvent, TableState};
 
-/// The changes that a caller may make to a table. Records do not store this.
+/// The changes that a caller may make to a table. The rights are not stored in records.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Rights {
     /// Any change that the rules allow.
@@ -20,8 +21,8 @@ impl Rights {
         "change to rules that show losing or mucked hands to more people, while any player is seated";
     pub(crate) const KEEP_LEAVER_IN_PLAY: &str = "keep this player in play: they are already leaving after the hand";
 
-    /// Checks that these rights allow `event`, given the state that it was decided on. If that state is stale, the
-    /// commit fails.
+    /// Checks that these rights allow `event`. `before` is the table state from which the event was decided. If that
+    /// state is stale, the commit will fail.
     pub(super) fn check(self, before: &TableState, event: &TableEvent) -> Result<(), DealerError> {
         let refused = match event {
             _ if self == Rights::Full => None,

@@ -15,11 +15,13 @@ use crate::store::{StoreError, WalletFilter};
 const SECOND: i64 = 1_000_000;
 
 impl RequestContext {
-    /// Builds a staff request. `case_id` is empty for a player's shared case, and for revocations and pauses.
+    /// Builds a staff request. `case_id` is empty for revocations and pauses, and for requests that use a player's
+    /// default (shared) case.
     #[doc(hidden)]
     pub fn staff_request(&self, kind: StaffKind, subject: &str, reason: &str, case_id: &str) -> StaffRequest {
         let mut fields = vec![subject.as_bytes(), reason.as_bytes()];
-        // Without a case, the hash matches that of release 0.2.0, so a retry works on a dealer of either version.
+        // Leave an empty `case_id` out of the hash, as in release 0.2.0, so that a retry works on a dealer of either
+        // version.
         if !case_id.is_empty() {
             fields.push(case_id.as_bytes());
         }
@@ -36,8 +38,8 @@ impl RequestContext {
 }
 
 impl Dealer {
-    /// Opens, changes or ends one of a player's cases. While any case is open, no cash table deals the player in.
-    /// Returns the record of the request, and the newest record of each case that is open afterwards.
+    /// Opens, changes or ends one of a player's cases. While any case is open, the player is not dealt in at cash
+    /// tables. Returns the request's staff record, and the newest record of each case that is then open.
     #[doc(hidden)]
     pub async fn change_suspension(
         &self,
@@ -94,7 +96,7 @@ async fn check_player_and_case_exist(
     Ok(())
 }
 
-/// The maximum amount by which the dealer's estimate of the database's clock can be ahead.
+/// How far the dealer's estimate of the database time can be ahead of the actual database time.
 const MAX_CLOCK_SKEW: Duration = Duration::from_millis(50);
 
 /// Runs `add`, which stores the request. For a retry, returns the record of the original request.
@@ -113,7 +115,8 @@ pub(super) async fn add_staff_record_once(
     }
     // Read an arbitrary wallet to get the store's epoch.
     let (epoch, _) = state.store.wallet(&PlayerId::new(HOUSE).ok_or(DealerError::Busy)?).await?;
-    // The record existed a moment ago, so only a failover can have removed it. A retry detects that.
+    // The record existed a moment ago, so only a failover can have removed it. Return `Busy`, so that the caller
+    // retries and the failover is detected.
     let first =
         state.staff_store()?.staff_records(StaffQuery::Request(request), 1).await?.pop().ok_or(DealerError::Busy)?;
     if first.request.hash != request.hash {

@@ -26,14 +26,15 @@ impl Dealer {
     }
 
     async fn finish_suspension(&self, staff: &dyn StaffStore, pending: &PendingSuspension) -> Result<(), DealerError> {
-        // Read the tables before the cases, so that the list never includes a seat taken after a reinstatement.
+        // Read the player's tables before their cases. In the other order, a player who is reinstated in between could
+        // lose a seat that they have just taken.
         let tables = self.open_tables_of(&pending.player).await?;
         if let Some(suspension) = self.state.open_cases(pending.player.as_str()).await?.first() {
             // All dealers use the same request ID, so a slow dealer does not repeat the work. Players can see the ID,
-            // so it must not reveal the cause.
+            // so it must not reveal the suspension.
             let context = RequestContext::for_staff(&pending.id, &suspension.request.caller);
             let mut result = Ok(());
-            // Continue after an error, so that one failing table does not keep the player at the others.
+            // Continue after an error, so that the player is still removed from the other tables.
             for table in tables {
                 result =
                     catch_panic(Box::pin(self.suspend_at_table(table, &pending.player, &context))).await.and(result);

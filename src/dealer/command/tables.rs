@@ -35,7 +35,8 @@ impl Dealer {
         self.create_table_hashed_as(id, &settings, &settings, context).await
     }
 
-    /// Like `create_table`, but computes the request hash that identifies a retry from `hashed`.
+    /// Like `create_table`, but the request hash is computed from `hashed` instead of `settings`, so that it can match
+    /// the hash of earlier versions.
     pub(crate) async fn create_table_hashed_as(
         &self,
         id: TableId,
@@ -139,7 +140,8 @@ impl Dealer {
         {
             done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
         }
-        // A player who has left can still retry a request, so apply the spectator delay to the response.
+        // Apply the spectator delay to the response if necessary, because a player can retry a request after leaving
+        // the table.
         let viewer = if delay::applies_to_calls(&done.table, &caller) { caller } else { Viewer::Public };
         let table = show::table_view(&self.state, &done.table, &viewer).await.map_err(DealerError::after_commit)?;
         Ok(TableChanged { table, event: done.event })

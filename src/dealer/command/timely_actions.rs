@@ -14,16 +14,17 @@ use crate::engine::Event;
 use crate::ledger::TableId;
 use crate::record::Micros;
 
-/// A commit that waits for a locked row fails within this time.
+/// The longest time that a commit waits for a locked row before it fails.
 const ROW_LOCK_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The time that an action reserves for its commit before the deadline.
+/// How long before its deadline an action stops waiting for the table's lock, to leave time for the commit.
 const COMMIT_MARGIN: Duration = Duration::from_millis(300);
 
-/// The minimum time that an action waits for the previous command. Most commands finish sooner.
+/// The minimum time that an action waits for the table's lock. Most commands release the lock sooner.
 const MIN_LOCK_WAIT: Duration = Duration::from_millis(50);
 
-/// How long the commit that starts a turn may take before the turn counts as delayed, in microseconds.
+/// The maximum duration of the commit that starts a turn, in microseconds. After a slower commit, the turn counts as
+/// delayed.
 const MAX_TURN_START_DELAY: i64 = 500_000;
 
 /// Returns the current time if `request` is an action and the table may have a clock.
@@ -34,8 +35,9 @@ pub(super) fn arrival_time(state: &State, slot: &Slot, request: &TableRequest) -
 
 /// Acquires the table's lock. An action that is about to miss its deadline continues without the lock.
 ///
-/// The previous command may be waiting for a locked row, and the timer may be on another dealer that cannot see this
-/// queue. The lock only avoids conflicts: the database arbitrates between two commands, as it does between two dealers.
+/// Waiting is risky, because the lock's holder may be stuck on a locked row while another dealer times the player out.
+/// Skipping the lock is safe, because it only reduces conflicts. The database resolves a conflict between two commands,
+/// just as it does between two dealers.
 pub(super) async fn lock_table<'a>(
     state: &State,
     slot: &'a Slot,
@@ -47,7 +49,8 @@ pub(super) async fn lock_table<'a>(
     if let Ok(guard) = slot.writer.try_lock() {
         return Ok(Some(guard));
     }
-    // No snapshot means that a command has just failed. The deadline is then unknown, so assume that no time is left.
+    // A missing snapshot means that a command has just failed. The deadline is then unknown, so assume that no time is
+    // left.
     let left = slot.latest().map_or(Some(Duration::ZERO), |table| state.turn_clock(&table).map(|clock| clock.left));
     let max_wait = left.map_or(Duration::MAX, |left| left.saturating_sub(COMMIT_MARGIN).max(MIN_LOCK_WAIT));
     timeout(max_wait, lock_with_timeout(&slot.writer)).await.ok().transpose()
@@ -80,11 +83,12 @@ pub(super) fn record_unadmitted_action(
     }
 }
 
-/// Removes the settlement from an action that cannot afford to wait. Returns `true` if a timed action on a shared
-/// database still includes a settlement.
+/// Removes the settlement from an action's effect if the player has no time to wait for a lock. Returns whether the
+/// commit may still wait for that lock while the player's clock runs on a shared database.
 ///
-/// An action only inserts a row, but a settlement needs the table's row, which another session can lock. While the
-/// action waits for that row, any dealer could time the player out. The hand is settled in a separate commit instead.
+/// An action only inserts a row, but a settlement updates the table's row, which another database session can lock.
+/// While the action waits for that row, any dealer could time the player out. A deferred settlement gets a separate
+/// commit.
 pub(super) fn defer_settlement(
     state: &State,
     table: &CachedTable,

@@ -20,7 +20,8 @@ use crate::store::{LobbyFilter, Row, StoreError};
 
 /// The number of tables to read per page.
 const PAGE_SIZE: u32 = 25;
-/// The number of tables whose clock is updated concurrently. Each update uses a connection that play also needs.
+/// The number of tables whose clocks are updated concurrently. It is small because each update takes a database
+/// connection away from play.
 const MAX_CONCURRENT_COPIES: usize = 3;
 
 impl Dealer {
@@ -69,14 +70,15 @@ impl Dealer {
             return Ok(());
         }
         update_clock(state, key, &|clock, now| clock.with_heartbeats(false, now)).await?;
-        // A table created in the meantime relies on the heartbeats. Updating its clock restarts them.
+        // A table that needs heartbeats may have been created in the meantime. Syncing that table's clock restarts
+        // them.
         let created = find_tables(state, key, 1, &TableSettings::stops_in_outage).await?.pop();
         let Some(created) = created else { return Ok(()) };
         sync_table_clock(self, created).await.map(drop)
     }
 
-    /// Attaches a table with new settings to its tournament's clock. This runs after the commit, so that either a
-    /// concurrent pause finds the table, or the table sees the pause.
+    /// Attaches a table with new settings to its tournament's clock. This runs after the settings are committed, so
+    /// that a concurrent pause is never missed: either the pause updates this table, or this call sees the pause.
     pub(super) async fn attach_to_tournament_clock(
         &self,
         cached: Arc<CachedTable>,

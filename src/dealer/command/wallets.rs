@@ -99,7 +99,7 @@ fn payment_hash(transfer: &Transfer) -> RequestHash {
     request_hash(if transfer.kind.is_gain() { "Deposit" } else { "Withdraw" }, &fields)
 }
 
-/// The maximum number of commands that hold or wait for one lock. Several wallets share a lock.
+/// The maximum number of commands that may hold or wait for one wallet lock. Several wallets share each lock.
 const MAX_COMMANDS_PER_LOCK: u32 = 512;
 
 /// Serialises the commands to a wallet within one process, so that they do not conflict in the database. A command

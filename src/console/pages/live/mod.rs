@@ -94,7 +94,7 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
     let table = message.table.unwrap_or_default();
     let mut changed = Map::new();
     sent.funds.refresh(page, &table).await;
-    // While a stream catches up, the message's table can be at a later hand than its events.
+    // While a stream catches up, a message's events can belong to an earlier hand than the one in its table state.
     let events_hand_id = message.events_hand_id;
     let is_behind =
         !events_hand_id.is_empty() && table.hand.as_ref().is_some_and(|hand| hand.hand_id != events_hand_id);

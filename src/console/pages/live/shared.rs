@@ -22,8 +22,8 @@ use crate::console::http::{self, PageResult};
 use crate::pb;
 
 const MAX_PAGES: usize = 32;
-/// Tables without an open page are watched only while there are fewer streams than this. It is half of a player's limit
-/// of 32, which leaves room for a second device.
+/// The number of streams at which the console stops adding tables that no tab shows. It is half of a player's limit of
+/// 32 streams, which leaves room for a second device.
 const MAX_STREAMS: usize = 16;
 /// The interval between heartbeats. `stream.js` gives up after 10 seconds of silence.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
@@ -41,8 +41,8 @@ struct SharedStream {
     heartbeats: BoxStream<'static, bool>,
 }
 
-/// Opens the shared stream. Each `watch` parameter in the query has the form `PAGE.TABLE.RESUME`. A page keeps its ID,
-/// so that its forms keep their request IDs.
+/// Opens the shared stream. Each `watch` parameter in the query has the form `PAGE.TABLE.RESUME`. Updates are rendered
+/// with the original page ID, so that the request IDs in the page's forms do not change.
 pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
     context.require("WatchTable")?;
     let mut watchers = StreamMap::new();

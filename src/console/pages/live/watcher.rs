@@ -20,7 +20,8 @@ use crate::pb::{self, GameEventType as Type};
 /// The longest wait for a message before reconnecting. The dealer sends one at least every 15 seconds.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(45);
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-/// The maximum number of times that a new page's stream restarts because the hand changed while its history was read.
+/// The maximum number of times that a new page's stream restarts. It restarts if the hand changes while the hand's
+/// earlier events are being read.
 const HISTORY_RETRIES: u8 = 3;
 
 /// An item from one table's stream.
@@ -113,9 +114,10 @@ impl TableWatcher {
                 self.failures = 0;
                 self.handle_message(message).await
             }
-            // The resumed stream is silent while a spectator's next change is delayed, so send an empty update.
+            // A resumed stream is silent while the spectator delay holds back the next change, so send an empty update.
             Err(_) if is_resumed => Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)) }),
-            // Reconnect. A level change sends no event, but the first message of a new stream has the new level.
+            // Reconnect to get the current tournament level. A level change causes no event, but a new stream starts
+            // with the current state.
             Err(_) => None,
         };
         self.stream = item.is_some().then_some(stream);
@@ -155,8 +157,8 @@ impl TableWatcher {
     }
 }
 
-/// Returns how long to wait for a message, which is less if a level is about to start. Allows for the dealer's clock
-/// being a few seconds behind the console's.
+/// Returns how long to wait for a message. The wait is shorter if a tournament level is about to start, or was due in
+/// the last few seconds, because the dealer's clock may be behind the console's.
 fn read_timeout(until_level_ms: Option<i64>) -> Duration {
     match until_level_ms {
         Some(millis @ 1..) => IDLE_TIMEOUT.min(Duration::from_millis(millis.unsigned_abs() + 50)),
