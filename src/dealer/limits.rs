@@ -28,8 +28,8 @@ impl Default for Limits {
     }
 }
 
-/// How long a request waits for a lock. Without a timeout, queued requests would each wait in turn for an unresponsive
-/// database.
+/// How long a request waits for a lock. Without this timeout, an unresponsive database would make each queued request
+/// wait for all earlier ones to fail.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum number of queued reads.
@@ -55,7 +55,7 @@ impl Quota {
 
 /// Acquires a lock, or fails with [`DealerError::Busy`] after [`LOCK_TIMEOUT`].
 pub(super) async fn lock_with_timeout<T>(mutex: &Mutex<T>) -> Result<MutexGuard<'_, T>, DealerError> {
-    // Usually the lock is free, and no timer is needed.
+    // Try the lock first, because it is usually free and no timer is then needed.
     if let Ok(guard) = mutex.try_lock() {
         return Ok(guard);
     }
@@ -74,7 +74,7 @@ impl ReadQueue {
         ReadQueue { waiting: Quota::new(Crowd::Reads, MAX_WAITING_READS), running }
     }
 
-    /// Waits for a permit. Fails if the caller has stopped waiting by then, so that the read is skipped.
+    /// Waits for a permit. Fails if the caller has given up in the meantime, so that the read is skipped.
     async fn acquire(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         let _waiting = self.waiting.try_acquire()?;
         // The semaphore is never closed.

@@ -116,13 +116,15 @@ impl Dealer {
         Dealer { reports: Reports::new(Arc::clone(&log)), log, ..self }
     }
 
-    /// Calls `observer` with each table that this dealer updates without a full load. Only the first observer is kept.
+    /// Calls `observer` whenever this dealer updates a cached table incrementally, instead of reloading it. Only the
+    /// first observer that is set has any effect.
     #[doc(hidden)]
     pub fn observe_catch_ups(&self, observer: impl Fn(TableCopy) + Send + Sync + 'static) {
         self.state.catch_up_observer.get_or_init(|| Box::new(observer));
     }
 
-    /// Builds a table from these rows, as a full load does. Returns `None` if the rows are inconsistent.
+    /// Builds a table from its stored rows, in the same way as loading it from the store. Returns `None` if the rows
+    /// are inconsistent.
     #[doc(hidden)]
     pub async fn table_from_rows(&self, table: &StoredTable, hand: &StoredHand) -> Option<TableCopy> {
         self.state.restore_table(table, hand).await.ok().flatten().map(TableCopy)

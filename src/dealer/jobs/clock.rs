@@ -1,7 +1,7 @@
 //! Fires table timers, which time out players, settle hands and deal new ones.
 //!
-//! A table's timer is held by the dealer that last changed the table. If that dealer dies, another one takes over. As
-//! with any command, the first commit wins.
+//! A table's timer is held by the dealer that last changed the table. If that dealer dies, another one takes over. If
+//! two dealers fire the same timer, the first commit wins.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,8 +20,8 @@ use crate::store::StoreError;
 /// The maximum number of timers that fire concurrently. The limit keeps timers from delaying players' requests.
 const MAX_CONCURRENT_TIMERS: usize = 64;
 
-/// The delay before rechecking a table at which nothing is due, in microseconds. The takeover job can find such a table
-/// repeatedly, for example when a player is sitting out and no hand can be dealt.
+/// The delay before rechecking a table at which nothing is due, in microseconds. Without it, the takeover job would
+/// pick up such a table in every search, for example while a player is sitting out and no hand can be dealt.
 pub(super) const RECHECK_DELAY: i64 = 10_000_000;
 
 impl Dealer {
@@ -89,8 +89,8 @@ impl Dealer {
         // Check the store for changes, because a player may have left or disconnected through another dealer.
         let cached = state.snapshot(table).await?;
         let cursor = TablePlace::at_end_of(&cached);
-        // The timer belongs to the dealer that last advanced the hand. A change to the table alone does not transfer
-        // the timer, because that change may predate this dealer's last action.
+        // The timer belongs to the dealer that last advanced the hand. Another dealer's table change does not transfer
+        // the timer, because this dealer may have committed an action after that change.
         let is_same_hand = |timed: TablePlace| TablePlace { table: cursor.table, ..timed } == cursor;
         let is_ours = |timed| timed == cursor || (is_same_hand(timed) && cached.next_task().is_some());
         if !timer.cursor.is_none_or(is_ours) {
@@ -102,15 +102,16 @@ impl Dealer {
         let is_locked = |error: &DealerError| matches!(error, DealerError::Store(StoreError::Busy));
         let mut failure = None;
         for scheduled in cached.scheduled_tasks() {
-            // After one lock timeout, skip the remaining table changes: waiting again for each seat would delay actions
-            // and time-outs. The hand's task still runs, because the lock may only be on a leaving player's wallet.
+            // After a lock timeout, skip the remaining automatic commands, because waiting again for each seat would
+            // delay actions and time-outs. Still run the hand's task, because the lock may affect only a leaving
+            // player's wallet.
             if failure.as_ref().is_some_and(is_locked) && matches!(scheduled.task, Task::AutoCommand(_)) {
                 continue;
             }
             let now = state.now();
             if let Some(until) = cached.waits_until(scheduled, now) {
-                // Any failed task is retried at this time at the latest. If the table has changed in the meantime, it
-                // already has a timer.
+                // Set a timer for this task, which also retries any task that failed above. If the table has changed in
+                // the meantime, it already has a timer.
                 let at = until.min(Micros(now.0.saturating_add(RECHECK_DELAY)));
                 state.timers.set_if_none(table, at, failure.is_none().then_some(cursor));
                 continue;

@@ -1,12 +1,11 @@
-//! Polls open hands whose table this dealer has changed.
+//! Polls ("follows") an open hand after this dealer has changed the hand's table.
 //!
-//! An action does not read the store, and never conflicts with a change to its table. The dealer running a hand
-//! therefore does not notice when a player sits out or leaves through another dealer, and its timer can fire too late
-//! (R42).
+//! An action does not read the store, and never conflicts with a change to its table. So the dealer that runs a hand
+//! does not notice when a player sits out or leaves through another dealer, and its timer can fire too late (R42).
 //!
-//! To compensate, the dealer that made the change follows the hand and runs the tasks that the change makes due. It
-//! stops when the hand ends or when it writes a record of the hand itself, which forces every other dealer to reload
-//! the table.
+//! To compensate, the dealer that made the change follows the hand, and runs any task that becomes due because of the
+//! change. It stops when the hand ends. It also stops when it writes one of the hand's records itself, because that
+//! forces every other dealer to reload the table.
 
 use std::time::Duration;
 
@@ -16,8 +15,8 @@ use crate::dealer::state::TablePlace;
 use crate::ledger::TableId;
 use crate::store::SeenTable;
 
-/// The interval between polls. Notifications would be faster, but they can be lost and do not pass through a connection
-/// pooler.
+/// The interval between polls. Database notifications would be faster, but they can be lost, and they do not pass
+/// through a connection pooler.
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// The maximum number of tables per query. A larger query would delay players' commits.
@@ -50,9 +49,9 @@ impl Dealer {
         }
     }
 
-    /// Corrects the timers of tournament tables that were changed through another dealer, in case the dealer following
-    /// the hand has died. The takeover job's store query finds players who are leaving, but not players who are sitting
-    /// out.
+    /// Corrects the timers of tournament tables that another dealer has changed, in case that dealer died while
+    /// following the hand. The takeover job's query does not cover this, because it finds players who are leaving but
+    /// not players who are sitting out.
     pub(super) async fn check_tournament_timers(&self) -> Result<(), DealerError> {
         let state = &self.state;
         if !state.store.is_shared() {

@@ -1,5 +1,5 @@
-//! Checks at startup that the dealer has the keys for the stored decks. The dealer serves even if some are missing,
-//! because new hands need only the current key and a lost key must not shut the room down permanently.
+//! Checks at startup that the dealer has the keys for the stored decks. A missing key does not stop the dealer from
+//! serving. New hands need only the current key, and a lost key must not shut the room down permanently.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,11 +13,12 @@ use crate::store::{HandQuery, Store, StoreError};
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 /// The number of decks read per page.
 const PAGE: u32 = 200;
-/// The number of pages read consecutively, and also the number sampled after those. Deck keys are not indexed, and a
-/// room can have billions of decks. Each key is used for a continuous period, so sampling across time finds it.
+/// The check reads this many consecutive pages of decks, and then samples as many again from later decks. It cannot
+/// read everything, because deck keys are not indexed and a room can have billions of decks. Sampling across time finds
+/// the keys, because each key is in use for one continuous period.
 const PAGES: i64 = 50;
 
-/// Logs each missing deck key, retrying until the check succeeds.
+/// Logs each missing deck key. If the check itself fails, retries it until it completes.
 pub(super) async fn log_missing_keys(dealer: Arc<Dealer>) {
     while let Err(error) = check_deck_keys(&dealer).await {
         tracing::warn!(%error, "cannot check which keys the stored decks need");
@@ -48,7 +49,7 @@ async fn check_deck_keys(dealer: &Dealer) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Returns the key IDs found among finished hands, each with the number of decks seen.
+/// Returns the IDs of the deck keys in a sample of finished hands, each with the number of decks that use it.
 async fn keys_of_ended_hands(store: &dyn Store) -> Result<BTreeMap<Vec<u8>, u64>, StoreError> {
     let mut keys = BTreeMap::new();
     let mut after = None;

@@ -29,8 +29,8 @@ impl Dealer {
     /// because players can no longer connect at that point and must not be timed out.
     ///
     /// # Panics
-    /// If a job panics, or if a job that should run forever returns. A panic while processing a single table is only
-    /// treated as an error for that table.
+    /// If a job panics, or if a job that should run forever returns. The exception is a panic while processing a single
+    /// table, which becomes an error for that table.
     pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
         let clock = panic_on_exit("clock", Arc::clone(&self).run_clock());
         let log = Arc::clone(&self.log);
@@ -69,8 +69,8 @@ async fn panic_on_exit(name: &str, job: impl Future<Output = ()>) {
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(30);
 const GAUGE_INTERVAL: Duration = Duration::from_secs(15);
 
-/// Runs store maintenance periodically. The first run is immediate, because after a long shutdown the current month has
-/// no partition.
+/// Runs store maintenance periodically. The first run is immediate, because after a long shutdown the database may lack
+/// a partition for the current month.
 async fn maintain_store(dealer: Arc<Dealer>) {
     loop {
         if let Err(error) = dealer.store().maintain().await {

@@ -1,9 +1,9 @@
 //! Tracks whether players are connected. A player counts as connected while watching their own table, and gets
 //! `reconnect_time` when their last stream breaks (R38).
 //!
-//! A dealer knows only about its own streams. If it reports a disconnect for a player who has moved to another dealer,
-//! the other dealer sees the report in the player's stream and corrects it. A disconnect reported by the platform is
-//! corrected only by a new stream, because an existing stream may have died unnoticed.
+//! A dealer knows only about its own streams, so it may report a disconnect for a player who has moved to another
+//! dealer. The other dealer then sees that report in the player's stream, and corrects it. If the platform reports a
+//! disconnect, only a new stream corrects it, because an existing stream may have died unnoticed.
 
 use std::collections::HashMap;
 use std::mem;
@@ -22,7 +22,8 @@ use crate::engine::{PlayerId, Seat, Settings, TableCommand, TableEvent};
 use crate::ledger::{Seq, TableId};
 use crate::record::{DEALER, TableRecord};
 
-/// A player who opens a new stream within this period stays connected. Streams end routinely whenever a token expires.
+/// How long a player still counts as connected after their last stream ends. This gives them time to open a new stream,
+/// which they routinely do whenever a token expires.
 const RECONNECT_GRACE: Duration = Duration::from_secs(1);
 
 /// The maximum number of connection changes recorded concurrently. Thousands of streams can break at once, and must not
@@ -75,8 +76,8 @@ impl PlayerStreams {
 pub struct Presence {
     dealer: Arc<Dealer>,
     key: PlayerKey,
-    /// Whether this stream is counted. Counting starts once the stream shows the player seated, so spectators cost
-    /// nothing.
+    /// Whether this stream counts as a connection of the player. It does once it shows the player seated, so
+    /// spectators' streams need no tracking.
     is_counted: bool,
     /// The latest table record at which this stream showed the player as connected.
     connected_at: Option<Seq>,
@@ -118,7 +119,8 @@ impl Presence {
             tokio::spawn(async move {
                 dealer.report_connection(&key, since).await;
                 if !dealer.player_streams.set_reporting(&key, false) {
-                    // The player's last stream ended during the report, so report again.
+                    // The player's last stream ended while the reconnection was being recorded, so record the
+                    // disconnect too.
                     dealer.report_connection(&key, None).await;
                 }
             });

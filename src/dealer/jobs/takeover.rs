@@ -1,5 +1,5 @@
-//! Finds tables for which no dealer has a timer, because a dealer crashed or stalled. Settles their overdue hands, and
-//! takes over the timer of tables that are waiting for a player or for the next deal.
+//! Finds tables that were left without a timer because a dealer crashed or stalled. Settles their overdue hands, and
+//! sets new timers for tables that are waiting for a player or for the next deal.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -104,8 +104,8 @@ pub struct Round {
 }
 
 impl Round {
-    /// Counts a failed settlement, and returns whether the failure is permanent. Returns an outage as an error, which
-    /// ends the round.
+    /// Adds a failed settlement to the round's result, and returns whether the failure is permanent. If the cause is an
+    /// outage, returns the error instead, which ends the round.
     fn add_failure(&mut self, table: TableId, hand: u64, error: DealerError) -> Result<bool, DealerError> {
         if error.is_outage() {
             return Err(error);
@@ -156,7 +156,7 @@ impl Dealer {
         Ok(done)
     }
 
-    /// Settles those of the given hands that are due.
+    /// Settles each of the given hands if its settlement is due.
     ///
     /// # Errors
     /// If the store fails.
@@ -171,8 +171,8 @@ impl Dealer {
         Ok(done)
     }
 
-    /// Takes over the timers of tables where no dealer is handling a pending deal or a player's departure. Also
-    /// completes suspensions that were interrupted by a crash.
+    /// Sets timers for tables that have a pending deal or departure which no dealer is handling. Also completes
+    /// suspensions that were interrupted by a crash.
     ///
     /// # Errors
     /// If the store fails.
@@ -198,7 +198,8 @@ impl Dealer {
         }
     }
 
-    /// Returns whether this dealer already has the timer for the current turn, in which case a long turn needs no read.
+    /// Returns whether this dealer already has the timer for the current turn. If so, the hand need not be read,
+    /// however long the turn lasts.
     fn has_timer(&self, open: &OpenHand) -> bool {
         self.state.cache.peek(open.table).is_some_and(|cached| {
             let is_current =
@@ -207,8 +208,8 @@ impl Dealer {
         })
     }
 
-    /// Returns whether the store reported the hand as overdue too early. The store reports a hand with pledges whenever
-    /// it has been idle for `cut_time`, which is too soon once the deck has been cut.
+    /// Returns whether the store reported the hand as overdue too early. The store reports any hand with pledges after
+    /// it has been idle for `cut_time`, but that time limit applies only until the deck is cut.
     fn is_reported_early(&self, open: &OpenHand) -> bool {
         self.state.cache.peek(open.table).is_some_and(|cached| {
             let cut = cached.latest().filter(|hand| hand.log.id == open.hand && hand.positions().is_some());
@@ -238,7 +239,7 @@ impl Dealer {
     /// Sets a timer for an overdue turn that no dealer has ended. Returns the time of the next check.
     fn take_over_clock(&self, cached: &CachedTable) -> Option<Micros> {
         let due = cached.next_task()?.at.max(cached.latest()?.moved_at);
-        // Allow `MAX_LAG` of delay, because the dealer that holds the timer may still be alive.
+        // Wait until `MAX_LAG` after the due time, because the dealer that holds the timer may only be slow.
         let lost = Micros(due.0.saturating_add(MAX_LAG));
         let now = self.state.now();
         if !cached.is_due(lost, now) {

@@ -10,8 +10,8 @@ use crate::telemetry::{self, Expiry};
 pub(super) enum TaskOutcome {
     /// This call performed the task, and its commit set the next timer.
     Done,
-    /// The task is no longer due. A commit with an unknown outcome may have performed it, so the table may lack a
-    /// timer.
+    /// The task is no longer due. The table may still need a timer, because a commit with an unknown outcome may have
+    /// performed the task without setting one.
     NotDue,
     /// Another caller changed the table, and is responsible for the next timer.
     Obsolete,

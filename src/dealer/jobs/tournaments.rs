@@ -1,5 +1,5 @@
-//! Writes the heartbeats of tournament clocks, and repairs tables' copies of a clock that an outage or crash left
-//! stale.
+//! Writes the heartbeats of tournament clocks. Also repairs a table's copy of its clock if an outage or a crash left
+//! the copy stale.
 //!
 //! Heartbeats run in a separate loop that never waits for a permit or a table, so heavy load is not mistaken for an
 //! outage.
@@ -20,7 +20,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// No heartbeat is written if another dealer wrote one within this many microseconds.
 const MIN_HEARTBEAT_GAP: i64 = 500_000;
 
-/// The number of rounds between checks of whether a tournament still needs heartbeats.
+/// The job checks once in this many rounds whether a tournament still needs heartbeats.
 const REVIEW_ROUNDS: usize = 15;
 
 impl Dealer {
@@ -34,8 +34,8 @@ impl Dealer {
         Ok(())
     }
 
-    /// Loads the active tournament clocks, retrying until it succeeds. Without them, a response could show a level that
-    /// an outage has postponed.
+    /// Loads the active tournament clocks, and retries on failure. Without the clocks, a response could show a level
+    /// that has not begun yet because of an outage.
     pub(crate) async fn load_clocks(&self) {
         while let Err(error) = self.state.read_active_clocks().await {
             tracing::warn!(%error, "cannot read the tournament clocks");

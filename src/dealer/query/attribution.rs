@@ -1,8 +1,8 @@
-//! Determines who is responsible for an event.
+//! Determines who is responsible for an event, which is called its actor.
 //!
 //! Each record identifies the request that wrote it. However, if staff remove a player during a hand, the dealer writes
-//! the fold and the cash-out itself. Those are attributed to the table record that marked the player as away or
-//! leaving.
+//! the fold and the cash-out itself. Such events are attributed to the earlier request that marked the player as away
+//! or leaving.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +17,8 @@ use crate::replay::find_time_out;
 use crate::store::{StoreError, StoredTransfer};
 use crate::tlog::feed::{Content, Entry};
 
-/// The maximum number of table records that a search for a cause reads in each direction. `actor.proto` documents this
-/// limit.
+/// The maximum number of table records to read in each direction when searching for an event's cause. `actor.proto`
+/// documents this limit.
 const SEARCH_LIMIT: usize = 2000;
 
 /// The party responsible for an event.
@@ -33,7 +33,7 @@ pub(crate) enum Attribution {
     CauseUnknown,
 }
 
-/// The actors of a hand history.
+/// Who is responsible for each event and each cut in a hand's history.
 #[derive(Default)]
 pub(crate) struct HandActors {
     /// The actor of each event, keyed by the event's index in the history.
@@ -58,8 +58,8 @@ fn is_dealer(origin: &Origin) -> bool {
 }
 
 impl Dealer {
-    /// Returns the actors of a hand. The records must already have replayed without error, and the caller must hold a
-    /// permit.
+    /// Returns who is responsible for each event of a hand. The caller must have replayed the records successfully, and
+    /// must hold a permit.
     pub(super) async fn hand_actors(&self, records: &[Sealed]) -> Result<HandActors, DealerError> {
         let mut reader = TableReader::new(&*self.state.store);
         let mut hand = Hand::default();
@@ -83,8 +83,8 @@ impl Dealer {
                 if let What::HandStarted(..) | What::Acted { .. } | What::HandSettled(_) | What::HandVoided(_) =
                     event.what
                 {
-                    // Only a record's first event was requested. The rest, such as an opponent's muck, follow from the
-                    // rules.
+                    // The requester caused only the record's first event. Later events, such as an opponent's muck,
+                    // follow from the rules.
                     actors.events.insert(index, requester.take().unwrap_or(Attribution::Dealer));
                 }
                 index += 1;
@@ -93,7 +93,7 @@ impl Dealer {
         Ok(actors)
     }
 
-    /// Returns the actor of each transfer.
+    /// Returns who is responsible for each transfer.
     pub(crate) async fn transfer_actors(&self, transfers: &[StoredTransfer]) -> Result<Vec<Attribution>, DealerError> {
         let mut reader = TableReader::new(&*self.state.store);
         let mut actors = Vec::new();
@@ -104,7 +104,7 @@ impl Dealer {
         Ok(actors)
     }
 
-    /// Returns the actor, if any, of each feed entry. The caller must hold a permit.
+    /// Returns who is responsible for each feed entry, where there is such an actor. The caller must hold a permit.
     pub(super) async fn entry_actors(&self, entries: &[Entry]) -> Result<Vec<Option<Attribution>>, StoreError> {
         let mut reader = TableReader::new(&*self.state.store);
         let mut actors = Vec::new();
@@ -169,8 +169,8 @@ impl TableReader<'_> {
         for seq in (first..).take(SEARCH_LIMIT) {
             match self.get(start.table, seq).await? {
                 Some(record) if seq == first || record.origin.at <= at => {
-                    // If the player missed no turns, an absence that has already ended is still the cause, because
-                    // their return raced with the action.
+                    // If the player missed no turns, the dealer can only have acted because they were away. So keep an
+                    // absence that has already ended: the player's return raced with the action.
                     let earlier = last_away.filter(|_| !has_missed_turns);
                     last_away = record.state.is_away(seat).then_some(seq).or(earlier);
                 }
@@ -185,7 +185,7 @@ impl TableReader<'_> {
         Ok(Attribution::CauseUnknown)
     }
 
-    /// Searches backwards from record `last` for the request since which `holds` has been continuously true.
+    /// Finds the request that most recently made `holds` true, by searching backwards from record `last`.
     async fn find_cause(
         &mut self,
         table: TableId,

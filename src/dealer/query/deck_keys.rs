@@ -16,8 +16,8 @@ pub struct DeckKey {
 }
 
 impl Dealer {
-    /// Returns this dealer's keys, starting with the current one. They are followed by any keys that this dealer lacks,
-    /// but that open hands need or that earlier decks used.
+    /// Returns this dealer's keys, starting with the current one. The list ends with any missing keys: those that open
+    /// hands need or earlier decks used, but that this dealer has not loaded.
     ///
     /// # Errors
     /// If the store cannot be read.

@@ -1,5 +1,5 @@
-//! Exports finished hands in the order in which they ended. With this order, open hands cost nothing and a hand can
-//! never appear behind an export's cursor.
+//! Exports finished hands in the order in which they ended. In this order, an export never has to track open hands, and
+//! a hand that ends later always comes after the export's cursor.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -18,8 +18,8 @@ use crate::store::{HandEnd, HandQuery, StoreError};
 /// The number of hands read per page.
 const PAGE: usize = 20;
 
-/// The result limit of the first search, and the maximum limit of any search. A search may have to scan all hands of a
-/// player or currency to find those that ended first, so the limit grows each time to keep searches few.
+/// The initial and the maximum number of results per search. The limit grows with each search so that few searches are
+/// needed, because each one may scan all hands of a player or currency.
 const SEARCH_LIMITS: (u32, u32) = (250, 32_000);
 
 /// The maximum number of cached tables.
@@ -32,9 +32,10 @@ pub struct Export {
     viewer: Viewer,
     /// The last hand that was exported.
     cursor: HandEnd,
-    /// The end number of the last hand examined. This is ahead of `cursor` if hands of a private table were skipped.
+    /// The `HandEnd::number` of the last hand examined. This is ahead of `cursor` if hands of a private table were
+    /// skipped.
     last_examined: u64,
-    /// The highest end number that this export includes, or `None` before the first page.
+    /// The highest `HandEnd::number` that this export includes, or `None` before the first page.
     until: Option<u64>,
     /// Hands that a search has found but that have not been exported yet.
     found: VecDeque<HandEnd>,
@@ -69,7 +70,8 @@ pub(crate) struct ExportedHand {
 }
 
 impl From<HandHistory> for ExportedHand {
-    /// Converts a history without looking up its table, assuming the maximum number of seats and no tournament breaks.
+    /// Converts a history without looking up its table. Assumes that the table has the maximum number of seats, and
+    /// that a tournament has no breaks.
     fn from(history: HandHistory) -> ExportedHand {
         let level = history.played.opening().level;
         let actors = HandActors::default();
@@ -77,7 +79,7 @@ impl From<HandHistory> for ExportedHand {
     }
 }
 
-/// A page of hands, each either exported or with the error that made it unreadable.
+/// A page of an export. Each entry is either the exported hand or the error from reading it.
 type ExportBatch = Vec<(HandEnd, Result<ExportedHand, DealerError>)>;
 
 /// Returns whether the error concerns only one hand's stored data, so that other hands may still be readable.
@@ -87,12 +89,12 @@ const fn is_hand_corruption(error: &DealerError) -> bool {
 }
 
 impl Export {
-    /// Sets the predicate that selects the hands whose table is looked up. A lookup costs up to one read per hand.
+    /// Sets the predicate that decides whether to look up a hand's table. Each lookup can cost a read from the store.
     pub(crate) fn with_tables(self, needs_table: fn(&HandHistory) -> bool) -> Export {
         Export { needs_table, ..self }
     }
 
-    /// Sets whether to include each hand's actors. They are never included in a player's view.
+    /// Sets whether to include who is responsible for each event. A player's view never includes this.
     pub(crate) fn with_actors(self, include: bool) -> Export {
         Export { has_actors: include && self.viewer == Viewer::Public, ..self }
     }
@@ -261,7 +263,7 @@ impl Dealer {
     }
 
     /// Checks that the cursor is still valid. After a failover, the database may have lost the last exported hand and
-    /// given its end number to another hand.
+    /// given its `HandEnd::number` to another hand.
     async fn check_export_cursor(&self, cursor: HandEnd) -> Result<(), DealerError> {
         let began = cursor.hand.began_at();
         if cursor == HandEnd::default() {

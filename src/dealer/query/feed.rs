@@ -17,8 +17,8 @@ const HEARTBEAT: Duration = Duration::from_secs(15);
 
 /// A stream of the log's entries.
 ///
-/// Each read runs in a separate task. A slow caller's stream is not polled, so an inline read would stall while holding
-/// its permit and its connection.
+/// Each read runs in a separate task, because the stream is not polled while its caller is slow. A read inside the
+/// stream would then stall while holding its permit and its connection.
 pub(crate) struct LogWatch {
     dealer: Arc<Dealer>,
     feed: Feed,
@@ -44,8 +44,8 @@ impl LogWatch {
         self.feed.cursor()
     }
 
-    /// Returns the next entries, or an empty list as a heartbeat. The first call does not wait for entries. The second
-    /// list holds each entry's actor, and is empty unless `with_actors` is set.
+    /// Returns the next entries, their actors, and this stream. An empty list of entries is a heartbeat. The list of
+    /// actors is empty unless `with_actors` is set. The first call does not wait for new entries.
     pub async fn next(
         mut self,
         with_actors: bool,

@@ -13,7 +13,7 @@ use crate::record::Micros;
 /// The number of open hands read per page.
 const PAGE: u32 = 100;
 
-/// An open hand.
+/// An entry in the list of hands that are not yet settled or voided.
 #[derive(Debug)]
 pub struct OpenHand {
     /// The ID of the hand's table.
@@ -24,7 +24,7 @@ pub struct OpenHand {
     pub hand: u64,
     /// The next step that the hand is waiting for, or the error from loading its records.
     pub waits: Result<Waits, DealerError>,
-    /// Whether settlement should open the deck, but this dealer lacks the deck's key.
+    /// Whether this dealer lacks the deck key that it needs to reveal the deck at settlement.
     pub needs_key: bool,
 }
 
@@ -33,7 +33,7 @@ pub struct OpenHand {
 pub enum Waits {
     /// The hand is waiting for the player in this seat to act.
     Player(Seat),
-    /// The hand is waiting for a `Settle` call. At this time, the dealer settles it automatically.
+    /// The hand is waiting for a `Settle` call. Holds the time at which the dealer will settle it automatically.
     Settle(Micros),
     /// The hand is waiting for these seats to cut.
     Cuts(SeatSet),

@@ -90,8 +90,8 @@ impl Dealer {
         Ok(self.hand_page(query, after, limit).await?.0)
     }
 
-    /// Like [`Dealer::list_hands`], but also returns the damaged hands that were omitted, and who voided each voided
-    /// hand.
+    /// Like [`Dealer::list_hands`], but also returns the omitted damaged hands and, for each voided hand, who voided
+    /// it.
     pub(crate) async fn hand_page(
         &self,
         query: &HandQuery,
@@ -125,8 +125,8 @@ impl Dealer {
                 }
             }
         }
-        // The store matches open hands by the players seated at the table, so drop hands that the player was not dealt
-        // into.
+        // For open hands, the store checks only whether the player is seated at the table. Drop the hands in which they
+        // were not dealt in.
         hands.retain(|listed| {
             let is_in = |player: &PlayerId| listed.results.iter().any(|result| result.player == *player);
             query.player.as_ref().is_none_or(is_in)
@@ -134,7 +134,7 @@ impl Dealer {
         Ok((HandPage { hands, next }, damaged, voids))
     }
 
-    /// Returns each hand's records, or an error for each hand that is damaged.
+    /// Returns the records of each hand. A damaged hand gets an error in place of its records.
     pub(super) async fn read_hand_records(
         &self,
         ids: &[HandId],
@@ -184,7 +184,7 @@ impl Dealer {
         }
     }
 
-    /// Returns the public history of a hand, together with its actors.
+    /// Returns the public history of a hand, and who is responsible for each event.
     pub(crate) async fn attributed_history(&self, id: HandId) -> Result<(HandHistory, HandActors), DealerError> {
         let _permit = self.state.permits.acquire_hand_read(id, self.state.store.now()).await?;
         let stored = self.state.read_hand_records(id).await?;

@@ -1,7 +1,7 @@
 //! Lists deck openings: who opened which deck, when and why.
 //!
-//! No column holds the kind of a table record, so records are read backwards and decoded. A single table is searched by
-//! sequence number, and all tables in log order. Each call reads a limited number of records.
+//! The database cannot filter table records by kind, so they are read backwards and decoded. A search of one table goes
+//! by sequence number, and a search of all tables follows the signed log. Each call reads a limited number of records.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -25,7 +25,8 @@ const BATCH: u32 = 1000;
 const MAX_BATCHES: u32 = 50;
 /// The number of queued leaves appended to the log per batch.
 const APPEND_BATCH: u32 = 10_000;
-/// The maximum number of attempts to drain the log's queue, and the delay while another dealer is draining it.
+/// The maximum number of attempts to drain the log's queue, and the delay between attempts while another dealer is
+/// draining it.
 const APPEND_TRIES: (u32, Duration) = (100, Duration::from_millis(20));
 
 /// Selects the deck openings to list.
@@ -55,7 +56,7 @@ pub(crate) struct OpeningPage {
     pub openings: Vec<DeckOpening>,
     /// The cursor before which the next page starts, or `None` on the last page.
     pub next: Option<u64>,
-    /// Whether decks can be opened quietly.
+    /// Whether decks can be opened without notifying the table's watchers.
     pub allows_quiet: bool,
     /// The tables with an unreadable record, which might have been an opening.
     pub damaged: BTreeSet<TableId>,

@@ -1,4 +1,4 @@
-//! Queries for verifying a hand: the proofs of the cards that a viewer may see, its evidence and its stored records.
+//! Queries for the data that verifies a hand: its card proofs, its evidence and its stored records.
 
 use std::time::Duration;
 
@@ -57,7 +57,8 @@ impl Dealer {
     }
 }
 
-/// The size limit of a page, in bytes. It keeps a page within one message, whatever the database owner has stored.
+/// The size limit of a page, in bytes. It keeps a page within one message, even if someone with access to the database
+/// has stored oversized records.
 const PAGE_BYTES: usize = 1 << 20;
 
 /// A page of the records of a hand.

@@ -1,4 +1,4 @@
-//! Serves reports to callers: brings them up to date, acquires permits for their reads, and paginates them.
+//! Serves reports. This module brings a report up to date, acquires permits for its reads, and splits it into pages.
 
 use std::ops::Range;
 
@@ -24,19 +24,19 @@ pub(crate) struct ReportQuery {
     pub size: usize,
 }
 
-/// The position of a page after the first. All pages cover the same log entries, so rows derived from those entries
-/// keep their offsets.
+/// The position of a report's second or later page. All pages are computed from the same log entries, so a row derived
+/// from those entries has the same offset in every request.
 #[derive(Clone, Copy)]
 pub(crate) struct ReportPage {
     pub coverage: Coverage,
     pub offset: usize,
-    /// The previous page's last row, if it was a table without hands. See [`ReportQuery::seek`].
+    /// The table in the previous page's last row, if that table has no hands. See [`ReportQuery::seek`].
     pub after: Option<TableId>,
 }
 
 impl ReportQuery {
-    /// Finds the start of the page by table ID. Tables without hands appear and disappear with their uncollected rake,
-    /// so their offsets are unstable. They are the last rows of the report, ordered by ID.
+    /// Finds the start of the page by table ID instead of by offset. A table without hands is listed only while it has
+    /// uncollected rake, so its offset can change between pages. Such tables come last in the report, ordered by ID.
     pub fn seek(&mut self, report: &RakeReport) {
         if let Some(ReportPage { offset, after: Some(table), .. }) = &mut self.page {
             let after = table.to_string();
@@ -136,8 +136,8 @@ impl Dealer {
         Ok(self.reports.rebuild().await?)
     }
 
-    /// Finishes a snapshot and returns its coverage. The generation is omitted if the next page might be requested from
-    /// an older dealer, which would reject a token that has one.
+    /// Finishes a snapshot and returns its coverage. Omits the coverage's `generation` if an older dealer might serve
+    /// the next page, because that dealer would reject a page token that contains it.
     pub(super) async fn finish_report(&self, snapshot: Snapshot<'_>) -> Result<Coverage, DealerError> {
         let coverage = snapshot.finish().await?;
         let is_known = self.state.allows_report_generations().await?;

@@ -12,7 +12,8 @@ use crate::record::TableRecord;
 use crate::reports::Results;
 use crate::store::reports::Selection;
 
-/// The number of player names read per query. It is small because each name is in a record that holds the whole table.
+/// The number of player names read per query. It is small because reading one name loads a record with a table's whole
+/// state.
 const NAMES_PER_READ: usize = 100;
 
 pub(crate) struct NamedResults {

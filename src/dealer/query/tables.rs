@@ -14,7 +14,8 @@ use crate::store::{ListedTable, LobbyFilter, Row};
 /// The number of tables read per batch when listing. Other calls get to run between batches.
 const BATCH: u32 = 25;
 
-/// A page ends early after skipping this many tables, such as tournament tables whose stakes do not match the filter.
+/// A page of the lobby ends early once this many tables have been skipped. For example, a tournament table is skipped
+/// if its stakes do not match the filter.
 const MAX_SKIPPED: u32 = 2_000;
 
 impl Dealer {
@@ -53,8 +54,8 @@ impl Dealer {
         let mut damaged = Vec::new();
         let mut left = limit;
         let mut skipped = 0;
-        // The store already filters out other players' private tables using a column. Check again, because the record
-        // is authoritative.
+        // The store has already filtered out other players' private tables, based on a database column. Check again
+        // here, because only the record is authoritative.
         let is_visible = |table: &TableState| filter.viewer.as_ref().is_none_or(|player| table.is_visible_to(player));
         while left > 0 && skipped < MAX_SKIPPED {
             let batch = left.saturating_add(skipped).min(BATCH);

@@ -25,7 +25,7 @@ pub(crate) fn remaining_delay(now: Now, at: Micros, delay_ms: u32) -> i64 {
 
 /// The point from which a table's history is hidden from spectators.
 pub(crate) struct HiddenHistory {
-    /// The first hand that has a hidden record. All later hands are hidden entirely.
+    /// The first hand with a record that is still hidden. All later hands are hidden entirely.
     pub hand: u64,
     /// The players' stacks before that hand.
     pub chips: PerSeat<Chips>,
@@ -39,12 +39,12 @@ pub(crate) struct Backlog {
     /// search for hidden hands.
     max_delay_ms: u32,
     read_up_to: Seq,
-    /// Every hand up to this number is either in `hidden` or released.
+    /// Every hand up to this number is either in `hidden` or already visible to spectators.
     known_up_to: u64,
     /// The hidden hands, oldest first and without gaps.
     hidden: VecDeque<HandSummary>,
-    /// The hand number and sequence number of the last record known to be released. This never decreases, even if the
-    /// clock is set back.
+    /// The hand number and sequence number of the last record known to be visible to spectators. This never decreases,
+    /// even if the clock is set back.
     released: (u64, Seq),
 }
 
@@ -70,14 +70,14 @@ impl HandSummary {
 }
 
 impl Backlog {
-    /// Whether no hand up to this snapshot can have a delay. The snapshot itself supplies the settings of its last
-    /// record.
+    /// Whether it is certain that no hand up to this snapshot has a spectator delay. The backlog need not have read the
+    /// table's last record, because the snapshot has those settings.
     fn is_without_delay(&self, table: &CachedTable) -> bool {
         let is_read = self.epoch == table.epoch && table.tip.seq <= self.read_up_to.next();
         is_read && self.max_delay_ms == 0 && current_max_delay_ms(table) == 0
     }
 
-    /// Adds the hidden hands that precede this snapshot's latest hand, and drops the hands that have been released.
+    /// Adds the hidden hands that precede this snapshot's latest hand, and drops the hands whose delay has passed.
     async fn update(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
         if self.epoch != table.epoch {
             *self = Backlog { epoch: table.epoch, ..Backlog::default() };
@@ -85,7 +85,7 @@ impl Backlog {
         self.read_delays(state, table, now).await?;
         let before_latest = table.table.next_number().saturating_sub(2);
         let mut new = Vec::new();
-        // A hand cannot end after the next one begins. Use that to correct timestamps from a clock that was ahead.
+        // Correct timestamps from a clock that was ahead, using the fact that a hand ends before the next one begins.
         let mut next_began = table.latest().map_or(Micros(i64::MAX), |latest| latest.log.began_at);
         for number in (self.known_up_to + 1..=before_latest).rev().take_while(|_| self.max_delay_ms > 0) {
             let hand = match state.load_hand_by_number(table.id, number).await {
@@ -114,7 +114,8 @@ impl Backlog {
         (hand.number, hand.last.0) <= self.released || hand.remaining_delay(now) == 0
     }
 
-    /// Updates `longest_ms` by reading the table's records backwards, until they are too old to matter.
+    /// Updates `max_delay_ms` from the table's records. Reads backwards, and stops at records older than
+    /// `MAX_DELAY_MS`.
     async fn read_delays(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
         self.max_delay_ms = self.max_delay_ms.max(current_max_delay_ms(table));
         let mut last = table.tip.seq.0.saturating_sub(1);
@@ -141,7 +142,7 @@ fn current_max_delay_ms(table: &CachedTable) -> u32 {
 }
 
 impl State {
-    /// Whether spectators are known to be allowed to see this whole snapshot. Does not read from the store.
+    /// Whether the cache alone shows that spectators may see this whole snapshot. Does not read from the store.
     pub fn hides_nothing(&self, table: &CachedTable) -> bool {
         let slot = self.cache.slot(table.id);
         let Ok(mut backlog) = slot.backlog.try_lock() else { return false };
@@ -179,7 +180,7 @@ impl State {
         Ok(Some(hidden))
     }
 
-    /// Returns the time until all hands before `hand` are released, in microseconds.
+    /// Returns the time until spectators may see all hands before `hand`, in microseconds.
     pub async fn remaining_delay_before(&self, table: &CachedTable, hand: u64) -> Result<i64, DealerError> {
         if self.hidden_history(table).await?.is_none_or(|hidden| hidden.hand >= hand) {
             return Ok(0);

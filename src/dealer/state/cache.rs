@@ -75,10 +75,11 @@ impl Slot {
         self.snapshot.lock().latest.clone()
     }
 
-    /// Makes the table that a command has committed the current snapshot, unless the slot has a newer one.
+    /// Makes a newly committed table state the current snapshot, unless the slot has a newer one.
     ///
-    /// An action does not conflict with a table change. If the snapshot contains only one of the two and `after` only
-    /// the other, neither is current. In that case this drops the snapshot and returns `false`.
+    /// An action and a table change can commit concurrently, because they do not conflict. The snapshot may then
+    /// contain only one of them, and `after` only the other. Neither is current in that case, so this drops the
+    /// snapshot and returns `false`.
     pub fn publish(&self, after: Arc<CachedTable>) -> bool {
         let mut snapshot = self.snapshot.lock();
         let ours = TablePlace::at_end_of(&after);
@@ -113,7 +114,8 @@ impl Slot {
         }
     }
 
-    /// Drops the current snapshot, unless it is newer than `stale`, which is known to differ from the store.
+    /// Drops the current snapshot, unless it is newer than `stale`. Call this when `stale` is known to differ from the
+    /// store.
     pub(super) fn discard(&self, stale: &CachedTable) {
         let mut snapshot = self.snapshot.lock();
         if snapshot.latest.as_ref().is_some_and(|latest| latest.version() <= stale.version()) {
@@ -121,7 +123,8 @@ impl Slot {
         }
     }
 
-    /// Returns the number of checks started so far. A reader may use the result of any check that starts later.
+    /// Returns how many checks against the store have started. Any check with a higher number is recent enough for the
+    /// calling reader to reuse.
     pub(super) fn checks_begun(&self) -> u64 {
         self.snapshot.lock().checks
     }
@@ -150,7 +153,7 @@ pub(crate) struct TableCache {
 
 struct Entries {
     slots: LruCache<TableId, Entry>,
-    /// Maps the ID of each table's latest hand to the table and the hand's number.
+    /// Maps the ID of each table's latest hand to the table's ID and the hand's number.
     hands: HashMap<HandId, (TableId, u64)>,
     bytes: usize,
 }
@@ -245,8 +248,8 @@ impl Entries {
         }
     }
 
-    /// Evicts tables until the cache fits its budget. Slots in use are kept, because a second slot for the same table
-    /// would miss the commits made through the first.
+    /// Evicts tables until the cache fits its budget. A slot that is in use is kept, because its replacement would miss
+    /// the commits that are still made through it.
     fn evict_to_budget(&mut self, budget: usize) {
         for _ in 0..self.slots.len() {
             if self.bytes <= budget || self.slots.len() == 1 {

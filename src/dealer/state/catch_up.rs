@@ -24,9 +24,11 @@ impl State {
         Ok(position.map(|position| Progress { position, added: StoredHand::default() }))
     }
 
-    /// Applies the added records, and returns the updated table. Like any cached table, it does not detect later damage
-    /// to older records. Returns `None` if anything but the play in the open hand has changed, or if a record does not
-    /// follow from the previous one. A full load then finds the new state or reports the damage.
+    /// Applies the added records, and returns the updated table. Older records are not read again, so later damage to
+    /// them goes unnoticed, as with any cached table.
+    ///
+    /// Returns `None` if anything other than the open hand has changed, or if a record does not follow from the
+    /// previous one. A full load then finds the new state or reports the damage.
     pub(super) fn catch_up(&self, cached: &CachedTable, progress: &Progress) -> Option<CachedTable> {
         // The seats and chips are unchanged as long as the table's last record and its open hand are the same. This
         // holds only within one epoch, because a failover can lose records.

@@ -1,5 +1,5 @@
-//! Caches the active tournament clocks, so that responses show the right level during an outage, and afterwards until
-//! the table has a new copy of its clock. No command depends on this cache.
+//! Caches the active tournament clocks. With this cache, responses show the right level from the start of an outage
+//! until the table receives a new copy of its clock. No command depends on the cache.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +18,8 @@ impl ActiveClocks {
         self.0.lock().values().cloned().collect()
     }
 
-    /// Adds an outage that the table has not copied yet to its settings. A pause is not added, because it is shown only
-    /// once the table has recorded it.
+    /// Updates the clock in the table's settings with any outage that has not been copied to the table yet. Pauses are
+    /// left out, because a pause is shown only once the table has recorded it.
     pub fn apply_uncopied_outage(&self, table: &mut TableState, now: Micros) {
         let Some(clock) = table.clock_key().and_then(|key| Some(self.0.lock().get(&key)?.clock)) else { return };
         let copy = table.settings.stops();

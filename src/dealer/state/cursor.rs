@@ -30,8 +30,8 @@ impl TablePlace {
         }
     }
 
-    /// Returns the cursor that watchers see for this snapshot. It never points to a quiet record, so watchers do not
-    /// notice one.
+    /// Returns the cursor that watchers see for this snapshot. It never points to the record of a quiet deck opening,
+    /// which must stay hidden from watchers.
     pub(crate) fn at_public_end_of(cached: &CachedTable) -> TablePlace {
         TablePlace { table: cached.public_tip, ..TablePlace::at_end_of(cached) }
     }

@@ -19,15 +19,15 @@ use crate::telemetry;
 const MAX_LOAD_ATTEMPTS: u32 = 10;
 
 impl State {
-    /// Returns the table as it is currently stored. Readers use this snapshot, and no rejection is based on an older
-    /// one. It never waits for a command on the table, and no command waits for it.
+    /// Returns the table as it is currently stored. Reads use this snapshot, and a command is never rejected based on
+    /// an older one. This method neither waits for commands on the table nor blocks them.
     pub async fn snapshot(&self, table: TableId) -> Result<Arc<CachedTable>, DealerError> {
         telemetry::describe_call(|call| call.table = Some(table.0));
         self.snapshot_from_slot(table, &self.cache.slot(table)).await
     }
 
-    /// Like `snapshot`, for a caller that already has the slot. Callers that arrive during a check share the next
-    /// check.
+    /// Like `snapshot`, for a caller that already has the slot. Callers that arrive while the snapshot is being
+    /// compared with the store all share the next comparison.
     pub async fn snapshot_from_slot(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
         if !self.store.is_shared()
             && let Some(latest) = slot.latest()
@@ -72,8 +72,8 @@ impl State {
             return Ok(cached);
         }
         let caught_up = progress.and_then(|progress| self.catch_up(&cached, &progress));
-        // Discard the stale snapshot first. The new one may not be published, and readers that share this check must
-        // not find the old one.
+        // Discard the stale snapshot first. If the new one ends up not being published, readers that share this check
+        // must not fall back to the old one.
         slot.discard(&cached);
         if let Some(caught_up) = caught_up {
             return Ok(self.cache_table(caught_up, slot, generation));
@@ -107,9 +107,9 @@ impl State {
         cached
     }
 
-    /// Loads a table and its latest hand, in two reads. Between them the hand can end, or a failover can lose records,
-    /// and both look like damage. Damage is therefore reported only if the next read of the table has the same epoch
-    /// and latest hand.
+    /// Loads a table and its latest hand, in two reads. If the hand ends or a failover loses records between the reads,
+    /// the data looks damaged. Damage is therefore reported only if rereading the table gives the same epoch and the
+    /// same latest hand.
     async fn load_table(&self, table: TableId) -> Result<CachedTable, DealerError> {
         let mut suspected = None;
         for _ in 0..MAX_LOAD_ATTEMPTS {

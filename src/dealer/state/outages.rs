@@ -19,8 +19,8 @@ const MAX_TRACKED_DELAYS: usize = 100_000;
 pub(crate) struct Outages {
     latest: AtomicI64,
     last_tick: AtomicI64,
-    /// When each player was last delayed, because the dealer was too busy to accept their action or slow to start their
-    /// turn.
+    /// When each player was last delayed by the dealer. A player is delayed if the dealer is too busy to accept their
+    /// action, or is slow to start their turn.
     delays: Mutex<LruCache<(TableId, PlayerId), Micros>>,
 }
 
@@ -70,7 +70,8 @@ impl State {
         }
     }
 
-    /// Decides whether the player to act has had a fair chance up to `now`. A turn without a clock is always fair.
+    /// Decides whether the current player has had a fair chance to act before `now`. A turn without a clock is always
+    /// fair.
     pub fn turn_fairness(&self, table: &CachedTable, now: Micros, queued: QueueWait) -> TurnFairness {
         let (Some(hand), Some(clock)) = (table.latest(), table.turn_clock(now)) else { return TurnFairness::Fair };
         assess_fairness(&FairnessInputs {

@@ -11,7 +11,8 @@ use crate::replay::PlayedHand;
 /// The number of table records to read per page.
 const PAGE_SIZE: u32 = 50;
 
-/// Accumulates each seat's stack, going back in time to the seat's last hand or its buy-in.
+/// The stacks being reconstructed. A seat's stack is complete once the backward search reaches the player's last hand
+/// or buy-in.
 struct Stacks {
     chips: PerSeat<Chips>,
     incomplete: Vec<Seat>,

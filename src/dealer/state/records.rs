@@ -40,8 +40,8 @@ impl State {
         Ok(Some((id, played.start)))
     }
 
-    /// Reads the table events between `after` and `until`, and returns them with the last of those records that is not
-    /// quiet. Stops before the first record whose timestamp fails `wanted`.
+    /// Reads the table events between `after` and `until`, skipping quiet deck openings. Returns the events and the
+    /// last record that was included. Stops before the first record whose timestamp `wanted` rejects.
     pub async fn read_table_events(
         &self,
         table: TableId,
@@ -53,7 +53,7 @@ impl State {
         let mut read = after;
         let mut events = Vec::new();
         let mut before = None;
-        // A page that has only quiet records does not advance the cursor, so read the next page too.
+        // A page that has only quiet deck openings does not advance the cursor, so read the next page too.
         while tip == after && read.seq < until {
             let page = self.store.table_records(table, read.seq, PAGE_SIZE).await?;
             if page.is_empty() {
@@ -69,7 +69,8 @@ impl State {
                     return Ok((tip, events));
                 }
                 if before.is_none() && matches!(record.event, TableEvent::SeatLeft { .. }) {
-                    // Load the previous state, because only that has the name of the player who left.
+                    // Load the previous table state, because the new state no longer has the name of the player who
+                    // left.
                     before = self.read_table_state_at(table, read.seq).await?;
                 }
                 read = stored.record.tip();
@@ -89,10 +90,10 @@ impl State {
         Ok(page.first().map(|stored| TableRecord::decode(&stored.record.bytes)).transpose()?.map(|record| record.state))
     }
 
-    /// Finds the table's last record at or before `tip` that is not quiet.
+    /// Finds the table's last record at or before `tip`, skipping quiet deck openings.
     pub async fn find_public_tip(&self, table: TableId, tip: Tip) -> Result<Tip, DealerError> {
         let is_quiet = |sealed: &Sealed| TableRecord::decode(&sealed.bytes).is_ok_and(|record| record.event.is_quiet());
-        // Quiet records are rare, so the first page is short.
+        // Start with a short page, because quiet deck openings are rare.
         let mut last = tip.seq;
         let mut limit = 4;
         while last > Seq(0) {
@@ -107,9 +108,9 @@ impl State {
         Ok(tip)
     }
 
-    /// Loads the hand at cursor `from`, with its events from there to `end`. A resume token can be forged, so this
-    /// checks that the hand belongs to that table and position. Otherwise a player seated at one table could see the
-    /// hands of all others without their `spectator_delay`.
+    /// Loads the hand at cursor `from`, with its events from there to `end`. Checks that the hand matches the table and
+    /// the cursor, because a resume token can be forged. Otherwise a player seated at one table could bypass
+    /// `spectator_delay` at every other table.
     pub async fn load_hand_tail_at_cursor(
         &self,
         table: TableId,

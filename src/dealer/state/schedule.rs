@@ -49,15 +49,15 @@ impl CachedTable {
         tasks
     }
 
-    /// Returns the earliest task that another dealer with a stale copy of the table might perform too late. An ordinary
-    /// time-out is left to that dealer, because it announced the deadline and knows best whether the player could act
-    /// (R40).
+    /// Returns the earliest task that this dealer should run for a hand that it follows, because the dealer running the
+    /// hand might be late with it. Ordinary time-outs are left to that dealer, which announced the deadline and knows
+    /// best whether the player could act (R40).
     pub fn next_follower_task(&self) -> Option<ScheduledTask> {
         self.unsorted_tasks().filter(|scheduled| scheduled.task != Task::TimeOut).min_by_key(|scheduled| scheduled.at)
     }
 
-    /// Returns the scheduled tasks in no order of time. Automatic commands are listed first so that they win ties,
-    /// because they determine who plays the next hand.
+    /// Returns the scheduled tasks, not sorted by time. Automatic commands come first, so that they run before a hand's
+    /// task that is due at the same time. This matters because they determine who plays the next hand.
     fn unsorted_tasks(&self) -> impl Iterator<Item = ScheduledTask> + '_ {
         let auto_commands = self
             .table
@@ -101,8 +101,8 @@ impl CachedTable {
         at <= now || self.latest.as_ref().is_some_and(|latest| latest.moved_at.0 > now.0.saturating_add(MAX_LAG))
     }
 
-    /// Returns the task for the next automatic deal. The wait counts from the end of the latest hand, and does not
-    /// restart if the table only later has enough players.
+    /// Returns the task for the next automatic deal. The wait always counts from the end of the latest hand, even if
+    /// the table did not have enough players at that time.
     fn next_deal_task(&self) -> Option<ScheduledTask> {
         let pause = i64::from(self.table.auto_deal_delay_ms()?) * 1000;
         self.table.ready_to_deal(self.table.next_number()).ok()?;

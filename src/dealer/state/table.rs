@@ -23,8 +23,8 @@ pub(crate) struct CachedTable {
     pub tip: Tip,
     /// The timestamp of the table's last record.
     pub changed_at: Micros,
-    /// The last record that is not quiet. Responses and resume tokens refer only to this record, so that they do not
-    /// reveal a quiet deck opening.
+    /// The last record that is not a quiet deck opening. Responses and resume tokens use this record instead of `tip`,
+    /// so that they do not reveal such an opening.
     pub public_tip: Tip,
     /// The start time of the database server from which the table was read.
     pub epoch: Epoch,
@@ -36,7 +36,7 @@ pub(crate) struct CachedTable {
     pub last_hand: Hash,
 }
 
-/// The data needed to continue and display a hand, in addition to the engine's state.
+/// The data about a hand that is not part of the engine's state, but is needed to continue and display the hand.
 #[derive(Clone, Debug)]
 pub(crate) struct CachedHand {
     pub log: HandLog,
@@ -109,8 +109,8 @@ impl BorrowedHand<'_> {
         (self.is_open() && self.is_played_out()).then(|| Micros(self.moved_at.0.saturating_add(wait)))
     }
 
-    /// Returns the deadline for cuts, if the hand is waiting for any. The wait counts from the first record, so that a
-    /// cut does not extend it. If the clock has since been set back, it counts from the latest record.
+    /// Returns the deadline for cuts, if the hand is waiting for any. The wait starts at the hand's first record, so
+    /// that a cut does not extend it. If the clock has since been set back, the wait starts at the latest record.
     pub fn cut_deadline(&self) -> Option<Micros> {
         let from = self.log.began_at.min(self.log.at);
         let wait = i64::from(self.opening().cut_time_ms) * 1000;
@@ -131,7 +131,7 @@ impl BorrowedHand<'_> {
 }
 
 impl CachedTable {
-    /// Creates a table that is not stored yet. It has no epoch, because it does not depend on any data from the store.
+    /// Creates a table that is not stored yet. Its `epoch` is unset, because nothing in it was read from the store.
     pub fn new(id: TableId, table: Table) -> CachedTable {
         let tip = Tip::default();
         let epoch = Epoch::default();

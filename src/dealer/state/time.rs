@@ -8,7 +8,7 @@ use crate::engine::{Micros, Now};
 #[derive(Debug)]
 pub(super) struct ClockReadings {
     last: AtomicI64,
-    /// The first reading since the dealer started, or since the clock was last set back.
+    /// The first time that was read from the clock after the dealer started, or after the clock was last set back.
     set_at: AtomicI64,
 }
 

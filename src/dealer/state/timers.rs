@@ -25,7 +25,7 @@ pub(crate) struct Timer {
     pub cursor: Option<TablePlace>,
     /// The number of consecutive failures at this table.
     failures: u32,
-    /// The time of the last poll of the queue before this timer was set. It can be later than `at`.
+    /// When the queue was last polled before this timer was set. This can be later than the due time `at`.
     set_at: Micros,
     /// The period that the timer spent waiting in the queue. Only `take_due` sets this.
     pub queued: QueueWait,
@@ -46,7 +46,7 @@ struct Queue {
     /// The tables that this dealer changed during an open hand, each with its last known position.
     followed: BTreeMap<TableId, TablePlace>,
     polled_at: Micros,
-    /// When the last stall or idle period ended.
+    /// Since when the queue has been polled without a long gap. A gap is caused by a stall or by an idle period.
     moving_since: Micros,
 }
 
@@ -59,7 +59,8 @@ impl Queue {
 
     /// Sets a table's timer, and returns whether it is the earliest in the queue.
     fn set(&mut self, table: TableId, at: Micros, cursor: Option<TablePlace>, failures: u32) -> bool {
-        // If the deadline is unchanged, keep `set_at`. Otherwise any table change would restart a late player's clock.
+        // Keep `set_at` if the deadline is unchanged. Otherwise any table change would restart the clock of a player
+        // who is already out of time.
         let set_at = self.remove(table).filter(|old| old.at == at).map_or(self.polled_at, |old| old.set_at);
         self.by_table.insert(table, Timer { at, cursor, failures, set_at, queued: QueueWait::default() });
         self.by_time.insert((at, table));
@@ -129,8 +130,8 @@ impl Timers {
         }
     }
 
-    /// Whether the table has a timer that is due by `until`, or is backing off. A later timer does not count, because
-    /// another dealer may have changed the table since it was set.
+    /// Whether the table has a timer that is due by `until`, or that is waiting to retry after a failure. Any other
+    /// timer does not count, because another dealer may have changed the table since it was set.
     pub fn is_scheduled(&self, table: TableId, until: Micros) -> bool {
         self.queue.lock().by_table.get(&table).is_some_and(|timer| timer.at <= until || timer.failures > 0)
     }
@@ -141,8 +142,8 @@ impl Timers {
         self.queue.lock().by_table.get(&table.id).is_some_and(|timer| timer.cursor.is_none_or(is_current))
     }
 
-    /// Removes and returns the earliest timer, if it is due. Other due timers stay queued, so that they do not appear
-    /// lost.
+    /// Removes and returns the earliest timer, if it is due. Other due timers stay queued, so that their tables do not
+    /// appear to lack a timer.
     pub fn take_due(&self, now: Micros) -> Option<(TableId, Timer)> {
         let mut queue = self.queue.lock();
         queue.poll(now);
@@ -163,7 +164,7 @@ impl Timers {
         queue.by_time.iter().filter_map(|(_, table)| Some((*table, queue.by_table.get(table)?.cursor?))).collect()
     }
 
-    /// Moves a table's timer forward to `at`, if it is set for a later time.
+    /// Reschedules a table's timer to the earlier time `at`. Does nothing if the timer is already due by then.
     pub fn bring_forward(&self, table: TableId, at: Micros) {
         let mut queue = self.queue.lock();
         if let Some(&timer) = queue.by_table.get(&table).filter(|timer| timer.at > at) {

@@ -1,14 +1,14 @@
-//! Decides whether a player had a fair chance to act in time (R40). No player is timed out or loses time bank through
-//! the dealer's fault.
+//! Decides whether a player had a fair chance to act in time (R40). A player is never timed out, and their time bank is
+//! never charged, for a delay that the dealer caused.
 
 use crate::record::Micros;
 
-/// The maximum delay with which the dealer may notice a deadline, in microseconds. If the process was paused for
-/// longer, an action that arrived in time may still be unread.
+/// How late the dealer may notice a deadline and still time the player out, in microseconds. If the process was paused
+/// for longer, an action that arrived in time may still be unread.
 pub(crate) const MAX_STALL: i64 = 200_000;
 
-/// Replaces `MAX_STALL` once the clock has been restarted in a turn, so that a slow machine cannot hold up a table
-/// forever. A dealer that lags by more than this is considered gone.
+/// The limit that applies instead of `MAX_STALL` once a turn's clock has been restarted. It is higher, so that a slow
+/// machine cannot hold up a table forever. A dealer that lags by more than this is considered dead.
 pub(crate) const MAX_LAG: i64 = 2_000_000;
 
 /// Whether the player to act had a fair chance to do so.
@@ -22,8 +22,8 @@ pub(crate) enum TurnFairness {
     Interrupted,
 }
 
-/// The period that a due timer spent behind other tables' timers while the queue was moving. Players could act during
-/// this period, so it does not count as a stall.
+/// The period during which a due timer waited for other tables' timers to fire. The dealer was running and players
+/// could act, so this period does not count as a stall.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(crate) struct QueueWait {
     pub(super) from: Micros,
@@ -39,7 +39,7 @@ pub(super) struct FairnessInputs {
     pub was_restarted: bool,
     /// When this dealer or its database was last unreachable.
     pub last_outage: Micros,
-    /// When this dealer last was too busy to accept this player's action, or was slow to start their turn.
+    /// The last time that this dealer was too busy to accept this player's action, or was slow to start their turn.
     pub last_delay: Micros,
     pub database_started: Micros,
     pub queued: QueueWait,

@@ -11,7 +11,7 @@ use crate::store::staff::FIRST_SCHEMA_WITH_CASES;
 
 /// The first schema whose dealers support revision 2 of the rules.
 const SCHEMA_OF_REVISION_2: i64 = 2;
-/// The first schema whose dealers support the generation in a report's page token.
+/// The first schema whose dealers accept a `generation` in a report's page token.
 const SCHEMA_OF_REPORT_GENERATIONS: i64 = 14;
 /// The first schema whose dealers support quiet deck openings.
 const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
@@ -19,8 +19,8 @@ const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
 const SCHEMA_OF_STAFF: i64 = 18;
 /// The first schema whose dealers hide private tables.
 const SCHEMA_OF_GUESTS: i64 = 19;
-/// The first schema whose dealers can read each record format, starting with format 1. Its entry is 0, so that an
-/// action never has to query the store.
+/// For each record format, starting with format 1, the first schema whose dealers can read it. The entry for format 1
+/// is 0, so that an action never has to query the store.
 const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] =
     [0, SCHEMA_OF_REVISION_2, SCHEMA_OF_QUIET_OPENINGS, 7, SCHEMA_OF_GUESTS];
 
@@ -36,7 +36,8 @@ impl State {
         Ok(if self.all_dealers_support(SCHEMA_OF_REVISION_2).await? { RULES_REVISION } else { 1 })
     }
 
-    /// Whether decks can be opened quietly. An older dealer cannot read such a record.
+    /// Whether decks can be opened without notifying watchers. An older dealer cannot read the record of such an
+    /// opening.
     pub async fn allows_quiet_openings(&self) -> Result<bool, DealerError> {
         self.all_dealers_support(SCHEMA_OF_QUIET_OPENINGS).await
     }
@@ -55,8 +56,8 @@ impl State {
         self.all_dealers_support(FIRST_SCHEMA_WITH_CASES).await
     }
 
-    /// Appends a record to its stream's hash chain, or rejects it while any dealer may be too old to read it. Every
-    /// record must pass through here before its commit, which `tests/tidy` enforces.
+    /// Appends a record to its stream's hash chain. Rejects the record if any dealer may be too old to read it. Every
+    /// record must pass through here before its commit, and `tests/tidy` enforces that.
     pub async fn chain(&self, stream: &Stream, tip: Tip, record: &impl Record) -> Result<Sealed, DealerError> {
         let format = record.format();
         if !self.all_dealers_support(SCHEMA_OF_FORMAT[format.number as usize - 1]).await? {

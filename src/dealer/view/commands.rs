@@ -16,9 +16,9 @@ pub(crate) enum AccessCheck {
 }
 
 /// Checks that the viewer may send a command to a table or to one of its hands. Does not read the store if the cached
-/// table admits the viewer.
+/// table already shows that the viewer has access.
 ///
-/// The cache can be stale, so check access again after a rejected command or a retry, both of which refresh it.
+/// The cache can be stale. A rejected command or a retry refreshes it, so repeat this check after either.
 pub(crate) async fn check_command(
     state: &State,
     table: TableId,

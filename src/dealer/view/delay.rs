@@ -1,6 +1,7 @@
-//! Implements `spectator_delay`, following one rule: **spectators see the records of a table's hands in order, each
-//! once its hand's delay has passed.** They therefore see a prefix of the event log that only ever grows. A hand with a
-//! shorter delay waits for earlier hands, because its stacks reveal how those ended.
+//! Implements `spectator_delay`. **Spectators see the records of a table's hands in order, and see each record only
+//! after its hand's delay has passed.** Such a record is called released. The released records form a prefix of the
+//! event log that only ever grows. A hand with a shorter delay waits for earlier hands, because its stacks reveal how
+//! they ended.
 //!
 //! Hands and chips are delayed. The list of players is not.
 
@@ -20,7 +21,7 @@ use crate::replay::PlayedHand;
 pub(super) struct VisiblePast {
     /// The chips in front of each player.
     pub chips: PerSeat<Chips>,
-    /// The released part of the last visible hand, or `None` if there is no such hand or it is missing.
+    /// The part of the last visible hand whose delay has passed, or `None` if there is no such hand or it is missing.
     pub last: Option<LoadedHand>,
     /// The number of hands whose deal spectators have seen.
     pub hands: u64,
@@ -38,8 +39,8 @@ pub(crate) fn is_spectator(cached: &CachedTable, viewer: &Viewer) -> bool {
     }
 }
 
-/// Returns whether the delay applies to this viewer's calls. The platform runs the table, so only its streams are
-/// delayed.
+/// Returns whether the delay applies to this viewer's unary calls. It does only for a player who is spectating. The
+/// platform runs the table, so only its streams are delayed.
 pub(crate) fn applies_to_calls(table: &CachedTable, viewer: &Viewer) -> bool {
     matches!(viewer, Viewer::Player(_)) && is_spectator(table, viewer)
 }
@@ -49,7 +50,8 @@ pub(crate) fn delay_ms(table: &CachedTable, hand: Option<&BorrowedHand<'_>>) -> 
     hand.map_or(table.table.settings(), |hand| &hand.opening().settings).spectator_delay_ms
 }
 
-/// Returns the records of a hand, up to `last`, whose delay has passed. Assumes that all earlier hands are released.
+/// Returns the records of a hand, up to `last`, whose delay has passed. Assumes that spectators may already see all
+/// earlier hands.
 pub(crate) fn released_records(
     state: &State,
     id: HandId,

@@ -14,7 +14,7 @@ use crate::ledger::{HandId, TableId};
 use crate::record::Sealed;
 use crate::tlog::{Log, LogError};
 
-/// The evidence of a hand.
+/// The contents of the evidence file for one hand and one viewer.
 pub(crate) struct HandEvidence {
     pub table: TableId,
     pub number: u64,
@@ -41,7 +41,8 @@ impl HandEvidence {
         let number = hand.number();
         let subject = Subject::Hand { table, number, hand: id };
         if hand.is_open() {
-            // If the hand is in the log, reload it before reporting a mismatch, because it may have just ended.
+            // An open hand should not be in the log. If it is, reload the hand before reporting a mismatch, because it
+            // may have just ended.
             let is_logged = !log.log_store()?.find(&subject).await?.is_empty();
             if is_logged && state.load_hand(id).await?.as_borrowed().is_open() {
                 return Err(LogError::Differs(subject).into());
@@ -120,8 +121,8 @@ async fn hidden_cards(state: &State, hand: BorrowedHand<'_>, viewer: &Viewer) ->
         return Ok(HiddenCards::default());
     }
     let deck = match state.deck_of(hand).await {
-        // Down cards are public only at tables that open their decks. There, the settlement record already contains the
-        // deck, provided that the settling dealer had the key.
+        // A public view needs the deck only at a table that opens its decks. The evidence can do without it there,
+        // because the settlement record contains the deck if the settling dealer had the key.
         Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => return Ok(HiddenCards::default()),
         deck => deck?,
     };

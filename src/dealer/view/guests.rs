@@ -1,6 +1,5 @@
 //! Access checks for private tables. **For a player who is neither a guest nor seated, the table and its hands do not
-//! exist.** Such a player gets the same error as for an unknown ID, but can still read the hands that they were dealt
-//! into.
+//! exist.** Such a player gets the same error as for an unknown ID, but can still read the hands in which they played.
 //!
 //! The current guest list applies, even to past hands.
 
@@ -29,8 +28,8 @@ pub(crate) fn check_hand(table: &CachedTable, hand: BorrowedHand<'_>, viewer: &V
     if is_hidden { Err(DealerError::HandUnknown(hand.log.id)) } else { Ok(()) }
 }
 
-/// Returns whether the error is a rejection that reveals something about a table. Failures do not count, because they
-/// must be reported as they are.
+/// Returns whether the error is a rejection that reveals something about a table. Internal failures do not count,
+/// because they must reach the caller unchanged.
 pub(crate) const fn reveals_table(error: &DealerError) -> bool {
     use DealerError::{BalanceTooLow, ChipLimit, HandChanged, NotInHand, Rejected, RequestIdReused, Store};
     matches!(

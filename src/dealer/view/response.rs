@@ -32,7 +32,7 @@ pub struct HandAnswer {
     pub view: View,
     /// The viewer's seat and encrypted down cards, if the viewer's cards are sealed to their card key.
     pub sealed: Option<(Seat, Vec<u8>)>,
-    /// The pending cuts. Set only while the hand is waiting for cuts.
+    /// The deadline and the seats that have yet to cut. Set only while the hand is waiting for cuts.
     pub cut: Option<Box<CutWait>>,
 }
 
@@ -73,7 +73,8 @@ pub struct TableAnswer {
 pub struct TableChanged {
     /// The current state of the table.
     pub table: TableAnswer,
-    /// The event that the request caused, or originally caused if this is a retry. `None` if there was nothing to do.
+    /// The event that the request caused. For a retry, this is the event of the original request. `None` if there was
+    /// nothing to do.
     pub event: Option<TableEvent>,
 }
 

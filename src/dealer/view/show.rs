@@ -1,5 +1,5 @@
-//! Builds the response for one viewer. The engine decides which cards the viewer may see, and the deck is loaded only
-//! if those cards require it.
+//! Builds the response for one viewer. The engine decides which cards the viewer may see. The deck is loaded only if
+//! the viewer may see down cards.
 
 use zeroize::Zeroizing;
 
@@ -22,7 +22,7 @@ pub(crate) async fn hand_view(
     let deck = match needs_deck.then_some(state.deck_of(hand)) {
         None => None,
         Some(deck) => match deck.await {
-            // An opened deck cannot be shown without its key. Omit the cards, so that the table remains usable.
+            // This dealer cannot decrypt a deck that is public. Omit the down cards, so that the table remains usable.
             Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => None,
             deck => Some(deck?),
         },
@@ -35,7 +35,7 @@ pub(crate) async fn hand_view(
     Ok(HandAnswer { clock, sealed, ..HandAnswer::for_viewer(hand, viewer, deck.as_ref().map(|salted| &salted.deck)) })
 }
 
-/// Returns the down cards that the viewer may see. Call [`hand`] first, which loads the deck if necessary.
+/// Returns the down cards that the viewer may see. Call [`hand_view`] first, which loads the deck if necessary.
 pub(crate) fn known_cards(hand: BorrowedHand<'_>, viewer: &Viewer) -> KnownCards {
     KnownCards::of(&hand, viewer, hand.deck.get().map(|salted| &salted.deck))
 }
@@ -90,7 +90,8 @@ pub(crate) async fn table_view(
         return table_with_hand(state, table, table.latest(), viewer).await;
     }
     let mut response = Box::pin(delayed_table(state, table, viewer)).await?;
-    // Chips added during a hand are shown only after it ends. Otherwise they would disappear at each hidden action.
+    // Show chips that were added during a hand only after the hand ends. Otherwise they would vanish from the view
+    // whenever a new action is still delayed.
     let is_shown = |latest: &BorrowedHand<'_>| response.hand.as_ref().is_some_and(|shown| shown.tip == latest.log.tip);
     if let Some(open) = table.latest().filter(|latest| latest.is_open() && is_shown(latest))
         && delay::delay_ms(table, Some(&open)) > 0
@@ -100,7 +101,7 @@ pub(crate) async fn table_view(
     Ok(response)
 }
 
-/// Returns the state of a table that has been released to spectators.
+/// Returns the state of a table as spectators may see it after the delay.
 ///
 /// Pledges are omitted whenever there is a delay. Each pledge is for one hand, so seeing it appear or disappear would
 /// reveal a hidden deal.

@@ -15,10 +15,11 @@ use crate::store::SeenTable;
 const BATCH: usize = 50;
 /// The maximum delay between two polls.
 const MAX_POLL_DELAY: Duration = Duration::from_millis(250);
-/// The approximate polling interval for each watched table when other dealers cannot announce their commits. With few
-/// tables, `MAX_POLL_DELAY` makes it shorter.
+/// Roughly how often each watched table is polled when other dealers cannot announce their commits. If few tables are
+/// watched, `MAX_POLL_DELAY` shortens the interval.
 const FAST_POLL: Duration = Duration::from_millis(500);
-/// The polling interval when other dealers announce their commits. Polling then only covers the few lost announcements.
+/// The polling interval when other dealers announce their commits. Polling is then only a fallback for lost
+/// announcements.
 const SLOW_POLL: Duration = Duration::from_secs(5);
 
 impl Dealer {

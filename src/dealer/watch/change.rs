@@ -13,7 +13,8 @@ use crate::history::{GameEvent, KnownCards, of_hand, of_table_after};
 use crate::record::{HandRecord, Stream, TableRecord};
 use crate::store::Commit;
 
-/// The maximum age of a shared update, in microseconds. It is short because an update includes the time left to act.
+/// How long spectators can share one cached update, in microseconds. It is short because an update includes the time
+/// left to act.
 const MAX_SHARED_AGE: i64 = 20_000;
 
 /// A batch of events at a table, and the resulting state of the table.
@@ -69,7 +70,7 @@ impl Change {
         self.remainder(self.to, Vec::new())
     }
 
-    /// Returns the remainder of this change starting at `from`. `events` must be the events of that remainder.
+    /// Returns the part of this change after the cursor `from`. `events` must be the events of that part.
     pub(super) fn remainder(&self, from: TablePlace, events: Vec<GameEvent>) -> Change {
         Change { earlier: self.earlier.clone(), ..Change::new(from, self.to, Arc::clone(&self.table), None, events) }
     }
@@ -90,7 +91,7 @@ impl Change {
         Some(Duration::from_micros(left.unsigned_abs()))
     }
 
-    /// Returns the time until the whole change is released to spectators.
+    /// Returns the time until spectators may see the whole change.
     pub(super) fn time_left(&self, state: &State) -> Duration {
         let hand = self.hand();
         let delay_ms = self.delay_ms();
@@ -129,7 +130,8 @@ impl Change {
         // Ignore `is_released` for a public update, because it is shared with other spectators.
         let is_released = is_released && *viewer != Viewer::Public;
         let table = if delay::is_spectator(&self.table, viewer) && !is_released {
-            // The table can be ahead of the events. Earlier hands may then have to be read, which needs a permit.
+            // `self.table` can be newer than the events. Its delayed view may then have to read earlier hands, which
+            // needs a permit.
             let _permit =
                 if state.hides_nothing(&self.table) { None } else { Some(state.permits.acquire_read().await?) };
             show::delayed_table(state, &self.table, viewer).await?
@@ -144,8 +146,8 @@ impl Change {
         Ok(TableUpdate { table, events: self.events.clone(), known, place: self.to, message: OnceLock::new() })
     }
 
-    /// Returns the update for viewers who see only public information. The first caller builds it and caches it for the
-    /// rest.
+    /// Returns the update for viewers who see only public information. The first caller builds it, and later callers
+    /// get the cached copy.
     pub(super) async fn public_update(&self, state: &State) -> Result<Arc<TableUpdate>, DealerError> {
         let now = state.now();
         let is_fresh = |created: &Micros| (0..MAX_SHARED_AGE).contains(&now.0.saturating_sub(created.0));

@@ -1,4 +1,5 @@
-//! Finds where a private table's stream must end for a player who left, and had access only because they were seated.
+//! Finds the point at which a player's stream of a private table must end. This applies to a player who is not a guest,
+//! and so loses access by leaving their seat.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,8 +14,9 @@ use crate::replay::PlayedTable;
 /// The number of table records read per page.
 const PAGE: u32 = 100;
 
-/// Returns the table as it was just after the player left. Returns `None` unless the player had access from the cursor
-/// until that moment, and lost it by leaving. The cursor is supplied by the caller and may be forged.
+/// Returns the table as it was just after the player left. Returns `None` if the player lacked access at any time
+/// between the cursor and that moment, or did not lose access by leaving. The cursor comes from the client and may be
+/// forged.
 pub(super) async fn table_at_departure(
     state: &State,
     now: &Arc<CachedTable>,
@@ -26,13 +28,14 @@ pub(super) async fn table_at_departure(
         return Ok(None);
     }
     let Some((tip, record)) = find_departure(state, now, player, from.table).await? else { return Ok(None) };
-    // Start one hand back, to also verify that the cursor's hand was not dealt after the departure.
+    // Start one hand before the cursor, so that the loop also verifies that the cursor's hand was dealt before the
+    // player left.
     let hands = from.hands.saturating_sub(from.hand.is_some().into());
     let mut end = TablePlace { table: tip, hands, ..TablePlace::default() };
     loop {
         let _permit = state.permits.acquire_read().await?;
         match state.hand_after(now.id, &end, &present).await? {
-            // Reject a cursor that would replay hands dealt before its own table record.
+            // Reject the cursor if it would replay a hand that was dealt before the table record to which it points.
             Some((_, start)) if end.hands >= from.hands && start.table_tip.seq < from.table.seq => return Ok(None),
             Some((id, start)) if start.table_tip.seq < tip.seq => (end.hands, end.hand) = (end.hands + 1, Some(id)),
             _ => break,
@@ -46,14 +49,14 @@ pub(super) async fn table_at_departure(
     if end == present {
         return Ok(Some(Arc::clone(now)));
     }
-    // Reject the cursor if no hand confirms its hand count.
+    // Reject the cursor if its hand count is not backed by a stored hand.
     if end.hands < from.hands || (end.hand.is_none() && end.hands > 0) {
         return Ok(None);
     }
     Ok(Some(Arc::new(state.rebuild_past_table(now, (tip, record), end.hands, latest).await?)))
 }
 
-/// Finds the first record after `tip` at which the player loses access. Returns it only if it records the player
+/// Finds the first record after `tip` at which the player loses access. Returns `None` unless that record is the player
 /// leaving their seat.
 async fn find_departure(
     state: &State,

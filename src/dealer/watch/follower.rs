@@ -1,4 +1,5 @@
-//! Follows a table for one watcher, delivering each change exactly once, in order, and only after its delay has passed.
+//! Follows a table for one watcher. Each change is delivered exactly once and in order, after any spectator delay has
+//! passed.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -26,11 +27,11 @@ const HEARTBEAT: Duration = Duration::from_secs(15);
 /// later.
 const MAX_PENDING: usize = 250;
 
-/// The minimum interval between the parts of a long change that is delivered piecemeal. Each split requires store
-/// reads.
+/// The minimum interval between deliveries when a long change is split into parts. Splits are limited because each one
+/// reads from the store.
 const SPLIT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The subject of a stream, which determines the result for a viewer who has no access to a private table.
+/// What a stream is watching. This determines what happens if the viewer has no access to a private table.
 #[derive(Clone, Copy)]
 enum StreamSubject {
     Table,
@@ -53,7 +54,8 @@ impl StreamSubject {
 
 /// What a follower must do next.
 enum Step {
-    /// The viewer has no access to this state of the table: fail, or end the stream where they left their seat.
+    /// The viewer has no access to this state of the table. Either fail, or end the stream at the point where they left
+    /// their seat.
     CheckAccess(Arc<CachedTable>),
     /// The viewer has left a private table, and has received all changes up to that moment.
     End,
@@ -70,7 +72,7 @@ enum Step {
 pub(super) struct Follower {
     pub state: Arc<State>,
     pub viewer: Viewer,
-    /// Whether the viewer has taken a seat since the last change, which exempts that change from the delay.
+    /// Whether the last delivered change is exempt from the spectator delay, because the viewer has since taken a seat.
     pub is_released: bool,
     /// The end of the last change received.
     pub cursor: TablePlace,
@@ -81,7 +83,8 @@ pub(super) struct Follower {
     goal: Option<Arc<CachedTable>>,
     /// Changes received but not yet delivered. For a spectator, they may be waiting for the delay to pass.
     pending: VecDeque<Arc<Change>>,
-    /// The start and length of a spectator's initial wait for hidden hands that precede the first change.
+    /// The start time and duration of a spectator's initial wait. The stream waits until the hands before its first
+    /// change are no longer hidden.
     hold: (Stopwatch, Duration),
     last_split: Option<Stopwatch>,
 }
@@ -129,7 +132,8 @@ impl Follower {
     }
 
     /// Checks that the viewer has access to the table, and returns `newest`. If the viewer lost access by leaving their
-    /// seat, ends the stream at that point instead of failing, and returns the table as it was then.
+    /// seat, the check does not fail. Instead, the stream is set to end at that point, and the table is returned as it
+    /// was then.
     pub async fn check_access(&mut self, newest: Arc<CachedTable>) -> Result<Arc<CachedTable>, DealerError> {
         let Err(refusal) = self.subject.check(&newest, &self.viewer) else { return Ok(newest) };
         let (StreamSubject::Table, Viewer::Player(player)) = (self.subject, &self.viewer) else { return Err(refusal) };
@@ -137,8 +141,8 @@ impl Follower {
         let last = Box::pin(table_at_departure(&self.state, &newest, player, sent)).await?.ok_or(refusal)?;
         let end = TablePlace::at_public_end_of(&last);
         if !end.covers(&sent) {
-            // An action committed by another dealer may already have been sent, even though its timestamp is later than
-            // the departure.
+            // Move the cursor back to the departure. The stream may already have sent an action with a later timestamp,
+            // if another dealer committed it.
             sent.hand_tip = end.hand_tip;
         }
         // Pending changes can hold a later table state, so discard them and read them again.
@@ -148,8 +152,8 @@ impl Follower {
         Ok(last)
     }
 
-    /// Holds back a spectator's stream until all hands before `hand` are released. A stream can start anywhere, and the
-    /// stacks in a hand reveal how earlier hands ended.
+    /// Holds back a spectator's stream until the delay has passed for all hands before `hand`. This is needed because a
+    /// stream can start at any hand, and that hand's stacks reveal how earlier hands ended.
     pub async fn hold_until_hand(&mut self, now: &CachedTable, hand: u64) -> Result<(), DealerError> {
         if is_spectator(now, &self.viewer) && !self.state.hides_nothing(now) {
             let _permit = self.state.permits.acquire_read().await?;
@@ -206,7 +210,7 @@ impl Follower {
         if has_left && newest.is_none() {
             return Step::End;
         }
-        // A viewer who has left was seated up to the last remaining change, so no delay applies.
+        // If the viewer has left, they were still seated during all remaining changes, so no delay applies.
         let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
         let held = self.hold_left();
         let time_left =
@@ -243,8 +247,8 @@ impl Follower {
         Ok(())
     }
 
-    /// Returns the time until part of the first pending change can be shown, or `None` if the whole change is released
-    /// soon afterwards.
+    /// Returns the time until part of the first pending change can be shown. Returns `None` if a split is not
+    /// worthwhile, because the whole change can be shown soon after that.
     fn time_to_split(&self, time_to_all: Duration, held: Duration) -> Option<Duration> {
         let time_to_first = self.pending.front()?.time_to_first_event(&self.state)?.max(held);
         let pause = self.last_split.map_or(Duration::ZERO, |last| SPLIT_INTERVAL.saturating_sub(last.elapsed()));

@@ -18,9 +18,9 @@ pub(super) struct Channel {
     sender: broadcast::Sender<Arc<Change>>,
     /// The cursor at the end of the last change sent.
     cursor: Mutex<TablePlace>,
-    /// The table's last record as of the latest catch-up read. This is ahead of `cursor` only because of quiet records.
+    /// The table's last record as of the latest catch-up read. Only quiet deck openings can put this ahead of `cursor`.
     pub caught_up: Mutex<Seq>,
-    /// Held during a catch-up read.
+    /// Held while missed changes are read from the store.
     pub catching_up: tokio::sync::Mutex<()>,
 }
 
@@ -36,7 +36,8 @@ impl Channel {
             return false;
         }
         *cursor = change.to;
-        // Send nothing for a quiet record, which does not move the cursor. Even an empty message would reveal it.
+        // Send nothing for a quiet deck opening, which does not move the cursor. Even an empty message would reveal the
+        // opening.
         if change.from != change.to {
             // Sending fails only if there are no receivers, which is harmless.
             let _ = self.sender.send(Arc::new(change));
@@ -52,7 +53,7 @@ impl Channel {
 #[derive(Default)]
 pub(crate) struct Hub {
     channels: Mutex<HashMap<TableId, Arc<Channel>>>,
-    /// The tables that need a catch-up read.
+    /// The tables whose missed changes must be read from the store.
     stale: Mutex<BTreeSet<TableId>>,
     on_stale: Notify,
 }

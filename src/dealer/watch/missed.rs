@@ -52,10 +52,11 @@ pub(super) async fn next_change(
     Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, events)))
 }
 
-/// Splits a change into the part whose delay has passed and the remainder. Returns `None` if either would be empty.
+/// Splits a change into two: the part whose delay has passed, and the remainder. Returns `None` if either would be
+/// empty.
 ///
-/// A change read from the store can span a whole hand. Without a split, spectators would see nothing until its last
-/// record is released.
+/// A change read from the store can span a whole hand. Without a split, spectators would see none of that hand until
+/// the delay of its last record had passed.
 pub(super) async fn split_released(state: &State, whole: &Change) -> Result<Option<[Change; 2]>, DealerError> {
     let from = whole.from;
     let table = &whole.table;

@@ -1,6 +1,6 @@
-//! Live updates. The `hub` broadcasts each `change` of a table to its followers. This dealer's commits publish their
-//! changes directly, and `catch_up` reads other dealers' changes from the store. A `follower` orders the changes, and
-//! `streams` turns them into updates for a viewer.
+//! Live updates. `hub` broadcasts each change of a table to its followers. This dealer's commits publish their changes
+//! directly, and `catch_up` reads other dealers' changes from the store. `follower` puts the changes in order for one
+//! watcher, and `streams` turns them into updates.
 
 mod catch_up;
 mod change;

@@ -29,8 +29,8 @@ pub struct HandUpdate {
 /// A stream of updates for a table.
 pub struct TableWatch {
     follower: Follower,
-    /// An empty change at the end of the last one, used for heartbeats. Storing the whole change would keep its update
-    /// in memory.
+    /// An empty change at the position where the last delivered change ended, used for heartbeats. Storing the
+    /// delivered change itself would keep its cached update in memory.
     last: Change,
     /// Whether the stream begins with a heartbeat, because its first change is still hidden.
     shows_start: bool,
@@ -43,7 +43,7 @@ pub struct HandWatch {
     /// The last record that was sent.
     sent: Tip,
     last: Option<Arc<Change>>,
-    /// The state that heartbeats show until the first change is released.
+    /// The state that heartbeats show while the spectator delay hides the first change.
     waiting: Option<Box<HandAnswer>>,
     /// Whether the stream begins with a heartbeat that shows `waiting`.
     shows_start: bool,
@@ -77,8 +77,8 @@ impl Dealer {
             follower.begin_with(Arc::clone(&now), None);
         }
         if let Some(from) = from {
-            // The cursor is untrusted, so wait until all earlier hands are released. If it points into a hand, the rest
-            // of that hand is subject to its own delay.
+            // The cursor is untrusted, so wait until the delay has passed for all earlier hands. If the cursor points
+            // into a hand, the rest of that hand is delayed as usual.
             let is_open = now.latest().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
             Box::pin(follower.hold_until_hand(&now, from.hands + u64::from(!is_open))).await?;
         }
@@ -128,7 +128,8 @@ impl Dealer {
         })
     }
 
-    /// Returns the released part of a hand, up to the cursor `from`, or `None` if this viewer may see the whole hand.
+    /// Returns the part of a hand whose spectator delay has passed, up to the cursor `from`. Returns `None` if this
+    /// viewer may see the whole hand.
     async fn released_hand_view(
         &self,
         table: &CachedTable,

@@ -24,7 +24,7 @@ pub enum Impossible {
         /// The step that the hand was waiting for.
         due: Due,
     },
-    /// The event is due, but its amounts or cards are wrong.
+    /// The hand was waiting for this kind of event, but the amounts or cards are wrong.
     #[error("{event} has wrong amounts or cards; the hand waits for {due:?}")]
     Wrong {
         /// The name of the recorded event.
@@ -41,7 +41,8 @@ pub enum Impossible {
         /// The name of the recorded event.
         event: &'static str,
     },
-    /// The players in the hand's opening violate R1.
+    /// The hand does not start with 2 to 8 different players who each have a seat and chips (R1). Holds the number of
+    /// players.
     #[error("a hand needs 2 to 8 different players, each with a seat and chips, but these {0} are not")]
     Opening(usize),
 }
@@ -185,8 +186,8 @@ impl Hand {
         if self.seen.insert(card) { Ok(()) } else { Err(Impossible::CardTwice) }
     }
 
-    /// Whether the seat's next card is dealt face up, because it is an up card or the player's hand is tabled (R9, R24,
-    /// R41).
+    /// Whether the seat's next card is dealt face up. It is if it is an up card, or if the player's hand has already
+    /// been turned over (R9, R24, R41).
     pub(super) fn is_next_card_face_up(&self, seat: Seat) -> bool {
         let Some(player) = self.player(seat) else { return false };
         match self.street {
@@ -249,7 +250,8 @@ impl Hand {
             return Err(wrong);
         }
         self.shown.push(seat);
-        // With the cards face up, check that the player was offered a choice exactly when R30 allows one.
+        // The cards are known at this point, so check that the player had the option to muck if and only if R30 allows
+        // it.
         let forced = self.shown_low(seat).is_some_and(|low| self.must_show(seat, low));
         match due {
             Due::Reveal(_) if !forced => Err(wrong),

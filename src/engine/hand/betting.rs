@@ -73,7 +73,8 @@ impl Hand {
     /// Returns the round total that the player must reach to call.
     fn call_amount(&self, seat: Seat) -> Chips {
         let Some(post) = self.round.short_post else { return self.round.highest };
-        // R14: the last player with chips calls only the short bring-in, unless a live opponent has put in more.
+        // R14: after a short bring-in, the last player with chips has to match only the amount posted, unless an
+        // opponent who is still in the hand has put in more.
         let is_last_with_chips = self.able() == SeatSet::from_iter([seat]);
         let contested = self.players().any(|(other, player)| other != seat && !player.folded && player.wager > post);
         if is_last_with_chips && !contested { post } else { self.round.highest }
@@ -158,7 +159,7 @@ impl Hand {
             // R19: a short all-in does not reopen the betting.
             return Some(RaiseRestriction::NotReopened);
         }
-        // A player with no more chips than the price can only call all-in (R18).
+        // A player cannot raise if calling takes all their chips (R18).
         (player.wager + player.stack <= self.round.highest).then_some(RaiseRestriction::ShortStack)
     }
 
@@ -228,14 +229,14 @@ pub enum RaiseRestriction {
     ShortStack,
 }
 
-/// The state of a betting round, including the levels that determine how a short all-in counts (R19).
+/// The state of a betting round, including the amounts that decide whether a short all-in counts as a full raise (R19).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Round {
-    /// The amount of the last full bet or raise. The bring-in does not change it.
+    /// The total wager after the last full bet or raise. The bring-in does not change it.
     pub(super) full_level: Chips,
     /// The highest wager, which a player must match to call.
     pub(super) highest: Chips,
-    /// The amount of the last bet or raise, whether or not it was full. The bring-in does not count.
+    /// The total wager after the last bet or raise, whether or not it was full. The bring-in does not count.
     pub(super) last_increase: Chips,
     /// The number of bets and raises that count towards the cap.
     pub(super) levels: u32,
@@ -253,7 +254,8 @@ impl Round {
         !self.uncapped && self.levels > u32::from(max_raises)
     }
 
-    /// Whether a raise to `to` counts as full, which requires at least half a bet above the last full level (R19).
+    /// Whether a raise to `to` counts as full. It does if it is at least half a bet above the last full bet or raise
+    /// (R19).
     pub(super) fn is_full_raise(&self, to: Chips, bet: Chips) -> bool {
         to.less(self.full_level).double() >= bet
     }
