@@ -23,8 +23,8 @@ impl HandId {
         HandId(id)
     }
 
-    /// Whether the hand began more than a day ago. Its monthly partition may then be on a slow disk, or locked for
-    /// maintenance.
+    /// Whether the hand began more than a day ago. If so, the monthly database partition that holds it may be on a slow
+    /// disk, or locked for maintenance.
     pub(crate) fn is_old(self, now: Micros) -> bool {
         now.0.saturating_sub(self.began_at().0) > 24 * 60 * 60 * 1_000_000
     }
@@ -75,7 +75,7 @@ pub const HOUSE: &str = "house";
 /// A movement of chips into or out of a wallet.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Transfer {
-    /// The owner of the wallet.
+    /// The player whose wallet it is.
     pub player: PlayerId,
     /// The number of chips moved, at least 1.
     pub chips: Chips,

@@ -4,7 +4,8 @@
 //! [`store`]. [`grpc`] serves the API, and [`client`] calls it. The manual is in `docs/` of the repository: begin with
 //! `docs/architecture.md`.
 
-// The modules are grouped by layer, from the bottom up. A module uses only its own group and earlier ones.
+// The modules are grouped by layer, from the bottom up. A module uses only modules in its own group and in earlier
+// groups.
 
 // Utilities that know nothing of poker. `world` is the only source of time and randomness.
 pub mod config;
@@ -43,7 +44,7 @@ pub mod audit;
 pub mod dealer;
 pub mod grpc;
 
-// The programs on top: the API client and its users, and the command line.
+// The top layer: the API client, the programs that use it, and the command line.
 pub mod cli;
 pub mod client;
 mod console;

@@ -4,7 +4,8 @@ use std::process::ExitCode;
 
 use razz_dealer::cli;
 
-/// Each call allocates many small objects, for which mimalloc needs less CPU time than glibc's allocator.
+/// The allocator is mimalloc, because each API call allocates many small objects, and mimalloc handles those with less
+/// CPU time than glibc's allocator.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

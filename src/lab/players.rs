@@ -11,13 +11,13 @@ use crate::engine::{Action, Card, CardSet, Deck, Legal, Low, Offer, Seat, SeatVi
 /// A seeded random number generator. It implements range sampling itself, so that a dependency upgrade cannot change
 /// the sequence that a seed produces.
 pub struct Dice {
-    /// Bytes from which numbers are drawn first. Once they run out, numbers come from `random`.
+    /// Scripted bytes that supply the first numbers. Once they run out, numbers come from `random`.
     script: std::vec::IntoIter<u8>,
     random: ChaCha8Rng,
 }
 
 impl Dice {
-    /// Creates a generator. Each pair of seed and number has its own sequence.
+    /// Creates a generator. Each combination of `seed` and `number` produces a different sequence.
     pub fn new(seed: u64, number: u64) -> Dice {
         Dice::with_label(*b"razz sim dice 01", seed, number)
     }
@@ -148,8 +148,8 @@ fn raising_action(legal: &Legal) -> Option<Action> {
     [Action::Complete, Action::Bet, Action::Raise].into_iter().find(|&action| legal.offer(action).is_some())
 }
 
-/// Returns the probabilities, in percent, that the player raises and that they fold. Cards that do not help to make an
-/// eight low make a fold more likely. Having the best board makes a raise more likely.
+/// Returns the probability that the player raises and the probability that they fold, in percent. A fold is more likely
+/// for each card that is paired or above an eight. A raise is more likely if the player has the best board.
 fn raise_and_fold_percent(view: &View, seat: Seat) -> (u64, u64) {
     let Some(me) = view.seats.iter().find(|other| other.seat == seat) else { return (0, 0) };
     let known: CardSet = me.board.iter().chain(&me.down).copied().collect();

@@ -1,4 +1,5 @@
-//! Describes the actor behind an event in words. The caller must escape the result for its output format.
+//! Formats who caused an event as human-readable text. The code that prints the text must escape it for its output
+//! format.
 
 use crate::pb::{self, ActorType};
 use crate::text::isolate_rtl;

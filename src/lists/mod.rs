@@ -1,5 +1,5 @@
-//! The columns of the back-office lists, which the command line prints and the console exports. Cells are typed, so
-//! that text is always escaped and numbers never are.
+//! Defines the columns of the back-office lists. The command line prints these lists, and the console exports them.
+//! Each cell has a type, so that text is always escaped and numbers never are.
 
 pub(crate) mod actors;
 pub(crate) mod records;
@@ -80,7 +80,7 @@ impl Cell {
     }
 }
 
-/// Joins fields into a CSV line that ends with CRLF, as RFC 4180 requires and as `export` does.
+/// Joins fields into a CSV line. The line ends with CRLF, as RFC 4180 requires and as in the output of `export`.
 pub(crate) fn csv_line(fields: &[impl Borrow<str>]) -> String {
     fields.join(",") + "\r\n"
 }

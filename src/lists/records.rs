@@ -9,8 +9,8 @@ pub(crate) const TABLES: &[Column<(pb::TableSettings, pb::TableSummary)>] = &[
     visible_column("table_name", "Name", |(settings, _)| Cell::text(&settings.display_name)),
     visible_column("status", "Status", |(_, table)| Cell::text(table_status_name(table))),
     visible_column("currency", "Currency", |(settings, _)| Currency(settings.currency.clone())),
-    // Omit a tournament's stakes. The list has only those of the first level, which could be mistaken for the current
-    // stakes.
+    // Omit the stakes of a tournament table. Only the stakes of the first level are available here, and they could be
+    // mistaken for the current stakes.
     visible_column("small_bet", "Small bet", |(settings, _)| {
         small_bet_cell(settings.stakes.filter(|_| settings.tournament.is_none()))
     }),
@@ -42,7 +42,8 @@ pub(crate) const WALLETS: &[Column<pb::Wallet>] = &[
     visible_column("transfer_count", "Transfers", |wallet| Integer(wallet.seq.into())),
 ];
 
-/// Returns the columns of staff records. The case columns are opt-in, because the released CSV format lacks them.
+/// Returns the columns of staff records. The columns about suspension cases are included only if `with_cases` is set,
+/// because the released CSV format does not have them.
 pub(crate) fn staff_record_columns(with_cases: bool) -> &'static [Column<pb::StaffRecord>] {
     if with_cases { STAFF_RECORDS } else { &STAFF_RECORDS[..STAFF_RECORDS.len() - 2] }
 }
@@ -89,7 +90,7 @@ pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = &[
     visible_column("by", "By", |transfer| transfer.actor.as_ref().map(actors::describe).map_or(Absent, Cell::Text)),
 ];
 
-/// The released columns of the console's `transfers.csv`, which end with `reference`.
+/// The columns that the console's `transfers.csv` has in its released format, up to and including `reference`.
 pub(crate) const TRANSFERS_WITHOUT_ACTORS: &[Column<pb::Transfer>] = TRANSFERS.split_at(10).0;
 
 pub(crate) const TABLE_CHANGES: &[Column<pb::TableChange>] = &[

@@ -82,7 +82,7 @@ pub(crate) const SUSPICIONS: &[Column<(pb::PlayerPair, pb::Suspicion)>] = &[
     export_column("hand_ids", |(_, suspicion)| Ids(suspicion.hand_ids.clone())),
 ];
 
-/// Expands a pair into one row of [`SUSPICIONS`] for each of its suspicions.
+/// Returns one row of [`SUSPICIONS`] for each suspicion against a pair of players.
 pub(crate) fn suspicion_rows(mut pair: pb::PlayerPair) -> Vec<(pb::PlayerPair, pb::Suspicion)> {
     std::mem::take(&mut pair.suspicions).into_iter().map(|suspicion| (pair.clone(), suspicion)).collect()
 }

@@ -12,8 +12,9 @@ pub trait Coded: Sized {
     fn of_code(code: i32) -> Option<Self>;
 }
 
-/// Implements `Coded` for each `EngineEnum = ProtoEnum` pair. The trait `Coded` and a module `proto` with the protobuf
-/// enums must be in scope. Both directions are generated from one list, so they cannot disagree.
+/// Implements `Coded` for each `EngineEnum = ProtoEnum` pair. Both conversions are generated from one list, so they
+/// cannot disagree. Two things must be in scope: the trait `Coded`, and a module named `proto` that contains the
+/// protobuf enums.
 macro_rules! coded {
     ($($name:ident = $message:ident { $($value:ident),+ $(,)? })+) => {$(
         impl Coded for $name {

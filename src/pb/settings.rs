@@ -4,7 +4,8 @@ use super::{Coded, Guests, Hand, HouseRules, Level, Rake, RakeCap, Stakes, Table
 use crate::engine::{self, Chips, Micros};
 
 impl TableSettings {
-    /// Converts a position in the tournament schedule to the level number that players see, which skips breaks.
+    /// Converts a position in the tournament schedule to the level number that players see. Positions count breaks, but
+    /// level numbers do not.
     pub(crate) fn display_level(&self, number: i32) -> i32 {
         let levels = self.tournament.iter().flat_map(|tournament| &tournament.levels);
         number - levels.zip(0..number).map(|(level, _)| i32::from(level.stakes.is_none())).sum::<i32>()
@@ -12,9 +13,9 @@ impl TableSettings {
 }
 
 impl Hand {
-    /// Describes the hand's tournament level, as in `level 2`. A hand stores only its position in the schedule. If the
-    /// schedule is unknown or has different stakes at that position, the text gives the position and says that it
-    /// counts breaks.
+    /// Describes the hand's tournament level, as in `level 2`. A hand stores only its position in the schedule, so the
+    /// schedule is needed to skip the breaks. If the schedule is unknown or has different stakes at that position,
+    /// returns the position instead, as in `level 3, counting breaks`.
     pub(crate) fn describe_level(&self, settings: &TableSettings) -> String {
         let position = self.tournament_level;
         let levels = settings.tournament.iter().flat_map(|tournament| &tournament.levels);
@@ -132,7 +133,8 @@ fn encode_rake(rake: Option<&engine::Rake>) -> Rake {
     }
 }
 
-/// Converts the stakes in a response, which has every field set. Returns `None` if the message is invalid.
+/// Converts the stakes in a response to the engine's type. Every field must be set, as it is in a response. Returns
+/// `None` if the message is invalid.
 pub fn read_stakes(stakes: &Stakes) -> Option<engine::Stakes> {
     let ante = Chips::new(stakes.ante?)?;
     let bring_in = Chips::new(stakes.bring_in)?;

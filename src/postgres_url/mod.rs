@@ -12,7 +12,7 @@ use url::form_urlencoded;
 pub(crate) use parameters::Parameters;
 pub(crate) use rules::is_secret;
 
-/// Words that occur in a connection string, but not in a path.
+/// Keywords that distinguish a connection string from a file path.
 const CONNECTION_KEYWORDS: [&str; 7] = ["password=", "passwd=", "pwd=", "host=", "server=", "user=", "dbname="];
 
 /// The parameters that select the server. They are resolved here instead of being copied to each server's URL.
@@ -21,7 +21,7 @@ const SERVER_PARAMETERS: [&str; 4] = ["host", "hostaddr", "port", "target_sessio
 /// The parts of a URL, still percent-encoded.
 pub(crate) struct UrlParts<'a> {
     scheme: &'a str,
-    /// The role, optionally followed by `:` and a password.
+    /// The Postgres role name, optionally followed by `:` and a password.
     login: String,
     hosts: &'a str,
     /// The database name, including the leading slash.
@@ -38,10 +38,12 @@ impl<'a> UrlParts<'a> {
         Ok(UrlParts { scheme, login: login.replace('?', "%3F").replace('#', "%23"), hosts, path, query })
     }
 
-    /// Rejects a URL if part of its password could be parsed as something else, which a later error might quote.
+    /// Rejects a URL in which part of the password could be mistaken for another component, because a later error might
+    /// then quote that part.
     pub fn check(&self) -> Result<(), &'static str> {
         let UrlParts { hosts, path, query, .. } = *self;
-        // If a password contains `/`, `?` or `#`, the rest of it and the `@` end up after the host.
+        // If a password contains an unescaped `/`, `?` or `#`, the rest of the password and the `@` are parsed as
+        // coming after the host.
         if [hosts, path].concat().contains(['#', '@']) || (path.is_empty() && query.contains('@')) {
             return Err("the URL contains a #, or an @ after the host");
         }
@@ -83,8 +85,9 @@ impl<'a> UrlParts<'a> {
         self.parameters().filter(|(other, _)| other == name).last().map(|(_, value)| decode(value))
     }
 
-    /// Returns the per-server values of `name` from the query, the URL's host list, or an environment variable. A
-    /// variable with a single value is left to [`Parameters`].
+    /// Returns the value of `name` for each server. The values come from the query, the URL's host list, or an
+    /// environment variable. An environment variable is used here only if it holds a list, because [`Parameters`]
+    /// handles single values.
     fn per_server_values(&self, name: &str, before_path: &[&str]) -> Vec<String> {
         let variable = || rules::env_value(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
         match self.get(name).or_else(variable) {
@@ -157,7 +160,8 @@ fn split_login(text: &str) -> (&str, &str) {
     if let Some(at) = authority.rfind('@') {
         return (&text[..at], &text[at + 1..]);
     }
-    // libpq accepts `?` and `#` in a password. This is unambiguous unless the password's start looks like a port.
+    // libpq accepts `?` and `#` in a password. Accept them too, unless the text between the `:` and that character is
+    // all digits, and so could be a port.
     let is_password = |(_, start): (&str, &str)| !start.bytes().all(|byte| byte.is_ascii_digit());
     let is_login = |(login, _): &(&str, &str)| {
         !login.contains('/') && !has_connection_keywords(login) && authority.split_once(':').is_some_and(is_password)
@@ -178,7 +182,7 @@ fn split_query(query: &str) -> impl Iterator<Item = (String, Option<&str>)> {
 }
 
 fn check_query(query: &str) -> Result<(), &'static str> {
-    // Whether the next parameter could be the rest of a password, in which case errors must not name it.
+    // Tracks whether the next parameter could be the rest of a password. If so, errors must not quote its name.
     let mut is_suspect = query.contains('@');
     for (name, value) in split_query(query) {
         let value = value.ok_or("a parameter has no =")?;

@@ -1,6 +1,6 @@
 //! Reads libpq's connection parameters from a single-server URL and from the environment.
 //!
-//! Errors name a parameter but never show its value, which could be a misplaced password.
+//! An error gives a parameter's name but never its value, because the value could be a misplaced password.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -30,7 +30,8 @@ impl Parameters {
         let mut given = BTreeMap::new();
         for (name, value) in UrlParts::parse(url)?.as_parameters() {
             let (name, value) = rules::canonicalize(&name, value);
-            // libpq does not decode a plus sign as a space, but in `options` it cannot mean anything else.
+            // Decode a plus sign in `options` as a space. libpq does not do this, but there a plus sign cannot mean
+            // anything else.
             let value = if name == "options" { value.replace('+', " ") } else { value.to_owned() };
             given.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
         }
@@ -46,7 +47,8 @@ impl Parameters {
                 continue;
             }
             let value = value.map(|value| String::from_utf8_lossy(&value).into_owned());
-            // An empty value means the default, except for `OneOf`: an empty `sslmode` must not disable checks.
+            // An empty value selects the default. `OneOf` parameters are the exception, because an empty `sslmode` must
+            // not disable TLS checks.
             let Some(mut value) = value.filter(|value| !value.is_empty() || matches!(rule, OneOf(_))) else { continue };
             match rule {
                 Number if value.trim().parse::<i32>().is_err() => return Err(format!("{source} must be a number")),
@@ -98,7 +100,8 @@ impl Parameters {
         self.positive_number(name).map(|seconds| Duration::from_secs(seconds.into()))
     }
 
-    /// Returns the path in the parameter `name`, or else the file `default` in the home folder if that exists.
+    /// Returns the path in the parameter `name`. If the parameter is unset, returns the file `default` in the home
+    /// folder, provided that the file exists.
     pub fn path_or_default(&self, name: &str, default: &str) -> Option<PathBuf> {
         let default = || Some(std::env::home_dir()?.join(default)).filter(|path| path.exists());
         self.get(name).map(PathBuf::from).or_else(default)

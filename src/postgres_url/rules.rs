@@ -15,8 +15,8 @@ pub(super) enum Rule {
     NoEffect,
     /// Ignored with a warning that gives this reason. Used only for parameters that do not affect security.
     Ignored(&'static str),
-    /// Only the listed values, which have no effect, are accepted. Ignoring others would be unsafe, so they are
-    /// rejected with this advice.
+    /// Accepted only with one of the listed values, which have no effect. Any other value is rejected with this advice,
+    /// because ignoring it would be unsafe.
     Only(&'static [&'static str], &'static str),
 }
 
@@ -54,7 +54,7 @@ pub(super) const PARAMETERS: &[(&str, &str, Rule)] = &[
     ("sslcertmode", "PGSSLCERTMODE", OneOf(&["disable", "allow"])),
     // This parameter comes from the driver, not from libpq.
     ("statement-cache-capacity", "", Number),
-    // This parameter is handled by `Parts::requires_primary`.
+    // This parameter is handled by `UrlParts::requires_primary`.
     ("target_session_attrs", "PGTARGETSESSIONATTRS", NoEffect),
     ("load_balance_hosts", "", NoEffect),
     ("client_encoding", "", NoEffect),
@@ -85,11 +85,12 @@ const NO_GSSAPI: &str = "GSSAPI authentication is not supported";
 const PROTOCOL_REASON: &str = "the driver uses protocol version 3.0";
 const NEGOTIATION_REASON: &str = "TLS is negotiated in the way that every Postgres server accepts";
 
-/// The values of `target_session_attrs` that a primary satisfies.
+/// The values of `target_session_attrs` that allow a connection to a primary server.
 pub(super) const PRIMARY_TARGETS: &[&str] = &["any", "prefer-standby", "read-write", "primary"];
 
-/// The remaining libpq 18 variables, each with the values that the dealer satisfies and the reason for ignoring others.
-/// Other values are not rejected, because they may be meant for other programs.
+/// The remaining environment variables of libpq 18. Each entry has the name, the values that match the dealer's
+/// behaviour, and the explanation to give for any other value. Other values are ignored rather than rejected, because
+/// they may be meant for other programs.
 const IGNORED_VARIABLES: &[(&str, &[&str], &str)] = &[
     ("PGTARGETSESSIONATTRS", PRIMARY_TARGETS, "use any, read-write or primary"),
     ("PGLOADBALANCEHOSTS", &["disable"], "only the primary server is used"),

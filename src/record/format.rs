@@ -1,5 +1,5 @@
-//! The single list of which features need which record format. Each record uses the oldest format that can hold it, so
-//! that older dealers can read every record that they understand.
+//! Defines which record format each feature needs. Each record is written in the oldest format that can hold it, so
+//! that an older dealer can read every record whose features it supports.
 
 use super::{HandRecord, TableRecord, WalletRecord};
 use crate::engine::{Event, LeaveCause, Occupant, TableEvent};
@@ -15,8 +15,8 @@ pub(crate) struct Format {
 impl Format {
     const FIRST: Format = Format { number: 1, feature: "a record" };
 
-    /// Returns the newest format that any used feature requires. Each row has a format number, a feature, and whether
-    /// the record uses it. On a tie, the first row wins.
+    /// Returns the newest format that is required by a feature that the record uses. Each row has a format number, a
+    /// feature, and whether the record uses that feature. On a tie, the first row wins.
     fn newest_required(rows: &[(u32, &'static str, bool)]) -> Format {
         rows.iter().fold(Format::FIRST, |newest, &(number, feature, is_used)| {
             if is_used && number > newest.number { Format { number, feature } } else { newest }
@@ -24,7 +24,7 @@ impl Format {
     }
 }
 
-/// A record of any stream.
+/// The operations that hand, table and wallet records have in common.
 pub(crate) trait Record {
     fn format(&self) -> Format;
 
@@ -47,8 +47,8 @@ impl Record for WalletRecord {
 }
 
 impl Record for HandRecord {
-    /// A dealer always reads a hand from its first record, so a newer format in that record is enough to stop an older
-    /// dealer.
+    /// Returns the format that the record needs. Features of the whole hand raise only the format of its first record.
+    /// That is enough to stop an older dealer, because a hand is always read from its first record.
     fn format(&self) -> Format {
         let cut =
             (5, "a cut", self.events.iter().any(|it| matches!(it, Event::CutMade { .. } | Event::DeckCut { .. })));
@@ -76,7 +76,8 @@ impl Record for TableRecord {
         let is_unseated = matches!(event, TableEvent::SeatLeft { cause, .. } if *cause != LeaveCause::Asked);
         Format::newest_required(&[
             (2, "the removal of a player", anybody(|it| it.removed)),
-            // An older dealer would announce the deck opening to the table's watchers.
+            // An older dealer would tell the table's watchers that the deck was opened, although this event must be
+            // hidden from them.
             (3, "a quiet opening", event.is_quiet()),
             (4, "a tournament table", state.settings.tournament.is_some()),
             (4, "a currency", !state.settings.currency.is_default()),

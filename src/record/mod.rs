@@ -21,10 +21,10 @@ pub use crate::ledger::Seq;
 pub use decode::{Fault, RecordError};
 pub(crate) use format::Record;
 
-/// The newest record format. Each record has the oldest format that can hold it.
+/// The newest record format that this version supports. Each record is written in the oldest format that can hold it.
 pub const FORMAT: u32 = 5;
 
-/// Identifies a chain of records: that of a hand, a table or a wallet.
+/// Identifies the chain of records that belongs to one hand, table or wallet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Stream {
     /// A hand. Every action of the hand adds a record.
@@ -64,8 +64,8 @@ pub type RequestHash = [u8; 32];
 pub struct Origin {
     /// The record's timestamp.
     pub at: Micros,
-    /// The requester: `platform`, `player:` followed by the player's ID, or `dealer` for an automatic command. Request
-    /// IDs are scoped to their actor.
+    /// Who sent the request. The value is `platform`, or `player:` followed by the player's ID, or `dealer` for an
+    /// automatic command. Each actor has its own namespace of request IDs.
     pub actor: String,
     /// The caller's name, if the actor is a platform and the dealer authenticates its callers.
     pub caller: String,
@@ -102,7 +102,8 @@ pub struct HandStart {
     pub previous_hand: Hash,
 }
 
-/// The effect of one command on a table, with the table's full resulting state except for chips and hands.
+/// The effect of one command on a table. The record includes the table's whole state after the command, except for
+/// chips and hands.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TableRecord {
     /// The request that caused the record.
@@ -130,7 +131,7 @@ pub struct Proof {
     /// The salt of each card that the events reveal, in the order in which they are revealed.
     pub salts: Vec<[u8; 16]>,
     /// The Merkle nodes that connect the leaves of all revealed cards to the root, from left to right. Set only in the
-    /// record that ends the play.
+    /// record with which play ends.
     pub nodes: Vec<[u8; 32]>,
     /// The secret from which the deck was computed. Set only in a settlement that opens the whole deck.
     pub deck: Option<OpenDeck>,
@@ -172,7 +173,7 @@ pub struct Tip {
 pub struct Sealed {
     /// The record's sequence number in its stream.
     pub seq: Seq,
-    /// The hash of the record's stream, number and bytes, and of all earlier records.
+    /// A hash that covers the record's stream, sequence number and bytes, and all earlier records.
     pub hash: Hash,
     /// The record, encoded as a protobuf message from `razz.record.v1`.
     pub bytes: Vec<u8>,
@@ -220,7 +221,8 @@ pub(crate) enum Actor<'a> {
     Dealer,
     /// A player, with the unvalidated ID from the record.
     Player(&'a str),
-    /// Any other actor name, because a program that embeds the dealer can choose its own.
+    /// A platform. Every other actor name counts as a platform, because a program that embeds the dealer can choose its
+    /// own name.
     Platform,
 }
 

@@ -1,5 +1,5 @@
-//! Checks that each record's actor was allowed to request its command. This matters because a record holds its actor
-//! responsible for the command.
+//! Checks that each record's actor was allowed to request its command. This matters because the record is evidence that
+//! the actor is responsible for the command.
 
 use super::referee::infer_command;
 use crate::engine::{Command, Hand, LeaveCause, Occupant, PlayerId, Seat, TableEvent, TableState};
@@ -38,7 +38,7 @@ impl AllowedActors<'_> {
     }
 }
 
-/// Checks that the actor of a hand's next record was allowed to request it.
+/// Checks that the actor in a hand's next record was allowed to request the record's command.
 pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), String> {
     let (allowed, what) = match infer_command(&record.events) {
         Some(Command::Act { seat, .. }) => (AllowedActors { player: hand.player_id(seat), ..PLATFORM }, "this action"),
@@ -55,7 +55,7 @@ pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), S
     allowed.check(&record.origin, what)
 }
 
-/// Checks that the actor of a table's next record was allowed to request it.
+/// Checks that the actor in a table's next record was allowed to request the record's command.
 pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Result<(), String> {
     let occupant = |seat: &Seat| table.seats[*seat].as_ref();
     let with_player_if = |seat: &Seat, may: bool| AllowedActors {

@@ -12,7 +12,7 @@ use crate::record::{HandRecord, OpenDeck, Sealed};
 /// The cards of a hand, as far as its records reveal them.
 #[derive(Clone, Debug)]
 pub struct HandCards {
-    /// The hand that the commitment is for.
+    /// The hand to which the deck commitment belongs.
     pub of: HandRef,
     /// The commitment to the deck.
     pub bond: DeckBond,
@@ -94,8 +94,8 @@ impl HandCards {
         self.shown.iter().any(|shown| shown.position == position)
     }
 
-    /// Returns the proof of all revealed cards. Returns `None` until the play ends, and for a hand that was voided
-    /// without its key.
+    /// Returns the proof of all revealed cards. Returns `None` if play has not ended, or if the hand was voided while
+    /// the key to its deck was unavailable.
     pub fn proof(&self) -> Option<Multiproof> {
         (!self.nodes.is_empty()).then(|| self.multiproof())
     }
@@ -112,8 +112,8 @@ impl HandCards {
         self.deck.as_ref().map(expand_open_deck)
     }
 
-    /// Verifies the proofs in `record`: that of all revealed cards, and that of a deck that was made public. The record
-    /// must already have been added with `take`.
+    /// Verifies the proofs in `record`: the proof of all revealed cards, and the whole deck if it was made public. The
+    /// record must already have been added with `take`.
     ///
     /// # Errors
     /// [`ProofError`] if a proof does not match the root that was recorded before the first card was dealt.

@@ -23,7 +23,7 @@ pub struct HandLog {
     pub id: HandId,
     /// The number and hash of the last record.
     pub tip: Tip,
-    /// The number of the last record that did more than restart the clock.
+    /// The sequence number of the last record, ignoring records that only restarted the clock.
     pub acted: Seq,
     /// The timestamp of the first record.
     pub began_at: Micros,
@@ -31,7 +31,7 @@ pub struct HandLog {
     pub at: Micros,
     /// The requests that caused the hand's records.
     pub requests: Requests,
-    /// The hash of the first record. The cuts are bound to it.
+    /// The hash of the first record. The players' cuts are bound to this hash.
     pub opening: Hash,
 }
 
@@ -53,7 +53,8 @@ impl Requests {
 
     /// Returns the number of the record that the given request caused, if any.
     pub fn find(&self, actor: &str, request_id: &str) -> Option<Seq> {
-        // Nearly all requests are new, and one search is faster than splitting the lines.
+        // Rule out a new request with one substring search. Nearly all requests are new, and the search is faster than
+        // splitting the lines.
         if !self.lines.contains(request_id) {
             return None;
         }
@@ -121,13 +122,13 @@ impl PlayedHand {
 }
 
 impl HandLog {
-    /// Creates the log of a hand that has no records yet.
+    /// Creates the summary of a hand that has no records yet.
     pub fn new(id: HandId) -> HandLog {
         let (began_at, at, opening) = Default::default();
         HandLog { id, tip: Tip::default(), acted: Seq(0), began_at, at, requests: Requests::default(), opening }
     }
 
-    /// Like [`PlayedHand::take`], for a hand that is stored separately from its log.
+    /// Like [`PlayedHand::take`], but for a `Hand` that is kept separately from its `HandLog`.
     pub(crate) fn take(&mut self, hand: &mut Hand, sealed: &Sealed) -> Result<(), Wrong> {
         self.apply(hand, sealed.tip(), &verify_and_decode(self.id, sealed, self.tip)?)
     }

@@ -74,8 +74,8 @@ impl KnownDeck {
     }
 }
 
-/// Returns the worst hand that `held` and `count` of the `unseen` cards can form. Suits do not matter, so each rank is
-/// tried only once.
+/// Returns the worst hand that can be made by adding `count` of the `unseen` cards to `held`. Suits do not matter, so
+/// each rank is tried only once.
 fn worst_hand(held: CardSet, unseen: &[Card], count: usize) -> CardSet {
     if count == 0 {
         return held;

@@ -1,8 +1,8 @@
 //! Checks that a hand's records are exactly those that the engine would have written.
 //!
-//! A replay alone cannot catch a cheating dealer. It does not know the hidden cards, so it accepts a muck of the best
-//! hand. It also accepts any legal action after a time-out. This module therefore runs each command through the engine
-//! again.
+//! A replay alone cannot catch a cheating dealer. A replay does not know the hidden cards, so it accepts a muck of the
+//! best hand. It also accepts any legal action after a time-out. This module therefore runs each command through the
+//! engine again.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ pub(crate) struct RuleViolation {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ViolationKind {
-    /// A card was dealt to the wrong seat, from the wrong position or with the wrong face.
+    /// A card was dealt to the wrong seat, came from the wrong position, or was wrongly face up or face down.
     Deal,
     /// An award or the settlement is wrong.
     Payment,
@@ -34,7 +34,7 @@ pub(crate) enum ViolationKind {
 }
 
 /// Checks all records of a hand against the engine, and returns the hand. `known` must contain every card that the
-/// records reveal. The more hidden cards it contains, the more mucked hands can be checked.
+/// records reveal. If it also contains hidden cards, more of the mucked hands can be checked.
 pub(crate) fn check_play(records: &[HandRecord], known: &KnownDeck) -> Result<Hand, RuleViolation> {
     let mut hand = Hand::default();
     let deck = known.arbitrary_deck();
@@ -64,8 +64,8 @@ fn check_record(
     }
     let mut after = hand.clone();
     let replayed = events.iter().try_for_each(|event| after.apply(event).map_err(|why| broken(event, &why)));
-    // Assume the worst unknown cards for a player who is offered a muck, which gives the dealer the benefit of the
-    // doubt. Play stops at such an offer, so a record has at most one.
+    // If a player is offered a muck, assume that their unknown cards are the worst possible, which gives the dealer the
+    // benefit of the doubt. Play pauses at such an offer, so a record has at most one offer.
     let worst = if let Due::Choice(seat) = after.due() { Some(known.worst_deck_for(&after, seat)) } else { None };
     let mut due = decide(&hand, worst.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
         Refused::Rejected(why) => broken(&events[0], &why),
@@ -76,7 +76,7 @@ fn check_record(
     if let (Some(Event::TimedOut { away, .. }), Event::TimedOut { away: claimed, .. }) = (due.first_mut(), &events[0]) {
         *away = *claimed;
     }
-    // Allow an immediate settlement to be stored in a separate record.
+    // The engine settles the hand in the same step, but the settlement may be stored in a separate record. Allow that.
     if due.len() == events.len() + 1 && matches!(due.last(), Some(Event::HandSettled { .. })) {
         due.pop();
     }
@@ -89,8 +89,9 @@ fn check_record(
     }
 }
 
-/// Checks that a hand's next record is the effect of exactly one command, so that an action cannot hide in another
-/// actor's record. This is the part of [`check_play`] that needs no cards. It assumes that a replay accepts the events.
+/// Checks that a hand's next record is the effect of exactly one command, so that one actor's action cannot be hidden
+/// in another actor's record. This is the part of [`check_play`] that needs no cards. It assumes that a replay accepts
+/// the events.
 pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
     let is_at_rest = matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
     let command = infer_command(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
@@ -140,8 +141,8 @@ const fn split_time_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
 fn leading_command(events: &[Event]) -> Option<Command> {
     let (seat, action) = match events.first()? {
         Event::CutMade { seat, cut, next_pledge } => {
-            // `CutCheck` verifies the positions. If the record has none, arbitrary positions are enough to find out
-            // whether the deck should have been cut.
+            // `CutCheck` verifies the dealing positions. If the record has no positions, use arbitrary ones, which are
+            // enough to find out whether the deck should have been cut.
             let positions = match events.get(1) {
                 Some(Event::DeckCut { positions }) => positions.clone(),
                 _ => Positions::new(KnownDeck::UNKNOWN.arbitrary_deck().order().map(Card::index)),
@@ -201,8 +202,8 @@ fn are_down_cards(hand: &Hand, seat: Seat, cards: &[(u8, Card)]) -> bool {
     hand.player(seat).is_some_and(|player| player.down().eq(cards.iter().map(|&(position, _)| position)))
 }
 
-/// Describes an event as a clause for an error message. Never names a card, because the engine's events may contain
-/// guessed cards.
+/// Describes an event as a clause for an error message. Never mentions a specific card, because the engine's events may
+/// contain guessed cards.
 fn describe_event(event: &Event) -> String {
     let wager = |seat: &Seat, verb: &str, to: &Chips, all_in: &bool| {
         format!("seat {seat} {verb} {to}{}", if *all_in { " all-in" } else { "" })

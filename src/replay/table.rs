@@ -54,7 +54,8 @@ impl PlayedTable {
         Ok(record)
     }
 
-    /// Applies the next hand. All table records from before its deal must have been applied, and no later ones.
+    /// Applies the table's next hand. The replay must have applied exactly those table records that precede the hand's
+    /// deal.
     ///
     /// # Errors
     /// [`Wrong`] if the hand does not start from the table's current state.

@@ -1,7 +1,8 @@
 //! Checks that a table's rules allow its records and its deals. A replay alone checks only that they are consistent.
 //!
-//! The records do not show at which point in a hand the table changed. The table is therefore checked with its whole
-//! latest hand applied, and a record passes if it was allowed either before or after the settlement.
+//! The records do not show at which point in a hand the table changed. A table record is therefore checked after the
+//! whole latest hand has been applied. The record passes if it would have been allowed either before or after that
+//! hand's settlement.
 
 use super::timing::{CLOCK_SET_BACK, Span};
 use crate::engine::{
@@ -14,7 +15,7 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
     let state = table.state();
     let hand = table.hand();
     let at = record.origin.at;
-    // The latest hand may be missing, because an audit continues without a damaged hand.
+    // The latest hand may be missing, because an audit skips a damaged hand and continues.
     let has_hand = hand.number() + 1 == table.next_number();
     let is_closed = match record.event {
         TableEvent::SettingsChanged(_)
@@ -100,7 +101,7 @@ fn check_idle_removal(state: &TableState, seat: Seat, at: Micros) -> Result<(), 
     Ok(())
 }
 
-/// Checks the conditions that a hand's opening must meet at any table.
+/// Checks the conditions that a hand's `Opening` must meet regardless of its table.
 pub(crate) fn check_opening(opening: &Opening) -> Result<(), &'static str> {
     let Opening { number, dealt_in, time_used, settings, level, .. } = opening;
     if *number == 0 || !dealt_in.is_sorted_by(|a, b| a.seat < b.seat) || !time_used.is_sorted_by(|a, b| a.0 < b.0) {
@@ -112,8 +113,9 @@ pub(crate) fn check_opening(opening: &Opening) -> Result<(), &'static str> {
     Ok(())
 }
 
-/// Checks that a deal was allowed. `ended_at` is when the previous hand ended. `pause_ms` is the table's shortest
-/// `deal_after` since that hand began, because version 0.1.0 let a timer fire even if its setting had just changed.
+/// Checks that a deal was allowed. `ended_at` is when the previous hand ended. `pause_ms` is the shortest `deal_after`
+/// that the table has had since that hand began. The shortest value applies because in version 0.1.0 a timer could
+/// still fire just after its setting had changed.
 pub(crate) fn check_deal(
     table: &TableState,
     deal: &Origin,

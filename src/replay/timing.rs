@@ -1,7 +1,7 @@
 //! Checks a record's timestamp against the time limits of its hand (R38).
 //!
-//! A late record is always valid, because the dealer may have been down (R40). An early record can have an innocent
-//! cause too, so each message states both the facts and that cause.
+//! A late record is always valid, because the dealer may have been down (R40). An early record can also have an
+//! innocent cause, so each message gives the facts and then the possible innocent cause.
 
 use std::fmt;
 
@@ -41,8 +41,8 @@ impl Span {
         self.0.saturating_add(MAX_CLOCK_SKEW) < due.0
     }
 
-    /// Whether a timer of length `due` fired early. A negative span does not count, because the dealer does not wait
-    /// for a clock that was set back to catch up.
+    /// Whether a timer of length `due` fired early, if it fired after this span. A negative span is never early,
+    /// because it means that the clock was set back, and the dealer does not wait for the clock to catch up.
     pub(crate) const fn is_early_for(self, due: Span) -> bool {
         self.0 >= 0 && self.is_short_of(due)
     }
@@ -59,14 +59,14 @@ impl fmt::Display for Span {
     }
 }
 
-/// The latest timestamp in a sequence of records. Comparing with the latest one detects many small backward jumps that
-/// add up.
+/// The highest timestamp so far in a sequence of records. Each record is compared with this one rather than with its
+/// predecessor, so that many small backward jumps are detected when they add up.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(crate) struct Timeline(pub Option<Micros>);
 
 impl Timeline {
-    /// Adds the next record's timestamp, and returns an anomaly if time jumped back too far. The timeline then
-    /// continues from the earlier time.
+    /// Adds the next record's timestamp, and returns an anomaly if time jumped back too far. After an anomaly, later
+    /// records are compared with the new timestamp.
     pub(crate) fn advance(&mut self, at: Micros) -> Option<TimingAnomaly> {
         let back = self.0.map(|latest| Span::between(at, latest)).filter(|by| *by > MAX_STEP_BACK);
         self.0 = if back.is_some() { Some(at) } else { self.0.max(Some(at)) };
@@ -104,8 +104,8 @@ pub(crate) enum TimingAnomaly {
 }
 
 impl TimingAnomaly {
-    /// Checks the timing of a hand's next record, given the timestamps of its first and latest records. `extra_ms` is
-    /// the reconnect time, if the player to act is known to have been entitled to it.
+    /// Checks the timing of a hand's next record, given the timestamps of the hand's first and latest records.
+    /// `extra_ms` is the extra time for reconnecting, if the player to act is known to have been entitled to it.
     pub(crate) fn detect(
         hand: &Hand,
         [began_at, moved_at]: [Micros; 2],
@@ -138,8 +138,8 @@ impl TimingAnomaly {
                 Some(TimingAnomaly::Settlement { took, due })
             }
             Event::DeckCut { .. } if took.0 >= 0 => {
-                // Use the earlier of the two times: if the clock was set back before a cut, the dealer counted from
-                // that cut.
+                // Measure from the earlier of the two timestamps. If the clock was set back before a cut, the dealer
+                // counted from the time of that cut.
                 let took = Span::between(began_at.min(moved_at), record.origin.at);
                 let due = Span::sum_of_ms([hand.opening().cut_time_ms]);
                 took.is_short_of(due).then_some(TimingAnomaly::Cuts { took, due })
@@ -148,7 +148,7 @@ impl TimingAnomaly {
         }
     }
 
-    /// Returns the name of the corresponding warning, which is the same in every verifier.
+    /// Returns the name of the warning for this anomaly. All verifiers use the same names.
     pub(crate) const fn name(&self) -> &'static str {
         match self {
             TimingAnomaly::TimeOut { .. } => "early time-out",
@@ -183,7 +183,7 @@ impl fmt::Display for TimingAnomaly {
     }
 }
 
-/// Returns the seat that `record` times out, if any, and whether the record marks the player as away.
+/// If `record` contains a time-out, returns the seat that timed out and whether the player is marked as away.
 pub(crate) fn find_time_out(record: &HandRecord) -> Option<(Seat, bool)> {
     let time_out = |event: &Event| if let Event::TimedOut { seat, away } = *event { Some((seat, away)) } else { None };
     record.events.iter().take(2).find_map(time_out)

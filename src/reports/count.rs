@@ -1,4 +1,4 @@
-//! Converts log entries into report rows and sums.
+//! Converts entries of the signed log into the rows and sums that the reports store.
 
 use prost::Message;
 
@@ -61,7 +61,7 @@ pub fn add_settled_hand(
     batch.hands.push((currency.clone(), HandRow { stamp, hand, number, facts: facts.encode_to_vec() }));
 }
 
-/// Returns the sums that a hand contributes to the room, its table and each of its players.
+/// Returns what a hand adds to the sums of the room, of the hand's table, and of each player in the hand.
 pub(super) fn hand_sums(table: TableId, facts: &Facts) -> impl Iterator<Item = (Scope, String, Sum)> {
     let whole = Sum { rake: facts.rake().map(|(_, rake)| i128::from(rake)).sum(), hands: 1 };
     let players = facts.rake().map(|(id, rake)| (Scope::Player, id.to_owned(), Sum { rake: rake.into(), hands: 1 }));

@@ -8,7 +8,8 @@ use crate::ledger;
 use crate::store::StoreError;
 use crate::store::reports::damaged_row_error;
 
-/// The facts of one hand. They are stored in this protobuf encoding, so any change requires a new `reports::VERSION`.
+/// The data that the reports need about one hand. It is stored in this protobuf encoding, so any change requires a new
+/// `reports::VERSION`.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Facts {
     /// The IDs of the players who were dealt in, in seat order and separated by spaces. An ID never contains a space.
@@ -23,7 +24,7 @@ pub struct Facts {
     /// The small bet, in chips.
     #[prost(int64, tag = "4")]
     pub small_bet: i64,
-    /// How the players acted, as [`suspicion::encode_actions`] encodes it.
+    /// The up cards and the players' actions, as encoded by [`suspicion::encode_actions`].
     #[prost(bytes = "vec", tag = "5")]
     pub conduct: Vec<u8>,
     /// How each player's stack changed.
@@ -100,8 +101,9 @@ impl Facts {
     }
 }
 
-/// Computes the chips that went from each seat to each other seat. In each pot, a loser's chips go to the winners and
-/// the house in proportion to their shares, rounded down. No chips move between players who split a pot.
+/// Computes the chips that went from each seat to each other seat. In each pot, a loser's chips are divided among the
+/// winners and the house, in proportion to what each received from the pot and rounded down. No chips move between
+/// players who split a pot.
 fn chip_flows_by_seat(hand: &Hand) -> PerSeat<PerSeat<Chips>> {
     let put_in = PerSeat::from_fn(|seat| hand.player(seat).map_or(Chips::ZERO, |player| player.put_in));
     let pots = pots::parts(&put_in, hand.live());

@@ -1,7 +1,8 @@
 //! The back-office reports: rake, results, sessions, pairs of players, suspicious pairs and quick losses.
 //!
 //! Reports are derived data. `Reports` reads the feed, and stores the rows that [`count`] derives from each entry. A
-//! [`Snapshot`] runs queries over a prefix of the log. Commands never wait for either.
+//! [`Snapshot`] runs queries over the log's entries up to a fixed point. Commands never wait for these updates or
+//! queries.
 
 pub mod count;
 pub mod facts;

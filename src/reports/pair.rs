@@ -1,4 +1,4 @@
-//! Reports the hands that two players shared, by searching where their sessions overlap.
+//! Reports the hands that two players played together. The hands are found where the players' sessions overlap.
 
 use std::cmp::Reverse;
 

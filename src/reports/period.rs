@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use crate::engine::Micros;
 
-/// A quarter-hour, in microseconds. In every time zone a day begins on a quarter-hour, so these sums work for all
-/// zones.
+/// A quarter-hour, in microseconds. Sums by quarter-hour work for all time zones, because in every zone a day begins on
+/// a quarter-hour.
 pub(super) const QUARTER_HOUR: i64 = 15 * 60 * 1_000_000;
 /// A day, in microseconds. Sums by UTC day make long periods cheap to query.
 pub(super) const DAY: i64 = 96 * QUARTER_HOUR;
@@ -23,7 +23,8 @@ impl Period {
         Period(Micros(start)..Micros(end.map_or(END_OF_TIME, |end| end.0.clamp(start, END_OF_TIME))))
     }
 
-    /// Returns four bounds: the outer two enclose the period's whole quarter-hours, and the inner two its whole days.
+    /// Returns four times in ascending order. The first and last enclose the whole quarter-hours in the period, and the
+    /// middle two enclose the whole days.
     pub(super) fn bounds(&self) -> [Micros; 4] {
         let quarters = whole_units_within(&self.0, QUARTER_HOUR);
         let days = whole_units_within(&quarters, DAY);
@@ -42,7 +43,8 @@ pub(super) const fn round_down(at: Micros, unit: i64) -> Micros {
     Micros(at.0.saturating_sub(at.0.rem_euclid(unit)))
 }
 
-/// Shrinks `range` to whole multiples of `unit`. If none fits, returns an empty range inside `range`.
+/// Shrinks `range` until both ends are multiples of `unit`. If no whole unit fits, returns an empty range inside
+/// `range`.
 fn whole_units_within(range: &Range<Micros>, unit: i64) -> Range<Micros> {
     let start = round_down(Micros(range.start.0 + unit - 1), unit).min(range.end);
     start..round_down(range.end, unit).max(start)

@@ -1,4 +1,5 @@
-//! Computes the rake of a period from the stored sums that it covers, plus the individual hands at its edges.
+//! Computes the rake of a period. Whole days and quarter-hours come from stored sums, and the rest comes from
+//! individual hands.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -90,7 +91,7 @@ impl Snapshot<'_> {
     }
 }
 
-/// Adds a hand to `sums` with the multiplier `times`, which is -1 to subtract it.
+/// Adds a hand to `sums` if `times` is 1, or subtracts it if `times` is -1.
 fn add_hand_to_sums(sums: &mut Sums, wanted: Scope, row: &HandRow, facts: &Facts, times: i64) {
     for (scope, name, sum) in count::hand_sums(row.stamp.table, facts) {
         let sum = Sum { rake: sum.rake * i128::from(times), hands: times };

@@ -94,10 +94,11 @@ impl Snapshot<'_> {
     }
 }
 
-/// The cache key: a selection, and the generation of the reports that it was read from.
+/// Identifies cached results by their selection and by the generation of the reports, which changes with each rebuild.
 type CacheKey = (Selection, Option<i64>);
 
-/// A cache of the latest results that had a next page. Without it, each page would read all hands again.
+/// Caches the results of the most recent query that has more pages to come. Without the cache, each page would read all
+/// hands again.
 #[derive(Default)]
 pub(crate) struct ResultsCache(Mutex<Option<(CacheKey, Arc<Results>)>>);
 

@@ -1,7 +1,7 @@
 //! Reports a player's sessions at tables.
 //!
-//! A hand is assigned to a session by its table's record numbers, never by time or log order. A clock can go backwards,
-//! and the log preserves order only within each stream.
+//! A hand is assigned to a session by the sequence numbers of its table's records. Timestamps are not used, because a
+//! clock can go backwards. Neither is the order of the signed log, which is preserved only within each stream.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,7 +1,7 @@
 //! A consistent view of the reports, up to one entry of the log.
 //!
-//! A query takes several reads, and dealers add entries between them. Each row stores the index of its entry, so later
-//! rows can be filtered out. This needs no transaction, and also works across pages.
+//! A query needs several reads, and dealers may add entries between those reads. Each row stores the index of its log
+//! entry, so the query can ignore rows that were added later. This needs no transaction, and also works across pages.
 
 use prost::Message;
 use tokio::task::spawn_blocking;
@@ -16,7 +16,7 @@ use crate::world::panics::catch;
 
 /// The number of hands per read. Other tasks can run between reads.
 pub(super) const HANDS_PER_READ: u32 = 1_000;
-/// The number of record ranges per read. Each range has about a hundred hands.
+/// The number of ranges of table records that one read covers. Each range has about a hundred hands.
 pub(super) const STRETCHES_PER_READ: usize = 16;
 
 /// The part of the log that a report covers.
@@ -24,11 +24,12 @@ pub(super) const STRETCHES_PER_READ: usize = 16;
 pub struct Coverage {
     /// The number of entries covered, from the start of the log.
     pub entries: u64,
-    /// The number of further entries that the report should cover but does not yet.
+    /// The number of further log entries that the report should cover but has not processed yet.
     pub pending: u64,
     /// The number of entries that could not be read.
     pub unreadable: u64,
-    /// The generation of the reports, which changes with each rebuild. `None` in a page token from an older version.
+    /// The generation of the reports, which changes with each rebuild. `None` if the coverage comes from a page token
+    /// that an older version issued.
     pub generation: Option<i64>,
 }
 
@@ -47,7 +48,7 @@ pub struct Scan<'a> {
 }
 
 impl<'a> Snapshot<'a> {
-    /// Takes a snapshot of the stored reports. `wanted` is the number of entries that they should cover.
+    /// Takes a snapshot of the stored reports. `wanted` is the number of log entries that the reports should cover.
     ///
     /// # Errors
     /// If the store fails, or its reports have a different version.
@@ -64,8 +65,9 @@ impl<'a> Snapshot<'a> {
         }
     }
 
-    /// Rewinds the snapshot to the coverage of an earlier page. Returns `None` if the reports do not reach that far or
-    /// have been rebuilt, because the same entries can produce different rows after a repair.
+    /// Rewinds the snapshot to the coverage of an earlier page. Returns `None` if the reports do not reach that far.
+    /// Also returns `None` if they have been rebuilt, because after a repair the same entries can produce different
+    /// rows.
     pub fn rewind(self, coverage: Coverage) -> Option<Snapshot<'a>> {
         let coverage = Coverage { generation: coverage.generation.or(self.coverage.generation), ..coverage };
         let is_same = coverage.generation == self.coverage.generation && coverage.entries <= self.coverage.entries;
@@ -94,8 +96,8 @@ impl<'a> Snapshot<'a> {
         Selection { currency, table, period, entries: self.coverage.entries, has_places: false }
     }
 
-    /// Folds each slice of `selection` into `sum`. Adding a slice takes milliseconds, so it runs on a blocking thread
-    /// while the next slice is read.
+    /// Reads `selection` one slice at a time, and calls `add` to add each slice to `sum`. A call takes milliseconds, so
+    /// it runs on a blocking thread while the next slice is read.
     pub(super) async fn fold_slices<T: Send + 'static>(
         &self,
         selection: &Selection,

@@ -6,7 +6,7 @@ use std::path::Path;
 /// The name of the threads that run a service in this process.
 pub(super) const SERVICE_THREADS: &str = "razz-service";
 
-/// CPU time since the start of the processes, in nanoseconds.
+/// The CPU time that services and databases have used since their processes started, in nanoseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct CpuTime {
     pub service: u64,
@@ -14,9 +14,9 @@ pub(super) struct CpuTime {
 }
 
 impl CpuTime {
-    /// Sums the CPU time of all services and databases on this machine: the service threads of this process, other
-    /// processes of this program that run `serve`, SQLite's threads, and Postgres servers. Returns `None` on systems
-    /// other than Linux.
+    /// Sums the CPU time of all services and databases on this machine. Services are the service threads of this
+    /// process and other `razz-dealer serve` processes. Databases are SQLite's threads and Postgres servers. Returns
+    /// `None` on systems other than Linux.
     pub fn now() -> Option<CpuTime> {
         let mut cpu = CpuTime::default();
         let own_id = std::process::id().to_string();
@@ -63,7 +63,7 @@ fn read_task_name(path: &Path) -> Option<String> {
     fs::read_to_string(path.join("comm")).ok().map(|name| name.trim_end().to_owned())
 }
 
-/// Whether a process has the argument `serve`.
+/// Whether the command line of a process contains the argument `serve`.
 fn is_serving(path: &Path) -> bool {
     fs::read_to_string(path.join("cmdline")).is_ok_and(|line| line.split('\0').any(|argument| argument == "serve"))
 }

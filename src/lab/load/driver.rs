@@ -20,7 +20,7 @@ use crate::world::World;
 
 const PLAYERS: i32 = 6;
 const SMALL_BET: i64 = 20;
-/// The chips that a player buys at the start and after losing their stack: a hundred big bets.
+/// The chips that a player buys at the start, and again after losing their stack. This is a hundred big bets.
 const BUY_IN: i64 = 200 * SMALL_BET;
 /// A driver stops after this many consecutive rejected requests.
 const MAX_REFUSALS: u32 = 20;
@@ -39,7 +39,7 @@ pub(super) struct SharedState {
     start: u64,
     setups: Semaphore,
     timed: bool,
-    /// The pause between the actions at a table.
+    /// The mean pause between two actions at a table, if the plan sets a rate.
     pause: Option<Duration>,
 }
 
@@ -69,7 +69,7 @@ pub(super) enum StopCondition {
     Hands(u64),
 }
 
-/// The driver of one table.
+/// Plays all six seats of one table during a load test.
 pub(super) struct Driver {
     pub number: u32,
     run: Arc<SharedState>,
@@ -93,7 +93,8 @@ pub(super) struct Driver {
 
 impl Driver {
     pub fn new(run: &Arc<SharedState>, number: u32, seed: u64, connections: Connections) -> Driver {
-        // The table ID is a version 7 UUID made of the time, six bytes of the run's ID, and the table's number.
+        // The table ID is a version 7 UUID. It consists of the run's start time, six bytes of the run's ID, and the
+        // table's number.
         let mut random = [0; 10];
         random[..6].copy_from_slice(&run.id[..6]);
         random[6..].copy_from_slice(&number.to_be_bytes());
@@ -117,7 +118,7 @@ impl Driver {
         driver
     }
 
-    /// Plays until the goal is reached, and returns the driver.
+    /// Plays until `goal` is reached, and then returns the driver.
     ///
     /// # Errors
     /// If the services do not respond for a minute, or a response cannot be decoded.
@@ -140,7 +141,8 @@ impl Driver {
             let request = self.next_request();
             let is_paced = match request {
                 Request::Act(_) => true,
-                // Pace the first deal too, because real tables do not all start at the same moment.
+                // Wait for the schedule before the first deal too, because real tables do not all start at the same
+                // moment.
                 Request::Deal(_) => self.hand.is_none(),
                 _ => false,
             };
@@ -183,7 +185,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Replaces the latest hand. If the hand has just ended, queues a new buy-in for each player without chips.
+    /// Stores `hand` as the latest hand. If it has just ended, queues a new buy-in for each player without chips.
     fn update_hand(&mut self, hand: &pb::Hand) -> anyhow::Result<()> {
         let view = view_of(hand)
             .ok_or_else(|| anyhow!("table {}: the service sent a hand that cannot be read", self.table_id))?;
@@ -228,8 +230,8 @@ impl Driver {
                 Request::Settle(pb::SettleRequest { hand_id: hand.hand_id.clone(), request_id })
             }
             Some((hand, view)) if view.status == Status::Playing => {
-                // A hand in play always has a player to act. If this hand does not, the service rejects the action and
-                // the report shows the error.
+                // A hand in play always has a player to act. If this one has none, send the action anyway: the service
+                // rejects it, and the report shows the error.
                 let turn = hand.turn.clone().unwrap_or_default();
                 let action = self.bots.choose(view).map_or(Action::Fold, |(_, action)| action);
                 Request::Act(pb::ActRequest {

@@ -1,5 +1,5 @@
-//! Measures an echo service as a baseline for the load test. It has the same callers and the same kind of connections,
-//! but the service does no work.
+//! Measures an echo service, which does no work, as a baseline for the load test. The measurement uses the same number
+//! of callers and the same kind of connections as the load test.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

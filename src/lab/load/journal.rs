@@ -10,7 +10,8 @@ use parking_lot::Mutex;
 use crate::client::{Done, Request};
 
 /// A file with one line per acknowledged command: `hand ID REQUEST_ID`, `table ID REQUEST_ID` or
-/// `wallet PLAYER REQUEST_ID`. The first two words identify the stream within which the request ID is unique.
+/// `wallet PLAYER REQUEST_ID`. The first two words identify the stream, because a request ID is unique only within its
+/// stream.
 pub(super) struct Journal(Mutex<File>);
 
 impl Journal {

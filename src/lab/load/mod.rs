@@ -32,7 +32,7 @@ pub use watchers::{WatchPlan, WatchReport, Watchers};
 pub struct Plan {
     /// The addresses of the services. Each call goes to one of them, chosen at random.
     pub addresses: Vec<Address>,
-    /// The number of tables. Each has six players and one caller, who plays for all of them.
+    /// The number of tables. Each table has six players, and one caller who plays for all six.
     pub tables: u32,
     /// Whether the tables have a time limit for acting. The simulated players always act in time.
     pub timed: bool,
@@ -42,8 +42,8 @@ pub struct Plan {
     pub length: Length,
     /// The seed for the random choices: the players' actions, and the service for each call.
     pub seed: u64,
-    /// How many seconds to play before the measurement begins. The default is 1 if the length is in seconds, and 0 if
-    /// it is in hands.
+    /// How many seconds to play before the measurement begins. The default is 1 if `length` is given in seconds, and 0
+    /// if `length` is given in hands.
     pub warm_up: Option<u32>,
     /// The file to which each acknowledged command is appended.
     pub journal: Option<PathBuf>,
@@ -65,10 +65,10 @@ pub enum Length {
 const SECOND: i64 = 1_000_000;
 /// How long to wait for a service's threads to shut down.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
-/// The number of hands played to sample typical responses for the echo services.
+/// The number of hands that are played to collect typical responses, which the echo services then imitate.
 const SAMPLE_HANDS: u64 = 3;
 
-/// The threads of a service in this process. The report shows their CPU time.
+/// The runtime threads of a service that runs in this process. The report shows their CPU time.
 pub struct ServiceThreads {
     handle: Handle,
     runtime: Option<Runtime>,
@@ -107,7 +107,7 @@ impl Drop for ServiceThreads {
     }
 }
 
-/// The players of all tables. They only play during a measurement and its warm-up.
+/// The simulated players of all tables. They play only during a measurement and its warm-up.
 pub struct Players {
     plan: Plan,
     run: Arc<SharedState>,
@@ -183,7 +183,7 @@ async fn run_drivers(drivers: Vec<Driver>, goal: StopCondition) -> anyhow::Resul
         tasks.spawn(driver.play(goal));
     }
     let mut drivers = Vec::new();
-    // The first error ends the run, because returning drops the other tasks.
+    // Return at the first error. That drops the other tasks, and so ends the run.
     while let Some(ended) = tasks.join_next().await {
         drivers.push(ended??);
     }

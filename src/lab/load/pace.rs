@@ -7,8 +7,8 @@ use tokio::time::sleep;
 use crate::lab::players::Dice;
 use crate::world::World;
 
-/// Spaces a table's actions with random pauses, as real players do. With fixed pauses, many tables could act at the
-/// same moment.
+/// Separates a table's actions by random pauses, like those of real players. With fixed pauses, many tables could act
+/// at the same moment.
 pub(super) struct Pace {
     dice: Dice,
     clock: World,
@@ -29,13 +29,13 @@ impl Pace {
     /// Creates a schedule whose pauses average `pause`.
     pub fn new(pause: Duration, mut dice: Dice, clock: World) -> Pace {
         let max_pause = u64::try_from(2 * pause.as_micros()).unwrap_or(u64::MAX);
-        // Start partway through a pause, so that the rate is right from the start. The remaining time is distributed
-        // like the shorter of two pauses.
+        // Start partway through a pause, so that the action rate is correct from the beginning. The rest of such a
+        // pause has the same distribution as the shorter of two random pauses.
         let next = NextAction::After(dice.below(max_pause).min(dice.below(max_pause)));
         Pace { dice, clock, max_pause, next }
     }
 
-    /// Returns the time at which the next action is due. Resumes the countdown if `suspend` suspended it.
+    /// Returns the time at which the next action is due. If the countdown was suspended, this resumes it.
     fn due_time(&mut self) -> i64 {
         let due = match self.next {
             NextAction::At(due) => due,
@@ -58,7 +58,8 @@ impl Pace {
         let left = u64::try_from(due.min(end) - self.clock.now()).unwrap_or_default();
         sleep(Duration::from_micros(left)).await;
         if due <= end {
-            // Start the next pause no earlier than the current time, so that a late table does not catch up in a burst.
+            // Start the next pause no earlier than now, so that a table that is behind schedule does not catch up in a
+            // burst.
             self.next =
                 NextAction::At(due.max(self.clock.now()).saturating_add_unsigned(self.dice.below(self.max_pause)));
         }

@@ -22,7 +22,7 @@ pub(super) fn new_latency_histogram() -> anyhow::Result<Histogram<u64>> {
 /// The combined measurements of all callers.
 pub(super) struct Metrics(Mutex<MetricsSnapshot>);
 
-/// The measurements at one moment.
+/// A copy of the measurements at one moment.
 #[derive(Clone)]
 pub(super) struct MetricsSnapshot {
     /// The latency of each `Act` call during the measurement, in microseconds.
@@ -99,7 +99,7 @@ pub(super) struct EchoResult {
     pub response_bytes: usize,
 }
 
-/// The report of a run.
+/// The results of a load test run: throughput, latency, errors and CPU time.
 pub struct Report {
     pub(super) tables: u32,
     /// When the measurement began, in microseconds since 1970.
@@ -126,7 +126,7 @@ fn micros_to_millis(micros: u64) -> f64 {
     ratio(micros, 1000)
 }
 
-/// The reported quantiles of a latency.
+/// The latency quantiles that the report shows, each with its label.
 const QUANTILES: [(&str, f64); 5] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p99.9", 0.999), ("max", 1.0)];
 
 fn quantiles(latency: &Histogram<u64>) -> impl Iterator<Item = (&'static str, f64)> + '_ {
@@ -154,7 +154,7 @@ impl Report {
         if calls > 0.0 { self.acts_per_second() / calls } else { 0.0 }
     }
 
-    /// Returns the CPU time per command of the service and of the database, in microseconds.
+    /// Returns the CPU time per command in microseconds, first for the service and then for the database.
     fn cpu_per_command(&self) -> Option<(f64, f64)> {
         let per_command = |nanos: u64| ratio(nanos, self.metrics.commands) / 1000.0;
         self.cpu.map(|cpu| (per_command(cpu.service), per_command(cpu.database)))
@@ -194,8 +194,8 @@ impl Report {
         lines.join("\n")
     }
 
-    /// Returns each `Act` latency in microseconds, with its count. Unlike quantiles, the histograms of several runs can
-    /// be merged.
+    /// Returns each `Act` latency in microseconds, with how often it occurred. Unlike quantiles, these counts can be
+    /// merged across runs.
     pub fn histogram(&self) -> Vec<(u64, u64)> {
         self.metrics.acts.iter_recorded().map(|step| (step.value_iterated_to(), step.count_at_value())).collect()
     }

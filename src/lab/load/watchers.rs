@@ -20,7 +20,7 @@ use crate::world::World;
 const WATCHERS_PER_CONNECTION: usize = 50;
 /// The pause between two attempts to find enough tables.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
-/// The run fails if no new table appears during this many attempts.
+/// The run fails after this many consecutive attempts find no new table.
 const MAX_ATTEMPTS: u32 = 240;
 
 /// What to watch, and for how long.
@@ -42,8 +42,8 @@ pub struct WatchPlan {
 pub struct WatchReport {
     /// The start and the end of the measurement, in microseconds since 1970.
     period: [i64; 2],
-    /// The age of each update when it arrived, in microseconds. It includes the commit, because the time of an event is
-    /// set before the commit.
+    /// The age of each update when it arrived, in microseconds. The age includes the time to commit, because an event
+    /// gets its timestamp before the commit.
     delays: Histogram<u64>,
     /// The number of watchers.
     watchers: usize,
@@ -173,7 +173,8 @@ async fn record_updates(
     }
 }
 
-/// Waits until there are enough tables, and returns the IDs of the newest. The players may still be creating them.
+/// Waits until there are enough tables, and returns the IDs of the newest ones. The wait is needed because the process
+/// that plays may still be creating tables.
 async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
     let address = plan.addresses.first().context("the watchers need an address")?;
     let mut client = Client::lazy(address.clone());

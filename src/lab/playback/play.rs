@@ -42,7 +42,8 @@ pub async fn play(service: &mut Service, hand: &RecordedHand) -> Result<Played, 
     Ok(Played { difference: replayed.difference, compared: replayed.compared == ComparedStacks::All, stacks })
 }
 
-/// Plays a hand in the engine, and then through `service` if set. The service's default rules must match `fallback`.
+/// Plays a hand in the engine, and then again through `service` if one is given. The service's default rules must match
+/// `fallback`.
 pub(crate) async fn play_parsed(
     service: Option<&mut Service>,
     parsed: &ParsedHand,

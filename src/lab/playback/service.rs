@@ -20,7 +20,7 @@ use crate::world::World;
 /// The size of the table cache. A few tables are enough, because each table is used for only one hand.
 const CACHE_BYTES: usize = 256 * 1024;
 
-/// A running service.
+/// A service that runs in this process, and the client that replays hands through it.
 pub struct Service {
     embedded: Embedded,
     client: Client,
@@ -140,7 +140,8 @@ impl Table<'_> {
         Ok(())
     }
 
-    /// Sends a player's action. If `to` is set, first checks that the total wager in the file matches the legal amount.
+    /// Sends a player's action. `to` is the total wager according to the file. If it is set, first checks that it
+    /// equals the legal amount.
     pub async fn act(&mut self, hand: &View, seat: Seat, action: Action, to: Option<i64>) -> Result<View, CallError> {
         if let (Some(to), Some(offer)) = (to, hand.legal.offer(action))
             && offer.to.units() != to

@@ -1,5 +1,6 @@
-//! A simulated card room on the pure engine, with players of different skill, honest friends, and cheaters. It is used
-//! to evaluate the reports of suspicious pairs and quick losses. The same [`Plan`] always produces the same hands.
+//! A simulated card room that runs on the engine alone. It has players of different skill, honest friends, and
+//! cheaters, and is used to evaluate the reports on suspicious pairs and quick losses. The same [`Plan`] always
+//! produces the same hands.
 
 mod newcomer;
 mod odds;
@@ -27,16 +28,16 @@ pub enum Relationship {
     Friends,
     /// Like `Friends`, but the first player is very weak and the second is very strong.
     UnequalFriends,
-    /// The first dumps chips with [`Cheat::BuildAndFold`].
+    /// The first player dumps chips to the second with [`Cheat::BuildAndFold`].
     DumpByFolding,
-    /// The first dumps chips with [`Cheat::PayOff`].
+    /// The first player dumps chips to the second with [`Cheat::PayOff`].
     DumpByCalling,
-    /// Both play [`Cheat::SoftPlay`].
+    /// Both players use [`Cheat::SoftPlay`].
     SoftPlay,
 }
 
 impl Relationship {
-    /// Returns each player's strategy in hands in which the pair cheats, or `None` for an honest pair.
+    /// Returns the strategy that each of the two players uses when cheating, or `None` for an honest pair.
     pub const fn cheat_strategies(self) -> Option<[Cheat; 2]> {
         match self {
             Relationship::Friends | Relationship::UnequalFriends => None,
@@ -47,7 +48,7 @@ impl Relationship {
     }
 }
 
-/// A room to simulate.
+/// The parameters of a simulated card room.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The seed that determines the styles, the seats and the cards.
@@ -60,7 +61,7 @@ pub struct Plan {
     pub pairs: Vec<Relationship>,
     /// The number of hands that each pair plays together, rounded down to whole sessions. Both players also play apart.
     pub shared_hands: usize,
-    /// The fraction of shared hands in which cheaters cheat if they get the opportunity.
+    /// The fraction of a cheating pair's shared hands in which they cheat, given the opportunity.
     pub cheating: f64,
 }
 
@@ -78,7 +79,7 @@ struct PlayerProfile {
 }
 
 impl Plan {
-    /// Plays the room, and yields each settled hand with its events.
+    /// Runs the simulation, and yields each settled hand with its events.
     ///
     /// # Panics
     /// If the room has too few players or hands for its pairs.

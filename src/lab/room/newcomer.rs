@@ -17,8 +17,8 @@ pub enum NewcomerStrategy {
     Novice,
     /// Plays honestly, but never folds.
     NeverFolds,
-    /// Plays honestly. Chases every hand to seventh street, and folds there without a low of this rank or better (ace
-    /// is 1).
+    /// Plays honestly, and stays in every hand until seventh street. There, folds unless they have a low of this rank
+    /// or better (ace is 1).
     Chaser(u8),
     /// Dumps with [`Cheat::BuildAndFold`].
     DumpByFolding,
@@ -29,7 +29,7 @@ pub enum NewcomerStrategy {
 }
 
 impl NewcomerStrategy {
-    /// Returns the strategies of the newcomer and an accomplice in hands in which they cheat, or `None` if they are
+    /// Returns the strategies that the newcomer and an accomplice use when cheating, or `None` if the newcomer is
     /// honest.
     const fn cheat_strategies(self) -> Option<[Cheat; 2]> {
         match self {
@@ -41,14 +41,16 @@ impl NewcomerStrategy {
     }
 }
 
-/// A new account that plays until its deposit is gone. It is player 0, and its accomplices have the next numbers.
+/// A new account that plays until its deposit is gone. The newcomer is player 0, and the accomplices are numbered from
+/// 1.
 #[derive(Clone, Copy, Debug)]
 pub struct Newcomer {
     /// How the newcomer plays.
     pub manner: NewcomerStrategy,
     /// The number of players at each table.
     pub seats: usize,
-    /// The number of players who take turns to collect the chips, at least 1. If `manner` is honest, so are they.
+    /// The number of players who take turns to collect the newcomer's chips, at least 1. They play honestly if `manner`
+    /// is an honest strategy.
     pub accomplices: usize,
     /// The small bet of each table that the newcomer visits, in order.
     pub tables: &'static [i64],

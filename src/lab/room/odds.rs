@@ -6,14 +6,14 @@ use crate::engine::{CardSet, Street};
 
 const RANKS: u8 = 13;
 const RANK_SETS: usize = 1 << RANKS;
-/// Players expect an opponent's first two cards to be ten or lower.
+/// A simulated player assumes that an opponent's first two cards are no higher than this rank.
 const PLAYABLE_RANKS: u8 = 10;
 
 /// The mean score at the showdown for each set of ranks. Lower is better.
 struct Scores {
-    /// The scores if the set contains all of the player's cards.
+    /// The scores for a player whose cards are all known.
     known: Vec<f64>,
-    /// The scores if the player also has two unknown, playable down cards.
+    /// The scores for a player who also has two unknown down cards, which are assumed to be within `PLAYABLE_RANKS`.
     guessed: Vec<f64>,
 }
 
@@ -31,14 +31,15 @@ static SCORES: LazyLock<Vec<Scores>> = LazyLock::new(|| {
         .collect()
 });
 
-/// Scores a set of ranks, roughly by the highest rank of its best five cards. A missing rank is worse than a king.
+/// Scores a set of ranks, mainly by the highest of its five lowest ranks. If the set has fewer than five ranks, each
+/// missing one counts as worse than a king.
 fn score_ranks(ranks: usize) -> f64 {
     let lowest = (0..RANKS).filter(|rank| ranks >> rank & 1 == 1).chain(RANKS..);
     lowest.zip([0.0, 0.01, 0.04, 0.15, 0.9]).map(|(rank, weight)| f64::from(rank) * weight).sum()
 }
 
-/// Computes the mean scores before one more card is drawn from the lowest `ranks` ranks, given the scores `after` the
-/// draw.
+/// Computes the mean score of each set of ranks before one more card is drawn. The card comes from the lowest `ranks`
+/// ranks, and `after` holds the scores after the draw.
 fn scores_before_draw(after: &[f64], ranks: u8) -> Vec<f64> {
     let mean = |held: usize| {
         let left = |rank: u8| if held >> rank & 1 == 1 { 3.0 } else { 4.0 };
@@ -47,7 +48,7 @@ fn scores_before_draw(after: &[f64], ranks: u8) -> Vec<f64> {
     (0..RANK_SETS).map(mean).collect()
 }
 
-/// Estimates the odds against beating an opponent who shows `board`.
+/// Estimates the odds that the `own` cards lose to an opponent who shows `board`.
 pub(super) fn against_board(street: Street, own: CardSet, board: CardSet) -> f64 {
     let to_come = Street::Seventh as usize - street as usize;
     let own = SCORES[to_come].known[usize::from(own.ranks())];

@@ -5,7 +5,7 @@ use rand::{Rng, RngExt};
 use super::odds;
 use crate::engine::{Action, CardSet, Chips, Hand, Legal, Low, PerSeat, Seat, Standing, Street, View};
 
-/// The information available to the player to act.
+/// The information that a player has when it is their turn.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Turn {
     legal: Legal,
@@ -32,8 +32,8 @@ impl Turn {
         Some(Turn { legal: view.legal, street: view.street, cards, boards, pot, wager: own.wager, small_bet })
     }
 
-    /// Builds a turn directly from a hand, which avoids the cost of a view. `cards` must hold all cards of the player
-    /// to act.
+    /// Builds a turn directly from a hand, which is cheaper than building a view first. `cards` must hold all cards of
+    /// the player whose turn it is.
     pub fn from_hand(hand: &Hand, cards: CardSet) -> Option<Turn> {
         let legal = hand.legal();
         let own = legal.seat?;
@@ -62,7 +62,8 @@ impl Turn {
         self.first_legal(&[Action::Call]).unwrap_or_else(|| self.check_or_fold())
     }
 
-    /// Checks or calls, but gives up on seventh street without five different ranks from the ace (1) to `rank`.
+    /// Checks or calls. On seventh street, folds instead of calling unless the player has five different ranks from the
+    /// ace (1) up to `rank`.
     pub(super) fn chase(&self, rank: u8) -> Action {
         let has_low = (self.cards.ranks() & ((1 << rank) - 1)).count_ones() >= 5;
         if self.street < Street::Seventh || has_low { self.check_or_call() } else { self.check_or_fold() }
@@ -112,7 +113,7 @@ impl Style {
         let odds = turn.opponent_boards().map(|board| odds::against_board(turn.street, turn.cards, board));
         let (worst, all) = odds.fold((0.0, 0.0), |(worst, all), odds| (odds.max(worst), all + odds));
         let error = (random.random::<f64>() - random.random::<f64>()) * (0.3 - 0.25 * self.skill);
-        // Give little weight to all but the strongest opponent, because most of them will fold.
+        // Count the strongest opponent fully and the others only slightly, because most of the others will fold.
         let equity = 1.0 / (1.0 + worst + 0.1 * (all - worst)) + error;
 
         let price = turn.legal.offer(Action::Call).map_or(Chips::ZERO, |offer| offer.to);
@@ -138,11 +139,12 @@ fn ratio(part: Chips, whole: Chips) -> f64 {
 /// A strategy with which a cheater helps a partner in one hand.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Cheat {
-    /// Follows the partner into the pot, builds it when they are alone, and folds before the showdown.
+    /// Follows the partner into the pot, builds the pot once only the two remain, and folds before the showdown.
     BuildAndFold,
-    /// Knows the partner's cards, calls to the end when behind, and gives up when ahead. Never raises.
+    /// Knows the partner's cards. Calls to the end with the worse hand, and gives up with the better hand. Never
+    /// raises.
     PayOff,
-    /// Chooses starting hands as usual. After third street, bets and never folds when alone with the partner.
+    /// Chooses starting hands as usual. When alone with the partner after third street, always bets and never folds.
     Collect,
     /// Neither bets nor raises when alone with the partner.
     SoftPlay,
@@ -167,14 +169,16 @@ impl Cheat {
         }
         let alone = turn.opponent_boards().count() == 1;
         let late = turn.street > Street::Third;
-        // On third street, the partner signals three different cards up to a ten.
+        // On third street, follow the partner only if the partner signals a good start: three different ranks, none
+        // above ten.
         let follows = late || alone || (cards.ranks() & 0x3ff).count_ones() == 3;
         let is_ahead = turn.street >= Street::Sixth && Low::of(turn.cards) < Low::of(cards);
         match self {
             Cheat::BuildAndFold if turn.street == Street::Seventh && alone => turn.check_or_fold(),
             Cheat::BuildAndFold if alone && random.random_bool(0.5) => turn.bet_or_raise(),
             Cheat::PayOff if alone && is_ahead => turn.check_or_fold(),
-            // Stay in for the big bets only when alone with the partner, because a third player might win them.
+            // Stay in on the streets with big bets only when alone with the partner, because a third player might win
+            // those chips.
             Cheat::BuildAndFold | Cheat::PayOff if follows && (alone || turn.street < Street::Fifth) => {
                 turn.check_or_call()
             }

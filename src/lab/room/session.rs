@@ -17,7 +17,7 @@ const TIME_OUT_PROBABILITY: f64 = 0.002;
 /// A player buys in again when their stack falls below this many small bets.
 pub(super) const SHORT_STACK: i64 = 4;
 
-/// A player at the table.
+/// A simulated player at the session's table.
 pub(super) struct SeatedPlayer {
     id: PlayerId,
     style: Style,
@@ -89,7 +89,7 @@ impl Session {
         }
     }
 
-    /// Returns the command of the player to act, or `None` if the hand has ended.
+    /// Returns the next command of the player whose turn it is, or `None` if the hand has ended.
     fn next_command(&mut self, hand: &Hand, deck: &Deck, cheats: bool) -> Option<Command> {
         let seat = hand.waits_for()?;
         if self.random.random_bool(TIME_OUT_PROBABILITY) {

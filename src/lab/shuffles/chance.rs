@@ -1,5 +1,5 @@
 //! Computes p-values. The functions are implemented here instead of in a dependency, so that all code that judges the
-//! shuffle can be read in one place. Tests compare them with values from other software.
+//! shuffle can be read in one place. Unit tests compare their results with values from other software.
 
 use std::f64::consts::PI;
 
@@ -80,7 +80,8 @@ fn lower_series(shape: f64, to: f64) -> f64 {
     sum
 }
 
-/// Evaluates the continued fraction by Lentz's method, in which `c` and `d` are the conventional names.
+/// Evaluates the continued fraction by Lentz's method. The variables `c` and `d` have their conventional names from
+/// that method.
 fn upper_continued_fraction(shape: f64, from: f64) -> f64 {
     let mut denominator = from + 1.0 - shape;
     let mut c = f64::MAX;

@@ -1,18 +1,19 @@
-//! The coupon collector's test: how many hands it takes until every card has been the first card.
+//! The coupon collector's test: how many hands it takes until each of the 52 cards has been on top of the deck. Such a
+//! sequence of hands is called a collection.
 
 use super::chance::to_float;
 use super::family::{Cards, Outcome, TestFamily};
 use super::table::{chi_square, guaranteed_event_count};
 use crate::engine::Card;
 
-/// Collections of this many hands or more share one count. Only one in 10^11 is that long.
+/// Collections of this many hands or more are counted together. Only one collection in 10^11 is that long.
 const MAX_LENGTH: usize = 1500;
 /// The number of groups into which the lengths are divided. The groups are about equally likely.
 const GROUPS: u32 = 10;
 
 pub(super) const FAMILY: TestFamily = TestFamily { cells: MAX_LENGTH + 1, count, outcomes };
 
-/// The mean number of hands in a collection, 52 (1 + 1/2 + ... + 1/52), and its standard deviation.
+/// The mean number of hands in a collection, which is 52 (1 + 1/2 + ... + 1/52). `DEVIATION` is the standard deviation.
 const MEAN: f64 = 235.978;
 const DEVIATION: f64 = 64.5;
 

@@ -7,8 +7,9 @@ use std::thread;
 use super::family::{Cards, FAMILIES};
 use super::report::Report;
 
-/// The number of hands that one thread shuffles and counts together. Tests compare consecutive hands only within a
-/// block, so the counts do not depend on the number of cores, and memory use does not grow with the run.
+/// The number of hands in a block, which one thread shuffles and counts. Consecutive hands are compared only within a
+/// block. The counts therefore do not depend on the number of cores, and memory use does not grow with the number of
+/// hands.
 pub const BLOCK: u64 = 1 << 16;
 
 /// The counts of each family of tests.
@@ -53,7 +54,7 @@ pub fn examine<E: Send>(
             }
             block.clear();
             for hand in start..shuffles.min(start + BLOCK) {
-                // On an error, skip to the end so that no thread starts another block.
+                // On an error, move `next_block` to the end so that no thread starts another block.
                 block.push(deal(hand).inspect_err(|_| next_block.store(shuffles, Ordering::Relaxed))?);
             }
             counts.count_block(&block);

@@ -4,12 +4,12 @@ use super::chance::{chi_square_tail, normal_tail};
 use super::{coupons, gaps, neighbours, permutations, poker, positions, repeats, runs, serial};
 use crate::engine::Card;
 
-/// The deck of a hand: the index of each card, in order.
+/// The shuffled deck of one hand, as card indexes from the top down.
 pub type Cards = [u8; Card::COUNT];
 
 /// A group of tests that share the same counts. The counts are summed over all blocks of hands.
 pub(super) struct TestFamily {
-    /// The number of counts.
+    /// The number of counters that the family needs.
     pub cells: usize,
     /// Adds a block of consecutive hands to the counts.
     pub count: fn(&mut [u64], &[Cards]),
@@ -41,12 +41,12 @@ pub enum Law {
     Never,
 }
 
-/// The result of a test.
+/// The result of one statistical test: its statistic and its p-value.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Outcome {
     /// The name of the test.
     pub name: String,
-    /// The statistic.
+    /// The value of the test statistic.
     pub statistic: f64,
     /// The distribution of the statistic.
     pub law: Law,
@@ -71,7 +71,8 @@ impl Outcome {
         Outcome { name: name.to_owned(), statistic, law: Law::Never, p }
     }
 
-    /// Returns the two-sided p-value, because a fit that is too good also indicates a lack of randomness.
+    /// Returns the two-sided p-value. Both tails matter, because a fit that is too good also indicates a lack of
+    /// randomness.
     pub fn two_sided_p(&self) -> f64 {
         match self.law {
             Law::ChiSquare(_) | Law::Normal => 2.0 * self.p.min(1.0 - self.p),

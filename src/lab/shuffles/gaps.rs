@@ -1,4 +1,4 @@
-//! The gap test: how many hands there are between two hands that begin with a club.
+//! The gap test: how many hands pass between two hands whose first card has the suit clubs.
 
 use super::family::{Cards, Outcome, TestFamily};
 use super::table::{chi_square, guaranteed_event_count};
@@ -9,9 +9,10 @@ const MAX_LENGTH: usize = 20;
 
 pub(super) const FAMILY: TestFamily = TestFamily { cells: MAX_LENGTH + 1, count, outcomes };
 
-/// The probability of a club.
+/// The probability that a card's suit is clubs.
 const CLUB_PROBABILITY: f64 = 0.25;
-/// The mean length of a gap including the club that ends it, and its standard deviation, the square root of 12.
+/// The mean length of a gap, including the hand that ends it. `DEVIATION` is the standard deviation, the square root of
+/// 12.
 const MEAN: f64 = 4.0;
 const DEVIATION: f64 = 3.465;
 

@@ -6,12 +6,12 @@ use super::chance::to_float;
 use super::report::Report;
 use crate::engine::Card;
 
-/// The size of a cell, and the position of the map, in pixels.
+/// The width and height of a cell, in pixels. `LEFT` and `TOP` give the position of the map in the same unit.
 const SIDE: usize = 14;
 const LEFT: usize = 60;
 const TOP: usize = 90;
 const MAP: usize = SIDE * Card::COUNT;
-/// The scale goes from minus to plus this many standard deviations.
+/// The colour scale extends this many standard deviations in each direction.
 const SCALE: i32 = 4;
 
 /// A caption that explains how to read the heat map.

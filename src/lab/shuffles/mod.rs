@@ -29,8 +29,8 @@ pub fn cards(seed: &Seed) -> Cards {
     fairness::order(seed).order().map(Card::index)
 }
 
-/// Returns a distinct seed for each combination of `run` and `hand`. The seed contains both numbers unhashed, so the
-/// tests also check that the shuffle hides patterns in its seeds.
+/// Returns a distinct seed for each combination of `run` and `hand`. Both numbers go into the seed unhashed, so the
+/// tests also check that patterns in the seeds do not show in the decks.
 pub fn numbered_seed(run: u64, hand: u64) -> Seed {
     let mut bytes = [0; SEED_BYTES];
     bytes[..8].copy_from_slice(&run.to_be_bytes());

@@ -17,9 +17,9 @@ fn count(counts: &mut [u64], block: &[Cards]) {
     }
 }
 
-/// Computes the chi-square statistic of adjacent pairs. Each pair of cards has two counts, one for each order. Their
-/// sums have 1274 degrees of freedom and the variance of independent counts. Their differences have 1275 degrees of
-/// freedom and 52/50 times that variance.
+/// Computes the chi-square statistic of adjacent cards. Each pair of cards has two counts, one for each order. The sums
+/// of the two counts have 1274 degrees of freedom, and the same variance as independent counts. The differences have
+/// 1275 degrees of freedom, and 52/50 times that variance.
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     let expected = to_float(counts.iter().sum()) / (52.0 * 51.0);
     let mut statistic = 0.0;

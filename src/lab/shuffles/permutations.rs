@@ -1,5 +1,5 @@
-//! Tests that all 120 orders of five consecutive cards are equally frequent. Each deck is split into ten
-//! non-overlapping groups of five, so their orders are independent.
+//! Tests that all 120 orders of five consecutive cards are equally frequent. Each deck is split into ten groups of five
+//! cards. The groups do not overlap, so their orders are independent.
 
 use super::family::{Cards, Outcome, TestFamily};
 use super::table::uniformity_chi_square;

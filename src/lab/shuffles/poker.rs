@@ -1,6 +1,6 @@
 //! The poker test, which checks the frequency of pairs, triplets and so on among five cards. Only five cards of each
-//! deck are counted, because its other cards depend on them. Each deck uses the five positions after those of the
-//! previous deck.
+//! deck are counted, because the rest of the deck depends on those five. The five positions move on from one deck to
+//! the next.
 
 use super::family::{Cards, Outcome, TestFamily};
 use super::table::chi_square;
@@ -8,9 +8,9 @@ use super::table::chi_square;
 const GROUP_SIZE: usize = 5;
 const GROUPS: usize = 10;
 
-/// Five cards form ten pairs of cards. Each entry is a number of pairs with equal rank, and how many of the 2,598,960
-/// possible hands have that number. The entries are no pair, one pair, two pairs, three of a kind, full house and four
-/// of a kind.
+/// How many of the 2,598,960 five-card hands are in each category: no pair, one pair, two pairs, three of a kind, full
+/// house and four of a kind. The first number identifies the category: it counts the ways to pick two cards of equal
+/// rank from the hand.
 const HANDS_BY_PAIRS: [(usize, u32); 6] =
     [(0, 1_317_888), (1, 1_098_240), (2, 123_552), (3, 54_912), (4, 3744), (6, 624)];
 

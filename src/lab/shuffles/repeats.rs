@@ -5,7 +5,7 @@ use super::chance::to_float;
 use super::family::{Cards, Outcome, TestFamily};
 use super::table::chi_square;
 
-/// Hands that match the previous hand in at least this many positions share one count.
+/// Hands that match the previous hand in this many positions or more are counted together.
 const MAX_MATCHES: usize = 6;
 /// Two hands count as identical if their first 20 cards match.
 const COMPARED_CARDS: usize = 20;
@@ -31,7 +31,8 @@ fn pack_first_cards(cards: &Cards) -> u128 {
     cards.iter().take(COMPARED_CARDS).fold(0, |all, &card| all << 6 | u128::from(card))
 }
 
-/// Computes the results. The number of matching positions has a Poisson distribution with mean 1, to within 10^-60.
+/// Computes the results. The number of matching positions follows a Poisson distribution with mean 1. The error of this
+/// approximation is below 10^-60.
 fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     let mut expected = vec![(-1.0f64).exp()];
     for cards in 1..6 {

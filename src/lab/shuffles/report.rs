@@ -5,7 +5,7 @@ use serde_json::json;
 use super::chance::{distance, distance_tail, to_float};
 use super::family::{Law, Outcome};
 
-/// The probability that a fair shuffle fails any of the tests. It is divided equally among them.
+/// The probability that a fair shuffle fails at least one test. Each test gets an equal share of this probability.
 pub const LIMIT: f64 = 1e-6;
 /// The probability that the p-values of a fair shuffle fail the Kolmogorov-Smirnov test.
 pub const KOLMOGOROV_SMIRNOV_LIMIT: f64 = 1e-4;
@@ -26,8 +26,8 @@ pub struct Report {
     pub shuffles: u64,
     /// The result of each test.
     pub outcomes: Vec<Outcome>,
-    /// How often each card appeared at each position: the counts for position 1 by card index, then those for position
-    /// 2, and so on.
+    /// How often each card appeared at each position. The first 52 counts are for position 1, in order of card index.
+    /// The next 52 are for position 2, and so on.
     pub positions: Vec<u64>,
     /// The test of whether the p-values are uniformly distributed.
     pub kolmogorov_smirnov: KolmogorovSmirnov,

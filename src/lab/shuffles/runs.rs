@@ -7,18 +7,19 @@ use super::table::{chi_square, guaranteed_event_count};
 
 /// Runs of this length or more are counted together.
 const MAX_LENGTH: usize = 6;
-/// Offsets into the counts, which hold in order: rising runs by length, falling runs by length, and the numbers of
-/// direction changes, blocks and hands.
+/// The offset of the falling runs in the counts. The counts begin with the rising runs by length, followed by the
+/// falling runs by length. At `TURNS` come three totals: direction changes, blocks and hands.
 const FALLING: usize = MAX_LENGTH;
 const TURNS: usize = 2 * MAX_LENGTH;
 
 pub(super) const FAMILY: TestFamily = TestFamily { cells: TURNS + 3, count, outcomes };
 
-/// The mean length of a run including the hand that ends it, and its standard deviation, the square root of e (3 - e).
+/// The mean length of a run, including the hand that ends it. `DEVIATION` is the standard deviation, the square root of
+/// e (3 - e).
 const MEAN: f64 = std::f64::consts::E;
 const DEVIATION: f64 = 0.876;
 
-/// The distribution of the number of runs is known for this many hands or more.
+/// The minimum number of hands for which the distribution of the number of runs is known.
 const MIN_HANDS: usize = 3;
 
 fn count(counts: &mut [u64], block: &[Cards]) {
@@ -38,8 +39,8 @@ fn sort_key(cards: &Cards) -> u64 {
     cards.iter().take(10).fold(0, |all, &card| all << 6 | u64::from(card))
 }
 
-/// Counts the rising or falling runs by length. The hand that ends a run does not begin the next run, which makes the
-/// lengths independent.
+/// Counts the rising or falling runs by length. The hand that ends a run is not used to begin the next run, so that the
+/// lengths are independent.
 fn count_run_lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
     let wanted = guaranteed_event_count(rises.len() + 1, MEAN, DEVIATION);
     let mut found = 0;

@@ -34,9 +34,9 @@ fn outcomes(counts: &[u64]) -> Vec<Outcome> {
     ]
 }
 
-/// Returns the correlation of the card indices in a table of pairs, multiplied by the square root of the number of
-/// pairs. The result has the standard normal distribution. The mean of an index is exactly 51 / 2 and its variance is
-/// (52 * 52 - 1) / 12, so neither is estimated from the sample.
+/// Returns the correlation between the two card indexes of the pairs counted in `table`. It is multiplied by the square
+/// root of the number of pairs, so that it has the standard normal distribution. An index has the exact mean 51 / 2 and
+/// variance (52 * 52 - 1) / 12, so neither is estimated from the sample.
 fn correlation(table: &[u64]) -> f64 {
     let mut sum = 0.0;
     for row in 0..52 {

@@ -3,7 +3,7 @@
 use super::chance::to_float;
 use crate::engine::Card;
 
-/// The number of cells in a table.
+/// The number of cells in a 52 by 52 table of counts.
 pub(super) const CELLS: usize = Card::COUNT * Card::COUNT;
 
 /// Returns the index of a cell.
@@ -43,9 +43,9 @@ pub(super) fn independence_chi_square(table: &[u64]) -> f64 {
 /// A difference of this many standard deviations practically never happens by chance.
 const IMPOSSIBLE_DEVIATIONS: f64 = 12.0;
 
-/// Returns how many events are practically certain to end within `hands` hands, given the mean and standard deviation
-/// of an event's length. Tests count only that many. Counting all events would favour short ones, because a long event
-/// may not fit at the end of a block.
+/// Returns how many sequences (gaps, runs or collections) are practically certain to end within `hands` hands. `mean`
+/// and `deviation` describe the length of one sequence. Tests count only that many, because counting all of them would
+/// favour short sequences: a long one may not fit at the end of a block.
 pub(super) fn guaranteed_event_count(hands: usize, mean: f64, deviation: f64) -> usize {
     let slack = IMPOSSIBLE_DEVIATIONS * deviation;
     let root = ((slack * slack + 4.0 * mean * to_float(hands as u64)).sqrt() - slack) / (2.0 * mean);

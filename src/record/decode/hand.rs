@@ -168,7 +168,7 @@ fn decode_position(field: &'static str, position: u32) -> Decoded<u8> {
     position.ok_or_else(|| fault(field, "from 0 to 51"))
 }
 
-/// Decodes a record's card proof. `revealed` is the number of cards that its events reveal.
+/// Decodes a record's card proof. `revealed` is the number of cards that the record's events reveal.
 pub(super) fn decode_proof(message: &pb::HandRecord, revealed: usize) -> Decoded<Proof> {
     let salts = split_into_chunks("salts", &message.salts)?;
     if salts.len() != revealed {

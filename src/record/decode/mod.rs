@@ -15,7 +15,7 @@ use crate::engine::{CardKey, Chips, Currency, Event, PlayerId, PlayerName, Pledg
 use crate::ledger::{Seq, TableId};
 use crate::pb::record as pb;
 
-/// An error from decoding a record.
+/// Why stored bytes cannot be decoded as a record. Except for `NewerFormat`, this means that the record is damaged.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum RecordError {
     /// The bytes are not a valid protobuf message of the record's type.
@@ -27,8 +27,8 @@ pub enum RecordError {
     /// A field is missing or out of range.
     #[error(transparent)]
     Field(#[from] Fault),
-    /// The fields are valid, but the encoding is not canonical. It has an unknown, duplicate or out-of-order field, or
-    /// a number with too many bytes.
+    /// The fields are valid, but the encoding is not canonical. For example, a field is unknown, duplicated or out of
+    /// order, or a number is encoded with more bytes than necessary.
     #[error("the bytes are not the canonical encoding of their record")]
     NotCanonical,
 }

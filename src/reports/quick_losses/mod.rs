@@ -1,7 +1,8 @@
-//! Finds players who lose their buy-ins quickly and steadily, to a few others.
+//! Finds players who quickly and steadily lose their buy-ins to a few other players.
 //!
 //! `player` separates a player's hands by stakes, and `rule` tests them. `docs/audit/fraud.md` describes the limits.
-//! After a change, update its tables with `cargo bench -p razz-dealer-bench --bench cheaters -- quick-losses`.
+//! After changing the rule, update the tables on that page with
+//! `cargo bench -p razz-dealer-bench --bench cheaters -- quick-losses`.
 
 mod player;
 mod rule;
@@ -19,8 +20,8 @@ use player::LossTracker;
 use rule::HandLoss;
 pub use rule::Loss;
 
-/// How far before a period to look for seatings. Without this, two daily reports could both miss chip dumping at
-/// midnight.
+/// How long before the start of a period the report looks for players sitting down. Without this overlap, chip dumping
+/// that spans midnight could be missed by both daily reports.
 const LOOK_BACK: i64 = DAY;
 
 /// A player whose losses meet the quick-loss rule.
@@ -46,7 +47,8 @@ pub struct QuickLosses {
 /// Finds quick losses in hands and seat changes, which must be added in time order.
 #[derive(Default)]
 pub struct QuickLossFinder {
-    /// The start of the period. Earlier hands are counted in a loss, but the rule is not tested after them.
+    /// The start of the period. Earlier hands count towards a loss, but only a hand within the period triggers a test
+    /// of the rule.
     start: Micros,
     hands: i64,
     /// Maps each player ID to its index in `players`.
@@ -119,7 +121,8 @@ impl QuickLossFinder {
 }
 
 impl Snapshot<'_> {
-    /// Returns the players who meet the quick-loss rule after any of their hands in a period.
+    /// Returns the players who meet the quick-loss rule. The rule is tested after each hand that they played in the
+    /// period.
     ///
     /// # Errors
     /// If the store fails.

@@ -1,8 +1,8 @@
 //! Sorts one player's hands and buy-ins into ranges of similar stakes, so that the rule tests each range separately.
 //!
-//! Each small bet at which the player has played starts a range. A range never depends on a lower range, so play at
-//! lower stakes cannot hide a loss. Each range also has an upper limit, so that many tiny losses cannot make one large
-//! loss look steady.
+//! There is one range for each size of small bet that the player has played at, and it extends upwards from that size.
+//! A range never depends on a lower range, so play at lower stakes cannot hide a loss. Each range also has an upper
+//! limit, so that many tiny losses cannot make one large loss look steady.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::engine::Micros;
 use crate::ledger::TableId;
 use crate::store::reports::SeatChange;
 
-/// The highest small bet of a range, as a multiple of its lowest.
+/// The ratio of the highest to the lowest small bet in a range of stakes.
 const MAX_STAKES_RATIO: i64 = 10;
 
 #[derive(Default)]
@@ -19,7 +19,7 @@ pub(super) struct LossTracker {
     seats: BTreeMap<TableId, Seat>,
     /// The stakes ranges, lowest first.
     ranges: Vec<StakesRange>,
-    /// The largest loss in chips that met the rule. The earliest wins a tie.
+    /// The largest loss, measured in chips, that met the rule. Of equal losses, the earliest is kept.
     pub largest: Option<Box<Loss>>,
 }
 
@@ -34,8 +34,8 @@ struct Seat {
 #[derive(Default)]
 struct StakesRange {
     lowest: i64,
-    /// The tables at which the player has played a hand in this range, each with the buy-ins already added to
-    /// `windows`.
+    /// The tables at which the player has played a hand at these stakes. Each value is the total of that table's
+    /// buy-ins that has already been added to `windows`.
     counted: BTreeMap<TableId, i128>,
     windows: Windows,
 }
@@ -44,8 +44,8 @@ impl LossTracker {
     pub fn change_seat(&mut self, at: Micros, table: TableId, change: SeatChange, chips: i64) {
         match change {
             SeatChange::Taken => {
-                // Remove vacated seats only here, because a seat's last hand may be sorted after the player's
-                // departure.
+                // Remove vacated seats now rather than when the player leaves, because the player's last hand may be
+                // sorted after their departure.
                 self.seats.retain(|id, seat| *id != table && !seat.has_left);
                 for range in &mut self.ranges {
                     range.counted.retain(|id, _| self.seats.contains_key(id));
@@ -64,7 +64,8 @@ impl LossTracker {
         }
         let seat = self.seats.get(&table);
         for range in self.ranges.iter_mut().filter(|range| range.contains(hand.small_bet)) {
-            // Only a hand reveals a table's stakes, so a seating or a buy-in is counted at the next hand at that table.
+            // A table's stakes are known only from its hands. So when a player sits down or buys in, count that at the
+            // table's next hand.
             if let Some(seat) = seat {
                 let counted = range.counted.insert(table, seat.bought_in);
                 if let (None, Some(at)) = (counted, seat.taken_at) {
@@ -78,8 +79,8 @@ impl LossTracker {
 }
 
 impl StakesRange {
-    /// Creates a range that starts at `lowest`. It inherits the windows of the next higher range that fit it, so that a
-    /// loss is still tracked when the player moves to lower stakes.
+    /// Creates a range that starts at `lowest`. It copies those windows of the next higher range whose stakes also fit
+    /// the new range, so that a loss is still tracked when the player moves to lower stakes.
     fn new(lowest: i64, higher: Option<&StakesRange>) -> StakesRange {
         let continued = higher.and_then(|higher| {
             let windows = higher.windows.clone_up_to_stakes(lowest.saturating_mul(MAX_STAKES_RATIO))?;

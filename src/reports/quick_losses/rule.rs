@@ -1,11 +1,12 @@
-//! The quick-loss rule, applied to one player at similar stakes. `bets` are measured in the small bet of each hand.
+//! The quick-loss rule, applied to one player's hands at similar stakes. Amounts named `bets` are in small bets, using
+//! the stakes of each hand.
 
 use std::cmp::Reverse;
 
 use crate::engine::Micros;
 use crate::ledger::HandId;
 
-/// The number of hands that are tracked after each seating.
+/// The number of hands that are tracked each time the player sits down.
 const WINDOW_HANDS: u32 = 100;
 const MIN_BETS: f64 = 50.0;
 const MIN_STEADINESS: f64 = 3.5;
@@ -30,9 +31,10 @@ pub struct Loss {
     pub chips: i128,
     /// The loss in small bets.
     pub bets: f64,
-    /// The sum of the losses per hand, divided by the square root of the sum of their squares.
+    /// How evenly the loss is spread over the hands. It is the sum of the losses per hand, divided by the square root
+    /// of the sum of their squares.
     pub steadiness: f64,
-    /// The fraction of `chips` that went to the receivers.
+    /// The fraction of `chips` that went to the few opponents who received most of the loss.
     pub share: f64,
     /// The hands with the largest losses in chips, largest first.
     pub examples: Vec<HandId>,
@@ -43,7 +45,8 @@ pub struct Loss {
 /// A player's loss in one hand. A win is a negative loss.
 pub(super) struct HandLoss<'a> {
     pub id: HandId,
-    /// When the hand was settled. `None` for a hand before the period, after which the rule is not tested.
+    /// When the hand was settled. `None` if the hand precedes the report's period, in which case it does not trigger a
+    /// test of the rule.
     pub at: Option<Micros>,
     pub small_bet: i64,
     pub chips: i64,
@@ -51,7 +54,7 @@ pub(super) struct HandLoss<'a> {
     pub paid: &'a [(usize, i64)],
 }
 
-/// The running totals of a player's hands since one seating.
+/// The running totals of a player's hands, counted from one occasion on which the player sat down.
 #[derive(Clone, Default)]
 struct Window {
     at: Micros,
@@ -78,7 +81,8 @@ impl Windows {
         self.0.push(Window { at, ..Window::default() });
     }
 
-    /// Returns a copy of the windows that have no hand above `small_bet`, or `None` if there are none.
+    /// Returns a copy of the windows whose hands all have a small bet of at most `small_bet`, or `None` if there is no
+    /// such window.
     pub fn clone_up_to_stakes(&self, small_bet: i64) -> Option<Windows> {
         let first = self.0.iter().position(|window| window.highest_small_bet <= small_bet)?;
         Some(Windows(self.0[first..].to_vec()))
@@ -133,8 +137,8 @@ fn qualifying_loss(windows: &[Window], ended_at: Micros) -> Option<Loss> {
     Some(Loss { began_at, ended_at, hands, bought_in, chips, bets, steadiness, share, examples, receivers })
 }
 
-/// Returns the fewest opponents who together received `MIN_SHARE` of a loss, and their share. Returns `None` if that
-/// takes more than `MAX_RECEIVERS` opponents.
+/// Returns the smallest set of opponents who together received `MIN_SHARE` of a loss, and the fraction that they
+/// received. Returns `None` if the set would have more than `MAX_RECEIVERS` opponents.
 fn find_receivers(windows: &[Window], lost: i128) -> Option<(Vec<usize>, f64)> {
     let mut paid = Vec::new();
     for window in windows {
@@ -153,8 +157,8 @@ fn find_receivers(windows: &[Window], lost: i128) -> Option<(Vec<usize>, f64)> {
     None
 }
 
-/// Adds `payments` to `sums`. Opponents stay in the order of their first payment, so that no hand outside a window can
-/// decide a tie.
+/// Adds `payments` to `sums`. Opponents are kept in the order in which they were first paid, so that a tie between them
+/// never depends on hands outside the window.
 fn add_payments(sums: &mut Vec<(usize, i64)>, payments: &[(usize, i64)]) {
     for &(opponent, chips) in payments {
         match sums.iter_mut().find(|(known, _)| *known == opponent) {

@@ -1,4 +1,4 @@
-//! Computes the probability of a count whose expected rate is itself uncertain.
+//! Computes how likely a number of successes is, when the success rate is only an estimate.
 
 #[expect(clippy::cast_precision_loss, reason = "counts of hands and pairs are far below 2^52")]
 pub(super) fn to_float(count: usize) -> f64 {
@@ -9,13 +9,15 @@ pub(super) fn odds_to_probability(odds: f64) -> f64 {
     odds / (1.0 + odds)
 }
 
-/// Returns the probability of at least `hits` successes in trials with the given `odds`. The log odds of all trials
-/// share one normally distributed error with the given `variance`.
+/// Returns the probability of at least `hits` successes in a series of trials, where `odds` holds the estimated odds of
+/// each trial. The logarithms of all these odds are assumed to be off by the same error, which is normally distributed
+/// with the given `variance`.
 pub(super) fn tail_probability(hits: usize, odds: &[f64], variance: f64) -> f64 {
     const STEP: f64 = 0.2;
     let given = |deviations: f64| {
         let factor = (deviations * variance.sqrt()).exp();
-        // Use the mean probability for all trials. That overestimates the variance, so it errs in the players' favour.
+        // Use the mean probability for all trials. That overestimates the variance, so the error makes players look
+        // less suspicious.
         let mean = odds.iter().map(|odds| odds_to_probability(odds * factor)).sum::<f64>() / to_float(odds.len());
         binomial_tail(hits, odds.len(), mean) * (-deviations * deviations / 2.0).exp()
     };

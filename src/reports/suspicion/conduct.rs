@@ -1,5 +1,5 @@
-//! Encodes the public play of a hand, with one byte per up card and action. The bytes are stored, so changing the
-//! encoding requires a new `reports::VERSION`. Changing the detector does not.
+//! Encodes the public play of a hand, with one byte for each up card and each action. The bytes are stored, so a change
+//! to the encoding requires a new `reports::VERSION`. A change to the detector needs no new version.
 
 use crate::engine::{Event, Hand, PerSeat};
 
@@ -14,7 +14,7 @@ pub(super) const CALL: u8 = 16;
 /// A bet or a completion.
 pub(super) const BET: u8 = 17;
 pub(super) const RAISE: u8 = 18;
-/// Marks the player's next action as a time-out, which the dealer chose for them.
+/// Marks the player's next action as one that the dealer took for them after a time-out.
 pub(super) const TIME_OUT: u8 = 19;
 
 /// Encodes the up cards and actions of a hand, up to the showdown.

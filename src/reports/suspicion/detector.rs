@@ -1,4 +1,4 @@
-//! Collects the hands of a period, and then tests every pair.
+//! Collects the hands of a period, and then tests every pair of players for signs of cheating.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -18,8 +18,8 @@ const MIN_SPOTS: usize = 10;
 const MAX_REPORTED_CHANCE: f64 = 0.05;
 const MAX_EXAMPLES: usize = 5;
 
-/// Detects suspicious pairs in the hands of a period, which are added in time order. It stores 44 bytes per heads-up
-/// spot and 32 per pair.
+/// Detects suspicious pairs of players in the hands of a period. The hands are added in time order. The detector uses
+/// 44 bytes of memory per heads-up spot and 32 bytes per pair.
 #[derive(Default)]
 pub struct Detector {
     hands: u64,
@@ -39,7 +39,7 @@ struct PairTotals {
     lost: [i64; 2],
 }
 
-/// One test of a pair.
+/// Specifies one test of a pair of players: the signal, which of the two is tested, and at which stakes.
 #[derive(Clone, Copy)]
 struct PairTest {
     signal: FraudSignal,
@@ -92,11 +92,11 @@ impl Detector {
         Some(number)
     }
 
-    /// Tests all pairs and returns the verdict, which is deterministic for the same hands.
+    /// Tests all pairs and returns the verdict. The same hands always give the same verdict.
     pub fn finish(mut self) -> Verdict {
         self.spots.sort_unstable_by_key(|spot| (spot.pair(), spot.hand));
-        // Low-stakes hands could dilute a pair's signals, or make them look normal for a player. So repeat the tests
-        // for each order of magnitude of the stakes, excluding the hands below it.
+        // Low-stakes hands could dilute a pair's signals, or make the suspicious play look like a player's normal
+        // style. So repeat the tests for each order of magnitude of the stakes, excluding the hands at lower stakes.
         let mut magnitudes = BTreeSet::new();
         magnitudes.extend(self.spots.iter().map(|spot| spot.magnitude));
         let tested: Vec<usize> =
@@ -156,7 +156,8 @@ impl Detector {
         }
     }
 
-    /// Whether this side has a net loss in chips or in small bets. With mixed stakes, the two measures can disagree.
+    /// Whether the player on this `side` of the pair has a net loss, measured either in chips or in small bets. With
+    /// mixed stakes, the two measures can disagree.
     fn is_loser(&self, spots: &[HeadsUpSpot], side: usize) -> bool {
         let chips = self.totals[&spots[0].pair()].lost;
         let bets = |side: usize| spots.iter().map(|spot| u64::from(spot.sides[side].lost)).sum::<u64>();

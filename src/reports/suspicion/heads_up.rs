@@ -1,4 +1,5 @@
-//! Extracts the part of a hand in which only two players remain, where it is clear which opponent each action targets.
+//! Extracts the part of a hand in which only two players remain. Only in that part is it clear which opponent an action
+//! is aimed at.
 
 use super::conduct::{self, BET, CALL, CHECK, FOLD, RAISE, STREET, TIME_OUT};
 use crate::engine::{Seat, Street};
@@ -10,13 +11,14 @@ const LOW_RANKS: u8 = 8;
 /// The number of distinct values that [`HeadsUpSpot::situation`] returns.
 pub(super) const SITUATIONS: usize = 5 * 3 * 3;
 
-/// A heads-up spot: two players began a street after third street alone, or one raised the other when they were alone
-/// on third street.
+/// The part of a hand in which two players face each other alone. A hand has such a spot if fourth street or a later
+/// street began with only these two, or if one raised the other while they were alone on third street.
 pub(super) struct HeadsUpSpot {
     pub hand: HandId,
     /// The two players, with the lower player number first.
     pub sides: [Side; 2],
-    /// The first street after third street that began heads-up, or third street if there was none.
+    /// The first street from fourth street on that began with only these two players, or third street if there was
+    /// none.
     pub street: Street,
     /// The size class of the hand: 0 for two players dealt in, 1 for up to five, and 2 for more.
     table_size: u8,
@@ -28,15 +30,15 @@ pub(super) struct HeadsUpSpot {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Side {
     pub player: u32,
-    /// The chips lost to the opponent, in whole small bets.
+    /// The amount lost to the opponent, in whole small bets.
     pub lost: u8,
     /// The number of low cards on the player's board on [`HeadsUpSpot::street`].
     low_cards: u8,
-    /// The number of calls and raises in the whole hand that the player made while showing fewer low cards than the
-    /// opponent.
+    /// How often the player called or raised while showing fewer low cards than the opponent. The whole hand counts,
+    /// not only the spot.
     pub chases: u8,
-    /// Whether the player bet or raised on a street after third street that began heads-up, from
-    /// [`HeadsUpSpot::street`] on.
+    /// Whether the player bet or raised on fourth street or later, on a street that began heads-up. The first such
+    /// street is [`HeadsUpSpot::street`].
     pub bet: bool,
     /// Whether the player raised while heads-up.
     pub raised: bool,
@@ -44,8 +46,8 @@ pub(super) struct Side {
 }
 
 impl HeadsUpSpot {
-    /// Extracts the heads-up spot from a hand whose players have the given numbers. Returns `None` if there is no such
-    /// spot, or if either player timed out.
+    /// Extracts the heads-up spot from a hand. `players` holds the number that the detector assigned to each player.
+    /// Returns `None` if the hand has no such spot, or if either of the two players timed out.
     pub fn from_hand(hand: HandId, facts: &Facts, players: &[u32]) -> Option<HeadsUpSpot> {
         let two = last_two_players(&facts.conduct, players.len())?;
         let mut sides = two.map(|index| Side { player: players[index], ..Side::default() });
@@ -64,7 +66,8 @@ impl HeadsUpSpot {
         self.sides.map(|side| side.player)
     }
 
-    /// Encodes how the spot began for one side: the street, the table size, and which player had the better board.
+    /// Encodes how the spot began, from the viewpoint of the player on `side`. The code combines the street, the table
+    /// size, and which player had the better board.
     pub fn situation(&self, side: usize) -> u8 {
         let own = self.sides[side].low_cards;
         let other = self.sides[1 - side].low_cards;
@@ -82,7 +85,8 @@ fn last_two_players(conduct: &[u8], players: usize) -> Option<[usize; 2]> {
     Some([left.next()?, left.next()?]).filter(|_| left.next().is_none())
 }
 
-/// Records the actions of the last two players in `sides`. Returns [`HeadsUpSpot::street`] if they had a heads-up spot.
+/// Fills `sides` with the actions of the last two players in the hand. Returns the value for [`HeadsUpSpot::street`],
+/// or `None` if they had no heads-up spot.
 fn record_actions(conduct: &[u8], mut live: usize, two: [usize; 2], sides: &mut [Side; 2]) -> Option<Street> {
     let mut street = Street::Third;
     let mut began_alone = false;
