@@ -19,8 +19,8 @@ pub struct Pot {
 
 /// Returns each player's contribution to each pot, starting with the main pot (R34).
 ///
-/// Each distinct amount that a *live* player put in closes a pot. The chips of folded players stay in the pots that
-/// they reached. Uncalled chips must already have been returned (R21).
+/// There is one pot for each distinct total that a *live* player has put in. The chips of folded players stay in the
+/// pots to which they contributed. Uncalled chips must already have been returned (R21).
 pub fn parts(put_in: &PerSeat<Chips>, live: SeatSet) -> Vec<PerSeat<Chips>> {
     let mut parts: Vec<PerSeat<Chips>> = Vec::with_capacity(2);
     let mut floor = Chips::ZERO;
@@ -70,11 +70,11 @@ pub fn share_rake(pots: &[Pot], rake: Chips) -> Vec<Chips> {
     parts
 }
 
-/// Attributes a pot's rake to the players in proportion to their contributions, rounding down. Leftover chips go one
-/// each to the players with the largest remainders (R37).
+/// Attributes a pot's rake to the players in proportion to their contributions, rounding down. The players with the
+/// largest remainders are each assigned one of the leftover chips (R37).
 ///
-/// Ties rotate with the hand number. The rotation covers only the tied players, because rotating over all eight seats
-/// would put the seat after a gap first more often.
+/// Players with equal remainders take turns at coming first, based on the hand number. The rotation skips all other
+/// seats. If it covered all eight, a player who sits after an empty seat would come first more often.
 pub(super) fn rake_by_remainder(rake: Chips, put_in: &PerSeat<Chips>, hand: u64) -> PerSeat<Chips> {
     let pot: Chips = put_in.iter().map(|(_, &chips)| chips).sum();
     let mut parts = PerSeat::from_fn(|seat| put_in[seat].share(rake, pot));
@@ -93,8 +93,8 @@ pub(super) fn rake_by_remainder(rake: Chips, put_in: &PerSeat<Chips>, hand: u64)
     parts
 }
 
-/// Attributes a pot's rake to the players under rules revision 1: in proportion to their contributions, rounding down.
-/// Leftover chips go one each in seat order (R37).
+/// Attributes a pot's rake to the players in proportion to their contributions, rounding down, as rules revision 1
+/// does. Leftover chips are assigned in seat order, one per player (R37).
 pub fn rake_of_players(rake: Chips, put_in: &PerSeat<Chips>) -> PerSeat<Chips> {
     let pot: Chips = put_in.iter().map(|(_, &chips)| chips).sum();
     let mut parts = PerSeat::from_fn(|seat| put_in[seat].share(rake, pot));
@@ -122,8 +122,8 @@ pub struct Winner {
     pub cards: CardSet,
 }
 
-/// Splits `amount` evenly between the winners, and gives out odd chips one each in the order of R36. Both `winners` and
-/// the result are in seat order.
+/// Splits `amount` evenly between the winners. Odd chips are given out one per winner, in the order that R36 defines.
+/// Both `winners` and the result are in seat order.
 pub fn split(amount: Chips, winners: &[Winner], odd_chip: OddChip, suits: SuitOrder) -> Vec<(Seat, Chips)> {
     let Some(count) = i64::try_from(winners.len()).ok().and_then(Chips::new) else { return Vec::new() };
     let each = amount.share(Chips::ONE, count);
@@ -142,9 +142,9 @@ pub fn split(amount: Chips, winners: &[Winner], odd_chip: OddChip, suits: SuitOr
     shares
 }
 
-/// Returns a winner's sort key for odd chips (R36): for each of the five winning ranks, highest first, the best suit
-/// that the player holds in that rank. Tied winners have the same five ranks. Two keys can be equal at a rank only if
-/// both players use the common card, in which case the next rank decides.
+/// Returns the sort key that decides which winners get odd chips (R36). Tied winners hold the same five ranks. For each
+/// rank, from highest to lowest, the key contains the player's best suit. Two players have the same suit for a rank
+/// only if both use the common card, and then the next rank decides.
 fn odd_chip_sort_key(cards: CardSet, suits: SuitOrder) -> Vec<u8> {
     let mut ranks: Vec<Rank> = Low::of(cards).ranks().collect();
     ranks.sort_unstable_by(|a, b| b.cmp(a));

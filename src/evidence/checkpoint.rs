@@ -1,4 +1,4 @@
-//! Checkpoints, as in c2sp.org/tlog-checkpoint: the signed head of a log.
+//! Checkpoints in the format of c2sp.org/tlog-checkpoint: signed statements of a log's name, size and root hash.
 
 use std::str::FromStr;
 
@@ -14,7 +14,8 @@ pub struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// Signs `head` and returns the note, or `None` if `signers` is empty. The origin is the name of the first key.
+    /// Signs `head` and returns the checkpoint as text, or `None` if `signers` is empty. The name of the first key
+    /// becomes the name of the log (its origin).
     pub fn sign(head: Head, signers: &[Signer]) -> Option<String> {
         let origin = signers.first()?.verifier().name();
         Some(Note::sign(&format!("{origin}\n{}\n{}\n", head.size, head.root), signers))
@@ -35,8 +36,8 @@ impl Checkpoint {
         self.note.claimed_signers()
     }
 
-    /// Checks that one of `keys` has signed the checkpoint, and that none of their signatures is invalid. Keys whose
-    /// name differs from the origin are ignored. Returns the first key that has signed.
+    /// Checks that at least one of `keys` has signed the checkpoint, and that no signature from those keys is invalid.
+    /// A key is ignored if its name differs from the name of the log. Returns the first key that has signed.
     ///
     /// # Errors
     /// [`SignatureError`] if none of the keys has signed, or if a signature is invalid.

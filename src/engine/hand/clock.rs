@@ -16,15 +16,15 @@ impl Hand {
         self.time_used(seat).missed_turns >= MISSED_TURN_LIMIT
     }
 
-    /// Returns the action that the dealer takes for a player who times out: the first of check, bring-in, muck and fold
-    /// that is legal (R38).
+    /// Returns the action that the dealer takes for a player who times out (R38). This is the first legal action in the
+    /// order check, bring-in, muck, fold.
     pub(crate) fn action_on_time_out(&self) -> Option<Offer> {
         let legal = self.legal();
         [Action::Check, Action::BringIn, Action::Muck, Action::Fold].into_iter().find_map(|action| legal.offer(action))
     }
 
-    /// Returns the time bank usage and missed turns of the player at `seat`. For a player who was not dealt in, these
-    /// are the values from the start of the hand.
+    /// Returns how much time bank the player at `seat` has used, and how many turns they have missed. If the player was
+    /// not dealt in, returns the values recorded when the hand opened.
     pub fn time_used(&self, seat: Seat) -> TimeUsed {
         let before = || self.opening().time_used.iter().find(|(used, _)| *used == seat).map(|(_, used)| *used);
         self.player(seat).map_or_else(|| before().unwrap_or_default(), |player| player.time_used)
@@ -36,7 +36,8 @@ impl Hand {
         self.opening().settings.clock.time_bank_ms.saturating_sub(self.time_used(seat).bank_ms)
     }
 
-    /// Applies a clock event, which leaves the turn with the same player. Returns `None` for any other kind of event.
+    /// Applies a time-out, a use of the time bank or a clock restart. None of these ends the player's turn. Returns
+    /// `None` for any other event.
     pub(super) fn apply_clock_event(&mut self, event: &Event) -> Option<Result<(), Impossible>> {
         let (Event::TimedOut { seat, .. } | Event::TimeBankUsed { seat, .. } | Event::ClockRestarted { seat }) = event
         else {
@@ -46,8 +47,8 @@ impl Hand {
         let clock = self.opening().settings.clock;
         let name = event.name();
         let left = self.bank_left_ms(*seat);
-        // A time-out is not a missed turn if the table has no clock, because only departing players time out there.
-        // From revision 2, neither is a time-out at showdown: not showing a losing hand is no sign of absence.
+        // A time-out normally counts as a missed turn, with two exceptions. Without a clock, only players who are
+        // leaving time out. At showdown (from rules revision 2), failing to show a losing hand is no sign of absence.
         let is_missed = clock.is_on() && (due != Due::Choice(*seat) || self.opening().rules_revision < 2);
         // At a tournament table, the dealer acts for players who sit out (R42). Those turns must not count as missed
         // when the player returns.

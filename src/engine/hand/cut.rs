@@ -10,7 +10,7 @@ use crate::engine::values::seat::{PerSeat, Seat, SeatSet};
 /// The cuts that a hand has received so far.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Cuts {
-    /// Each seat's cut, with its pledge for the next hand.
+    /// Each seat's cut, together with the pledge that the seat made for the next hand.
     made: PerSeat<Option<(Cut, Option<Pledge>)>>,
     positions: Option<Positions>,
 }
@@ -27,7 +27,7 @@ impl Hand {
         Seat::all().filter_map(|seat| Some((seat, self.cut_of(seat)?.0)))
     }
 
-    /// Returns the seats that have pledged a cut but have not sent it.
+    /// Returns the seats that have made a pledge but have not yet sent their cut.
     pub fn missing_cuts(&self) -> SeatSet {
         self.pledges().map(|(seat, _)| seat).filter(|seat| self.cut_of(*seat).is_none()).collect()
     }
@@ -43,7 +43,7 @@ impl Hand {
         self.cuts.as_ref()?.made[seat].as_ref()
     }
 
-    /// Returns the pledge for the next hand that `seat` sent with its cut.
+    /// Returns the pledge that `seat` made for the next hand when it sent its cut.
     pub(in crate::engine) fn next_pledge(&self, seat: Seat) -> Option<&Pledge> {
         self.cut_of(seat)?.1.as_ref()
     }
@@ -76,8 +76,9 @@ impl Hand {
 
     /// Returns the deck position of the next card.
     ///
-    /// After a cut, the position does not depend on any player's actions (R47). Otherwise players controlled by the
-    /// house, which knows the deck, could choose everyone else's later cards by timing their folds.
+    /// If the deck was cut, the position does not depend on any player's actions (R47). This matters because the house
+    /// knows the deck. If folds shifted the positions, the house's accomplices could time their folds to choose the
+    /// later cards of the other players.
     pub(super) fn next_card_position(&self) -> Option<u8> {
         let Some(positions) = self.positions() else { return Some(self.cards_dealt) };
         let (index, (_, player)) = self.players().enumerate().find(|(_, (seat, _))| self.due == Due::Card(*seat))?;

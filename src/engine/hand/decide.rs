@@ -12,7 +12,7 @@ use crate::engine::values::chips::Chips;
 use crate::engine::values::low::Low;
 use crate::engine::values::seat::Seat;
 
-/// The error returned by [`decide`].
+/// The reason why [`decide`] produced no events: either a rule violation or a bug in the engine.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refused {
     /// The rules do not allow the command.
@@ -34,8 +34,8 @@ pub fn decide(hand: &Hand, deck: &Deck, command: &Command) -> Result<Vec<Event>,
     run_command(hand, Some(deck), command)
 }
 
-/// Like [`decide`], but only for settling and voiding. These read no cards, so a hand can be ended even if its deck is
-/// lost.
+/// Like [`decide`], but only for the commands that settle or void a hand. They need no cards, so a hand can be ended
+/// even if its deck is lost.
 ///
 /// # Errors
 /// Fails like [`decide`], and with [`Impossible`] if the command needs a card.
@@ -87,8 +87,8 @@ impl Hand {
     }
 }
 
-/// A working copy of a hand, and the events applied to it. The copy changes only through [`Hand::apply`], so replay
-/// cannot differ from play.
+/// A working copy of a hand, and the events applied to it. Like a replayed hand, the copy changes only through
+/// [`Hand::apply`], so live play and replay cannot diverge.
 struct HandDraft<'a> {
     hand: Hand,
     deck: Option<&'a Deck>,

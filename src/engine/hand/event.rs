@@ -8,7 +8,7 @@ use crate::engine::values::chips::Chips;
 use crate::engine::values::cut::{Cut, Pledge, Positions};
 use crate::engine::values::seat::Seat;
 
-/// One of the five deals of a hand, each of which is followed by a betting round.
+/// One of the five dealing rounds of a hand. Each is followed by a betting round.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub enum Street {
     /// Each player gets two down cards and one up card.
@@ -65,9 +65,9 @@ pub enum Action {
     Bet,
     /// Increase the wager in any way that is not a bet or a completion.
     Raise,
-    /// Show a hand that may be mucked (R30).
+    /// Show the hand at showdown instead of mucking it (R30).
     Show,
-    /// Muck a hand that may be mucked (R30).
+    /// Discard a losing hand at showdown without showing it (R30).
     Muck,
 }
 
@@ -97,16 +97,16 @@ impl Action {
 /// A request to change a hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Command {
-    /// Open the hand, and then take the antes and deal third street unless the hand must wait for cuts.
+    /// Open the hand, take the antes and deal third street. If players have pledged cuts, only open the hand.
     Deal(Arc<Opening>),
-    /// Perform a player's action. The limit determines the amount, but the caller may state it in `to`, in which case a
-    /// wrong amount is rejected.
+    /// Perform a player's action. The betting limit determines the amount. If the caller states an amount in `to`, it
+    /// must match.
     Act {
         /// The seat of the acting player.
         seat: Seat,
         /// The action to perform.
         action: Action,
-        /// The player's total in this round after the action, as the caller expects it.
+        /// The total that the caller expects the player to have wagered in this round after the action.
         to: Option<Chips>,
     },
     /// Act for the current player, who has run out of time (R38).
@@ -128,7 +128,8 @@ pub enum Command {
         cut: Cut,
         /// The player's pledge for the next hand.
         next_pledge: Option<Pledge>,
-        /// The dealing order derived from all cuts so far, including this one. It is used only if this is the last cut.
+        /// The dealing order derived from all cuts so far, including this one. It is ignored if more cuts are still
+        /// due.
         positions: Positions,
     },
     /// Stop waiting for cuts, because the cut time has expired (R46).
@@ -151,8 +152,8 @@ pub struct Award {
     pub shares: Vec<(Seat, Chips)>,
 }
 
-/// An event in a hand. Hidden cards appear only as deck positions, and any outcome that depends on them is recorded
-/// explicitly.
+/// Something that happened in a hand. An event refers to hidden cards only by their deck positions, so any outcome that
+/// depends on those cards is recorded explicitly.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Event {
     /// The hand was opened with these players, stacks and settings.
@@ -170,7 +171,8 @@ pub enum Event {
         seat: Seat,
         /// The card's zero-based position in the deck.
         position: u8,
-        /// The card, if it was dealt face up. That applies to up cards, and to the last card of a tabled hand (R41).
+        /// The card, if it was dealt face up. Up cards always are. The last card is too if the player's hand was
+        /// already turned face up (R41).
         card: Option<Card>,
     },
     /// The common card of seventh street was dealt (R27).

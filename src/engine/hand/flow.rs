@@ -12,7 +12,7 @@ use crate::engine::values::low::Low;
 use crate::engine::values::seat::Seat;
 
 impl Hand {
-    /// Advances through the stages until one needs an event, and returns the step that is due.
+    /// Moves the hand forward to the first stage that needs an event, and returns the step that is due there.
     pub(super) fn advance(&mut self) -> Due {
         loop {
             let due = match self.stage {
@@ -21,7 +21,8 @@ impl Hand {
                 Stage::Antes => self.next_ante(),
                 Stage::Returning => pots::unmatched(&self.wagers()).map(|(seat, excess)| Due::Return(seat, excess)),
                 Stage::Cards => self.next_card(),
-                // The next player is recomputed after every action. The first was chosen when the round began.
+                // The next player to act is recomputed after every action. The first player was chosen when the round
+                // began.
                 Stage::Betting => self.next_bet(),
                 Stage::Tabling => self.next_to_show().map(Due::Table),
                 Stage::Showdown => self.next_reveal(),
@@ -55,7 +56,7 @@ impl Hand {
     /// Chooses the stage that follows the antes or a betting round, once uncalled chips have been returned.
     fn stage_after_returns(&mut self) -> Stage {
         if self.cards_dealt == 0 {
-            // R8: the returned chips were unmatched antes, so third street has yet to be dealt.
+            // R8: no cards have been dealt, so the returned chips were unmatched antes and third street comes next.
             return Stage::Cards;
         }
         if self.live().len() <= 1 {
@@ -113,7 +114,8 @@ impl Hand {
         }
     }
 
-    /// Whether seventh street needs a common card, because it begins with fewer cards left than live players (R27).
+    /// Whether seventh street needs a common card, because there are fewer cards left than live players when the street
+    /// begins (R27).
     fn needs_common_card(&self) -> bool {
         let begun = self.players().any(|(_, player)| player.down.len() == 3);
         !begun && Card::COUNT - usize::from(self.cards_dealt) < self.live().len() as usize
@@ -136,16 +138,16 @@ impl Hand {
             return None;
         }
         if let Some(first) = self.first_to_bet {
-            // If the first player is all-in, the turn passes clockwise (R13, R26). If only one player has chips, they
-            // owe nothing yet and do not act (R22).
+            // If the first player is all-in, the turn passes clockwise (R13, R26). If only one player has chips, there
+            // is no bet to call yet, so that player does not act (R22).
             let able = self.able();
             return if able.len() > 1 { able.at_or_after(first).map(Due::Bet) } else { None };
         }
         self.next_to_bet(self.last_to_bet?).map(Due::Bet)
     }
 
-    /// Returns the seat that starts the round, even if it is all-in: the highest up card on third street (R10, R11),
-    /// and the lowest board on later streets (R25, R26).
+    /// Returns the seat that starts the round, even if its player is all-in. On third street, this is the seat with the
+    /// highest up card (R10, R11). On later streets, it is the seat with the lowest board (R25, R26).
     fn round_opener(&self) -> Option<Seat> {
         if self.street > Street::Third {
             return self.lowest_board();

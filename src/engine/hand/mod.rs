@@ -43,25 +43,25 @@ pub struct Hand {
     /// The seat that acted most recently.
     last_to_bet: Option<Seat>,
     due: Due,
-    /// The number of cards dealt. Without a cut, this is also the position of the next card, because none are burned
-    /// (R3).
+    /// The number of cards dealt. No cards are burned (R3), so in an uncut deck this is also the position of the next
+    /// card.
     cards_dealt: u8,
     common: Option<Card>,
     /// A bitmask of the deck positions of all cards that have been face up.
     revealed: u64,
     /// All cards seen so far, used to detect a card that is dealt twice (R3).
     seen: CardSet,
-    /// The seat that posted the bring-in (R29).
+    /// The seat that posted the bring-in. Under some house rules, it shows first if nobody bets or raises (R29).
     opener: Option<Seat>,
-    /// The number of bets and raises so far (R29).
+    /// The number of bets and raises in the hand so far, used to find the player who made the last one (R29).
     raise_count: u32,
     /// The seats that have shown their cards, in the order in which they showed.
     shown: InlineList<Seat, 8>,
     pub(super) awards: Vec<Award>,
     outcome: Option<Outcome>,
-    /// Whether the player to act has timed out, so that the next action is the dealer's on their behalf.
+    /// Whether the current player has timed out, in which case the dealer takes the next action for them.
     timed_out: bool,
-    /// The players' cuts, which most hands do not have.
+    /// The players' cuts and the dealing order. `None` in most hands, because their decks are not cut.
     cuts: Option<Arc<cut::Cuts>>,
 }
 
@@ -91,8 +91,8 @@ pub enum Stage {
     Closed,
 }
 
-/// The next step that a hand is waiting for. Any other step fails with a [`Rejection`](rejection::Rejection) if a
-/// player requests it, or with [`Impossible`](apply::Impossible) if a record contains it.
+/// The next step that a hand is waiting for. If a player requests a different step, the error is a
+/// [`Rejection`](rejection::Rejection). If a record contains one, the error is [`Impossible`](apply::Impossible).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Due {
     /// The hand must be opened.
@@ -108,10 +108,10 @@ pub enum Due {
     CommonCard,
     /// This player must act in the betting round.
     Bet(Seat),
-    /// This player's cards must be shown, whatever they are (R30 with `LosingHands::Shown`, or R41).
+    /// This player's cards must be shown, even if they lose (R30 with `LosingHands::Shown`, or R41).
     Table(Seat),
-    /// This player's cards are shown if they beat or tie the best hand shown for a pot, or if none has been shown for
-    /// it. Otherwise the player may show or muck (R30).
+    /// It is this player's turn at showdown (R30). Their cards are shown if, for some pot, they beat or tie the best
+    /// hand shown, or no hand has been shown yet. Otherwise the player may show or muck.
     Reveal(Seat),
     /// This player must choose whether to show or muck.
     Choice(Seat),
@@ -154,7 +154,7 @@ pub enum Outcome {
     Voided(Arc<str>),
 }
 
-/// The placeholder opening of an unopened hand, in which no player is dealt in.
+/// The placeholder `Opening` of a hand that has not been opened. It has no players.
 static UNOPENED: std::sync::LazyLock<Opening> = std::sync::LazyLock::new(|| Opening {
     number: 0,
     rules_revision: super::rules::RULES_REVISION,
@@ -178,7 +178,7 @@ impl Hand {
         self.opening().number
     }
 
-    /// The stakes of the hand.
+    /// Returns the ante, bring-in and bet sizes of the hand.
     pub fn stakes(&self) -> &Stakes {
         &self.opening().settings.stakes
     }
@@ -317,7 +317,7 @@ impl Hand {
         self.street == Street::Third && self.live().len() == 1
     }
 
-    /// Returns the rake on the current pot, which is final once the betting has ended (R37).
+    /// Returns the rake due on the chips wagered so far (R37). The amount is final once the betting has ended.
     pub fn rake(&self) -> Chips {
         let rake = self.rules().rake;
         rake.map_or(Chips::ZERO, |rake| {

@@ -31,8 +31,8 @@ pub struct DeckBond {
     pub root: [u8; 32],
 }
 
-/// The X25519 public key for which a seat's cards are encrypted. The engine treats it as opaque bytes. They are stored
-/// behind an `Arc`, because every seat has room for a key but few players use one.
+/// The X25519 public key with which a seat's cards are encrypted. The engine treats the key as opaque bytes. An `Arc`
+/// keeps the type small, because every seat has a field for a key but few players use one.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct CardKey(Arc<[u8; 32]>);
 
@@ -59,7 +59,7 @@ impl std::fmt::Debug for CardKey {
 pub struct DealtIn {
     /// The player's seat.
     pub seat: Seat,
-    /// The ID of the player, which later determines who may see this seat's cards.
+    /// The ID of the player. It determines who may see this seat's cards, even after the player has left.
     pub player: PlayerId,
     /// The player's starting stack, at least 1.
     pub stack: Chips,
@@ -84,7 +84,7 @@ pub struct Settings {
     pub open_decks: bool,
     /// The players' time limits.
     pub clock: Clock,
-    /// The delay before anyone other than the players sees the hand's events, in milliseconds.
+    /// How long the hand's events are withheld from everyone except its players, in milliseconds.
     pub spectator_delay_ms: u32,
 }
 
@@ -108,8 +108,8 @@ pub struct Opening {
     pub settings: Settings,
     /// The 2 to 8 players of the hand, in seat order (R1).
     pub dealt_in: Vec<DealtIn>,
-    /// Each player's time bank usage and missed turns from earlier hands, in seat order. Players with neither are
-    /// omitted.
+    /// The time bank used and the turns missed by each player in earlier hands, in seat order. Players for whom both
+    /// are zero are omitted.
     pub time_used: Vec<(Seat, TimeUsed)>,
     /// The source of the deck and the commitment to it.
     pub bond: DeckBond,
@@ -117,6 +117,6 @@ pub struct Opening {
     pub currency: Currency,
     /// The tournament level, starting at 1 (R43), or `None` at a cash table.
     pub level: Option<u32>,
-    /// The time that the hand waits for cuts, in milliseconds, or 0 if no seat has a pledge.
+    /// How long the hand waits for cuts, in milliseconds, or 0 if no seat has a pledge.
     pub cut_time_ms: u32,
 }

@@ -19,7 +19,7 @@ pub struct Player {
     pub put_in: Chips,
     /// The player's contribution in the current round. The antes count as a separate round.
     pub wager: Chips,
-    /// Whether the ante was posted, even if it was less than the full ante or zero.
+    /// Whether the player has posted the ante. A partial ante or an ante of zero also counts.
     pub(super) anted: bool,
     /// Whether the player has folded.
     pub folded: bool,
@@ -35,9 +35,9 @@ pub struct Player {
     pub(super) shown: InlineList<Card, 3>,
     /// The player's status in the showdown.
     pub(in crate::engine) showing: Showing,
-    /// The street of the player's last bet or raise, and its ordinal among all bets and raises of the hand.
+    /// The street of the player's last bet or raise, and the value of the hand's `raise_count` just after it.
     pub(super) aggression: Option<(Street, u32)>,
-    /// The player's time bank usage and missed turns since they sat down.
+    /// The time bank that the player has used since sitting down, and their consecutive missed turns.
     pub(in crate::engine) time_used: TimeUsed,
 }
 

@@ -8,9 +8,8 @@ use crate::engine::values::chips::Chips;
 use crate::engine::values::seat::Seat;
 use crate::engine::values::time::Micros;
 
-/// The reason why a request was rejected. The request was invalid, and nothing has changed. Variants are listed in
-/// order of precedence: if several apply, the first is returned. No variant contains anything that depends on a hidden
-/// card.
+/// The reason why a request was rejected. A rejected request changes nothing. If several variants apply, the one listed
+/// first is returned. No variant reveals anything about a hidden card.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Rejection {
     /// The table has already dealt a hand with this number.
@@ -172,14 +171,14 @@ pub enum Rejection {
     WrongAmount {
         /// The requested action.
         action: Action,
-        /// The round total that the caller stated.
+        /// The amount that the caller stated, as the player's total in this round.
         given: Chips,
-        /// The correct round total for the action.
+        /// The correct amount for the action, as the player's total in this round.
         right: Chips,
         /// The legal actions and their amounts.
         legal: Legal,
     },
-    /// The player tried to sit in or play on after the platform removed them.
+    /// The platform has removed the player, who then tried to sit back in or to keep playing the hand.
     #[error("the platform has removed the player from this table, and only the platform can undo the removal")]
     Removed,
     /// A player tried to leave a tournament table (R45).
@@ -215,7 +214,7 @@ pub enum Rejection {
         /// The number of the hand.
         hand: u64,
     },
-    /// The table does not let players cut.
+    /// Cutting the deck is disabled at this table.
     #[error("cutting is disabled at this table: the platform must set cut_time first")]
     NoCutTime,
     /// The player had no pledge when the hand opened.

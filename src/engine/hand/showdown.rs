@@ -28,8 +28,8 @@ impl Hand {
         }
     }
 
-    /// Returns the live player who bet or raised last, either on the given street or, for `None`, in the whole hand.
-    /// Only each player's most recent bet or raise is needed for this.
+    /// Returns the live player who made the last bet or raise on the street `on`, or in the whole hand if `on` is
+    /// `None`. The search needs only each player's most recent bet or raise.
     fn last_aggressor(&self, on: Option<Street>) -> Option<Seat> {
         let live = self.players().filter(|(_, player)| !player.folded);
         let marks = live.filter_map(|(seat, player)| Some((player.aggression?, seat)));
@@ -62,8 +62,8 @@ impl Hand {
         (player.showing == Showing::Shown).then(|| Low::of(self.open_cards(seat)))
     }
 
-    /// Whether the player must show (R30). This is the case if, in any contested pot that they can win, no hand has
-    /// been shown yet or their hand beats or ties the best one shown.
+    /// Whether the player must show their hand (R30). Only the contested pots that they can win matter. They must show
+    /// if, for any such pot, no hand has been shown yet or their hand beats or ties the best one shown.
     pub(super) fn must_show(&self, seat: Seat, low: Low) -> bool {
         self.pots().iter().filter(|pot| pot.seats.contains(seat) && pot.seats.len() > 1).any(|pot| {
             let others = pot.seats.iter().filter(|&other| other != seat);
@@ -91,7 +91,8 @@ impl Hand {
         u8::try_from(left).ok().map(Due::Award)
     }
 
-    /// Computes the award of a pot. Either all its winners have shown their cards (R31), or only one player can win it.
+    /// Computes the award of a pot. The deck is not needed, because either all winners have shown their cards (R31) or
+    /// only one player can win the pot.
     pub(in crate::engine) fn compute_award(&self, number: u8) -> Option<Award> {
         let pots = self.pots();
         let pot = pots.get(usize::from(number))?;

@@ -5,8 +5,9 @@ pub(super) mod stakes;
 use super::values::card::Suit;
 use super::values::chips::Chips;
 
-/// The latest revision of the rules. Each hand records its revision, so that a later correction does not make an old
-/// hand look invalid. `docs/rules.md` lists the differences.
+/// The latest revision of the rules. Each hand records the revision under which it was played, so that a later
+/// correction to the rules does not make the hand look invalid. `docs/rules.md` lists the differences between
+/// revisions.
 pub const RULES_REVISION: u32 = 2;
 
 /// The ranking of suits, which breaks ties for the bring-in (R11).
@@ -28,7 +29,7 @@ impl SuitOrder {
     }
 }
 
-/// Whether there is a cap in a round that begins with two players (R17).
+/// Whether the cap on raises applies in a round that begins with two players (R17).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum HeadsUpCap {
     /// Every round is capped.
@@ -40,13 +41,16 @@ pub enum HeadsUpCap {
 /// The rule that determines who shows first (R29).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FirstToShow {
-    /// The last player to bet or raise on any street, or the opener if there was none (Full Tilt).
+    /// The last player to bet or raise on any street shows first. If there was none, the player who posted the bring-in
+    /// does (Full Tilt).
     LastAggressor,
-    /// The last player to bet or raise on seventh street, or the lowest seat if there was none (`PokerStars`).
+    /// The last player to bet or raise on seventh street shows first. If there was none, the player in the lowest seat
+    /// does (`PokerStars`).
     SeventhStreetThenSeat,
-    /// The live player in the lowest seat (Romanian).
+    /// The live player in the lowest seat shows first (Romanian).
     SeatOrder,
-    /// The last player to bet or raise on seventh street, or the lowest board if there was none (WSOP).
+    /// The last player to bet or raise on seventh street shows first. If there was none, the player with the lowest
+    /// board does (WSOP).
     SeventhStreetThenBoard,
 }
 
@@ -73,11 +77,11 @@ pub enum MuckedHands {
 pub enum OddChip {
     /// Odd chips go to the winners in the lowest seats.
     LowestSeat,
-    /// Odd chips go to the winners who hold the highest card by suit.
+    /// Odd chips go first to the winner whose highest card has the best suit.
     HighCard,
 }
 
-/// The house's share of the called chips (R37).
+/// The settings that determine how much of a pot the house takes (R37). Uncalled chips are not raked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Rake {
     amount: Chips,
@@ -103,8 +107,8 @@ pub enum RulesError {
 }
 
 impl Rake {
-    /// Creates a rake of `amount` for each full `step` of called chips, capped at `caps[n - 2]` in a hand with `n`
-    /// players.
+    /// Creates a rake that takes `amount` from every full `step` chips in the pot, not counting uncalled chips. In a
+    /// hand with `n` players, the rake is capped at `caps[n - 2]`.
     ///
     /// # Errors
     /// Fails if `step` is zero, or if `amount` is not between 1 and `step`.
@@ -123,12 +127,12 @@ impl Rake {
         Ok(Rake { amount, step, caps, none_on_third_street })
     }
 
-    /// The rake taken for each full step.
+    /// The number of chips taken as rake from every full `step` chips in the pot.
     pub const fn amount(&self) -> Chips {
         self.amount
     }
 
-    /// The number of called chips in one step.
+    /// The pot size by which the rake increases: `amount` is taken once for every `step` called chips.
     pub const fn step(&self) -> Chips {
         self.step
     }
@@ -138,7 +142,7 @@ impl Rake {
         &self.caps
     }
 
-    /// Whether hands that end by folds on third street are exempt from rake.
+    /// Whether a hand is exempt from rake if all but one player fold on third street.
     pub const fn none_on_third_street(&self) -> bool {
         self.none_on_third_street
     }
@@ -157,11 +161,11 @@ impl Rake {
 /// All house rules of a table. They do not change during a hand.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HouseRules {
-    /// The preset that the table chose. The other fields may override its values.
+    /// The preset on which these rules are based. The other fields may override its values.
     pub preset: Preset,
     /// The ranking of suits, which breaks ties for the bring-in (R11) and for odd chips (R36).
     pub suit_order: SuitOrder,
-    /// Whether the opener may fold instead of opening (R12).
+    /// Whether the player who must post the bring-in may fold instead (R12).
     pub bring_in_may_fold: bool,
     /// Whether a player may fold when there is no bet to call (R16).
     pub fold_without_bet: bool,
@@ -183,15 +187,15 @@ pub struct HouseRules {
     pub rake: Option<Rake>,
 }
 
-/// A named set of house rules from one rule book. A table stores the value of every field, so it does not depend on the
-/// preset.
+/// A named set of house rules from one rule book. A table stores a copy of every rule, so later changes to a preset do
+/// not affect the table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Preset {
     /// The Full Tilt rules, named `full_tilt`.
     FullTilt,
     /// The `PokerStars` rules, named `pokerstars`.
     Pokerstars,
-    /// The club rules, named `club`.
+    /// The preset named `club`, in which a player may fold instead of posting the bring-in.
     Club,
     /// The Romanian rules, named `romanian`.
     Romanian,
@@ -219,8 +223,7 @@ impl Preset {
         Preset::ALL.into_iter().find(|preset| preset.name() == name)
     }
 
-    /// Returns the number by which the small bet is divided to get the default ante (R6), or `None` if the ante must be
-    /// specified.
+    /// Returns the preset's default ante as a divisor of the small bet (R6), or `None` if the ante must be specified.
     pub const fn ante_divisor(self) -> Option<i64> {
         match self {
             Preset::FullTilt => Some(5),
@@ -230,8 +233,8 @@ impl Preset {
         }
     }
 
-    /// Returns the number by which the small bet is divided to get the default bring-in (R7), or `None` if the bring-in
-    /// must be specified.
+    /// Returns the preset's default bring-in as a divisor of the small bet (R7), or `None` if the bring-in must be
+    /// specified.
     pub const fn bring_in_divisor(self) -> Option<i64> {
         match self {
             Preset::FullTilt => Some(4),
@@ -240,8 +243,8 @@ impl Preset {
         }
     }
 
-    /// Returns the preset's rules for a tournament table. The cap always applies there, because two players in a hand
-    /// are rarely the last two in the tournament.
+    /// Returns the preset's rules for a tournament table. Raises are capped there even heads-up, because the last two
+    /// players in a hand are rarely the last two in the tournament.
     pub(crate) const fn tournament_rules(self) -> HouseRules {
         HouseRules { heads_up_cap: HeadsUpCap::Always, ..self.rules() }
     }

@@ -3,7 +3,7 @@
 use super::Preset;
 use crate::engine::values::chips::Chips;
 
-/// The stakes of a fixed-limit table. The constructors ensure that they satisfy R7.
+/// The ante, bring-in and bet sizes of a fixed-limit table. The constructors ensure that the amounts satisfy R7.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Stakes {
     ante: Chips,

@@ -15,7 +15,7 @@ pub(crate) enum AutoCommand {
     /// Free a seat, because its player is leaving, was eliminated or has been idle for too long, or the table is
     /// closing.
     FreeSeat(Seat),
-    /// Start the `sit_out_limit` timer for a player who has no chips.
+    /// Record that a player has no chips left, which starts their `sit_out_limit` timer.
     NoteNoChips(Seat),
     /// Move the rake of a closing table to the house's wallet.
     CollectRake,
@@ -35,11 +35,12 @@ impl AutoCommand {
     }
 }
 
-/// A time earlier than any other, at which no idle timer has expired.
+/// The earliest possible time. Passing it as the current time ensures that no `sit_out_limit` timer has expired.
 const EARLIEST_TIME: Micros = Micros(i64::MIN);
 
 impl Table {
-    /// Returns all pending automatic commands, each with the time at which it is due. `None` means immediately.
+    /// Returns all pending automatic commands, each with the time at which it is due. A time of `None` means that the
+    /// command is due immediately.
     pub(crate) fn auto_commands(&self) -> impl Iterator<Item = (Option<Micros>, AutoCommand)> + '_ {
         let absent = self.occupants().filter(|(seat, _)| self.must_sit_out(*seat));
         let absent = absent.map(|(seat, _)| (None, AutoCommand::SitOut(seat)));
@@ -56,15 +57,15 @@ impl Table {
         absent.chain(seat_commands).chain(self.next_closing_step().map(|command| (None, command)))
     }
 
-    /// Returns the next step in closing a table once all players have left. `Close` comes after `CollectRake`, so a
-    /// table that is closed this way holds no chips.
+    /// Returns the next command for a closing table that all players have left. The rake is collected before the table
+    /// is closed, so that no chips remain at the table.
     pub(super) fn next_closing_step(&self) -> Option<AutoCommand> {
         let is_empty = self.state.closing && self.occupants().next().is_none();
         is_empty.then(|| if self.chips.rake.is_zero() { AutoCommand::Close } else { AutoCommand::CollectRake })
     }
 
-    /// Returns the reason why the dealer must free this seat now, if there is one. Elimination (R44) takes precedence
-    /// over a move (R45).
+    /// Returns the reason why the dealer must free this seat now, if there is one. A player who is both eliminated
+    /// (R44) and being moved to another table (R45) counts as eliminated.
     pub(super) fn due_leave_cause(&self, seat: Seat, now: Micros) -> Option<LeaveCause> {
         let occupant = self.state.seats[seat].as_ref().filter(|_| !self.is_dealt_in(seat))?;
         let is_idle = || self.idle_deadline(occupant).is_some_and(|at| at <= now);
@@ -74,8 +75,8 @@ impl Table {
             .or_else(|| is_idle().then_some(LeaveCause::Idle))
     }
 
-    /// Returns an elimination if the player at `seat` has lost their last chip in a tournament (R44). That must have
-    /// happened in the latest hand, because no hand is dealt while an eliminated player is seated.
+    /// Returns `LeaveCause::Eliminated` if the player at `seat` has lost their last chip in a tournament (R44). The
+    /// result refers to the latest hand, because no hand is dealt while an eliminated player is seated.
     pub(super) fn elimination(&self, seat: Seat) -> Option<LeaveCause> {
         let is_out = self.is_tournament() && self.state.seats[seat].is_some() && self.chips.seats[seat].is_zero();
         let stack = || self.hand.player(seat).map_or(Chips::ZERO, |player| player.brought);
@@ -94,8 +95,8 @@ impl Table {
         occupant.idle_since().map(|since| Micros(since.0.saturating_add(limit)))
     }
 
-    /// Whether `cause` is a valid reason for the player at `seat` to leave. The idle time is not checked, because the
-    /// system clock can be set back.
+    /// Whether `cause` is a valid reason for the player at `seat` to leave. This does not check how long the player was
+    /// idle, because the system clock can be set back.
     pub(super) fn is_valid_leave_cause(&self, seat: Seat, cause: LeaveCause) -> bool {
         let is_missing = self.hand.number() != self.hands;
         match (self.elimination(seat), cause) {

@@ -7,7 +7,7 @@ use crate::engine::values::time::{Micros, TimeUsed};
 /// The time allowed for the current turn, in microseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TurnTime {
-    /// The time allowed before the time bank starts.
+    /// The time that the player may take before their time bank is used.
     pub free: i64,
     /// The remaining time bank, which is used once `free` has elapsed.
     pub bank: i64,
@@ -21,8 +21,8 @@ impl TurnTime {
 }
 
 impl Table {
-    /// Returns the time bank usage and missed turns to carry into the next hand. The result is empty if the latest hand
-    /// is missing.
+    /// Returns each player's used time bank and missed turns, to be carried into the next hand. The result is empty if
+    /// the table was restored without its latest hand.
     pub(super) fn next_time_used(&self) -> Vec<(Seat, TimeUsed)> {
         let used =
             self.occupants().filter(|(_, occupant)| occupant.first_hand <= self.hands).map(|(seat, occupant)| {
@@ -41,9 +41,9 @@ impl Table {
         is_new && self.hand.has_missed_turns(seat)
     }
 
-    /// Whether the dealer acts for this player without waiting (R38). It does so if they are leaving without playing
-    /// on, or have missed two turns in a row and not returned. A player who merely sits out finishes their hand, except
-    /// at a tournament table (R42).
+    /// Whether the dealer acts for this player without waiting (R38). This applies to a player who is leaving and does
+    /// not want to finish the hand. It also applies to one who has missed two turns in a row and has not returned. A
+    /// player who only sits out still plays the current hand, except at a tournament table (R42).
     pub fn is_absent(&self, seat: Seat) -> bool {
         let Some(occupant) = &self.state.seats[seat] else { return false };
         let is_back = !self.must_sit_out(seat) && !occupant.sitting_out;

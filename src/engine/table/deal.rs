@@ -34,7 +34,7 @@ impl Table {
         occupant.sitting_out || self.must_sit_out(seat)
     }
 
-    /// Builds the opening of the next hand. Returns `None` if `level` is not a playable level at this table.
+    /// Builds the `Opening` of the next hand. Returns `None` if `level` is a break or is not valid for this table.
     fn next_opening(&self, bond: DeckBond, rules_revision: u32, level: Option<u32>) -> Option<Opening> {
         let settings = &self.state.settings;
         let stakes = match (&settings.tournament, level) {
@@ -96,7 +96,7 @@ impl Table {
         out.map_or(Ok(()), |seat| Err(Rejection::EliminationPending { seat }))
     }
 
-    /// Returns the earliest time, no earlier than `at`, at which the schedule allows a deal (R43).
+    /// Returns the first time at or after `at` when the tournament schedule allows a deal (R43).
     pub(crate) fn next_play(&self, at: Micros) -> Micros {
         self.state.settings.tournament.as_ref().map_or(at, |tournament| tournament.next_play(at))
     }
@@ -107,7 +107,7 @@ impl Table {
     }
 
     /// Returns the delay before the next automatic deal in milliseconds, or `None` if the dealer waits for a request.
-    /// If all players in a tournament sit out, the delay is at least the time to act, because the antes would otherwise
+    /// If all players at a tournament table sit out, the delay is at least `time_to_act_ms`. Otherwise the antes would
     /// drain their stacks in seconds (R42).
     pub(crate) fn auto_deal_delay_ms(&self) -> Option<u32> {
         let settings = &self.state.settings;
@@ -117,8 +117,8 @@ impl Table {
         Some(if is_deserted { pause.max(settings.hand.clock.time_to_act_ms) } else { pause })
     }
 
-    /// Opens the next hand and deals third street, unless the hand must wait for cuts. A tournament table uses its
-    /// first level.
+    /// Opens the next hand and, unless the hand must wait for cuts, deals third street. At a tournament table, the hand
+    /// is played at the first level.
     ///
     /// # Errors
     /// Fails like [`Table::ready_to_deal`].
@@ -161,11 +161,11 @@ impl Table {
     /// Validates the opening of the next hand, and advances the table's hand count.
     pub(super) fn begin_hand(&mut self, opening: &Opening) -> Result<(), Impossible> {
         let impossible = Impossible::Table { event: "HandOpened" };
-        // Take the revision and the level from the opening, because they depend on the engine that played the hand and
-        // on the record's timestamp. Everything else must match what this table would open now.
+        // Trust the revision and the level in `opening`. The revision depends on the engine that played the hand, and
+        // the level on the record's timestamp. All other fields must match what this table would produce now.
         let mut next = self.next_opening(opening.bond, opening.rules_revision, opening.level).ok_or(impossible)?;
         if self.hand.number() != self.hands {
-            // Time usage and carried-over pledges come from the latest hand, which is missing, so trust the opening.
+            // The previous hand is missing, so trust `opening` for what that hand passes on: time usage and pledges.
             next.time_used.clone_from(&opening.time_used);
             for (due, dealt) in next.dealt_in.iter_mut().zip(&opening.dealt_in) {
                 due.cut_pledge = due.cut_pledge.take().or_else(|| dealt.cut_pledge.clone());

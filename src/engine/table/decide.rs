@@ -18,7 +18,7 @@ use crate::engine::values::time::{Micros, Now};
 /// The kind of caller that issued a command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum CallerKind {
-    /// The player, calling under their own identity.
+    /// The player made the call directly, not through the platform.
     Player,
     /// The platform, whose requests the player cannot override.
     Platform,
@@ -26,7 +26,7 @@ pub(crate) enum CallerKind {
     Unspecified,
 }
 
-/// The way to handle a request to leave from a player who is dealt into the open hand.
+/// What to do if a player is to leave the table while they are dealt into the open hand.
 #[derive(Clone, Copy)]
 enum IfDealtIn {
     Refuse,
@@ -36,8 +36,9 @@ enum IfDealtIn {
 }
 
 impl Table {
-    /// Returns the event that a table command causes, or `None` if nothing changes. Sitting out a second time still
-    /// produces an event, so that the request is stored and a late retry cannot undo a later change.
+    /// Returns the event that a table command causes, or `None` if nothing changes. A request to sit out produces an
+    /// event even if the player is already sitting out. The request is then stored, so a late retry cannot undo a later
+    /// change.
     ///
     /// # Errors
     /// Returns a [`Rejection`] if the command conflicts with the seated players or an open hand.
@@ -151,7 +152,7 @@ impl Table {
     }
 
     fn add_chips(&self, seat: Seat, player: &PlayerId, chips: Chips) -> Result<TableEvent, Rejection> {
-        // An eliminated player lost the seat when the hand was paid (R44), even if the dealer has not recorded it yet.
+        // An eliminated player loses their seat as soon as the hand is paid (R44), even before the dealer frees it.
         if self.elimination(seat).is_some() {
             return Err(Rejection::NotSeated);
         }
@@ -199,7 +200,7 @@ impl Table {
         if !self.is_dealt_in(seat) {
             return Ok(self.seat_left_event(seat, player, self.elimination(seat).unwrap_or(LeaveCause::Asked)));
         }
-        // A player whom the platform has removed cannot choose to play on.
+        // A player whom the platform has removed cannot choose to finish the hand.
         let is_removed =
             caller == CallerKind::Player && self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
         match (if_dealt_in, caller) {
@@ -216,7 +217,8 @@ impl Table {
             Some((seat, occupant)) if self.is_tournament() => {
                 Ok((!occupant.sitting_out).then_some(TableEvent::SatOut { seat, sitting_out: true }))
             }
-            // Keep an earlier request to leave. With `after_hand`, the dealer is already acting for the player (R38).
+            // The player is already leaving, so keep that request. If it set `after_hand`, the dealer is already acting
+            // for the player (R38).
             Some((seat, occupant)) if occupant.leaving && self.is_dealt_in(seat) => Ok(None),
             Some(_) => self.leave(CallerKind::Platform, player, IfDealtIn::PlayOn).map(Some),
             None => Ok(None),

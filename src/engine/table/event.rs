@@ -36,11 +36,12 @@ pub enum TableCommand {
     LeaveSeat {
         /// The ID of the player.
         player: PlayerId,
-        /// Whether a player who is dealt in leaves when the hand ends. The dealer acts for them until then (R38).
+        /// Whether to wait for the end of the hand if the player is dealt in, rather than reject the command. The
+        /// dealer acts for the player in the meantime (R38).
         after_hand: bool,
     },
-    /// Free a seat whose player is leaving, was eliminated (R44) or has been idle for too long, or whose table is
-    /// closing. The dealer issues this command automatically.
+    /// Free a seat, because its player is leaving, was eliminated (R44) or has been idle for too long, or because the
+    /// table is closing. The dealer issues this command automatically.
     FreeSeat {
         /// The seat to free.
         seat: Seat,
@@ -104,7 +105,7 @@ pub enum TableCommand {
         /// The player's display name.
         name: PlayerName,
     },
-    /// Leave the table with the whole stack. A player who is dealt in first plays the hand to its end (R45).
+    /// Leave the table with the whole stack. If the player is dealt in, they finish playing the hand first (R45).
     LeaveAfterPlay {
         /// The ID of the player.
         player: PlayerId,
@@ -161,8 +162,8 @@ pub enum LeaveCause {
 }
 
 impl TableCommand {
-    /// Whether the command starts or prepares new play. A closed table rejects such commands, but still allows others,
-    /// such as leaving or opening a deck.
+    /// Whether the command leads to further play, such as taking a seat. A closed table rejects such commands, but
+    /// still lets players leave and auditors open a deck.
     pub(super) const fn starts_new_play(&self) -> bool {
         self.needs_next_hand() || matches!(self, TableCommand::SetSittingOut { sitting_out: false, .. })
     }
@@ -184,7 +185,7 @@ impl TableCommand {
     }
 }
 
-/// An event at a table, outside its hands.
+/// Something that happened at a table and is not part of a hand, such as a player sitting down.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum TableEvent {
     /// The table was created.

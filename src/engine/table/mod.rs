@@ -58,8 +58,8 @@ impl Table {
         Table { state, chips: TableChips::default(), hands: 0, hand: Hand::default() }
     }
 
-    /// Restores a stored table that has dealt `hands` hands. `hand` is the latest hand, or [`Hand::default`] if there
-    /// is none or it is missing.
+    /// Restores a stored table that has dealt `hands` hands. Pass the latest hand as `hand`, or [`Hand::default`] if no
+    /// hand has been dealt or the latest one is missing.
     pub const fn restore(state: TableState, chips: TableChips, hands: u64, hand: Hand) -> Table {
         Table { state, chips, hands, hand }
     }
@@ -123,8 +123,8 @@ impl Table {
         }
     }
 
-    /// Returns the most that a player can already count on holding after the open hand. Their wagers may still be
-    /// returned, and any pots awarded to them have not been paid yet.
+    /// Returns the stack that counts towards the buy-in limit during a hand. This is the larger of two amounts: the
+    /// player's chips if all their wagers are returned, and their current chips plus any unpaid awards.
     fn max_stack_after_hand(&self, seat: Seat) -> Chips {
         let won = self.hand.awards().iter().flat_map(|award| &award.shares).filter(|share| share.0 == seat);
         let won = if self.hand.is_open() { won.map(|share| share.1).sum() } else { Chips::ZERO };
@@ -138,7 +138,7 @@ impl Table {
     pub fn play(&self, deck: &Deck, number: u64, command: &Command) -> Result<Vec<Event>, Refused> {
         self.check_number(number)?;
         let mut events = decide(&self.hand, deck, command)?;
-        // Only the table knows whether a player is away, so set that flag here.
+        // The hand does not know whether a player is away, so the table sets `away` here.
         if let Some(Event::TimedOut { seat, away }) = events.first_mut() {
             *away = self.is_absent(*seat);
         }
@@ -269,7 +269,7 @@ impl Table {
         Ok(())
     }
 
-    /// Updates each seat's chips with the result of the settled hand, and adds the hand's rake to the table's.
+    /// Updates each seat's chips with the result of the settled hand, and adds the hand's rake to the uncollected rake.
     fn apply_settlement(&mut self) {
         for (seat, stack) in self.hand.stacks() {
             let brought = self.hand.player(seat).map_or(Chips::ZERO, |player| player.brought);

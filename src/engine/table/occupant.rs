@@ -27,18 +27,18 @@ pub struct Occupant {
     pub disconnected: bool,
     /// The time at which the player last reconnected.
     pub reconnected_at: Micros,
-    /// The number of the latest hand in which the player was sat out for missing two turns in a row, or 0 if there is
-    /// none.
+    /// The number of the latest hand in which the dealer sat the player out for missing two turns in a row. It is 0 if
+    /// that has never happened.
     pub absent_in: u64,
     /// The display name that the player gave when sitting down.
     pub name: Option<PlayerName>,
-    /// Whether the player plays the hand to its end before leaving.
+    /// Whether a player who is leaving finishes the hand themselves, rather than having the dealer act for them.
     pub plays_on: bool,
     /// The time at which the player started sitting out. Set only while the table has a `sit_out_limit`.
     pub sat_out_at: Option<Micros>,
     /// The time at which the player ran out of chips. Set only while the table has a `sit_out_limit`.
     pub ran_out_at: Option<Micros>,
-    /// The player's latest `PledgeCut` pledge, and the number of the one hand for which it is valid (R46).
+    /// The pledge from the player's latest `PledgeCut`, and the number of the only hand to which it applies (R46).
     pub cut_pledge: Option<(Pledge, u64)>,
 }
 
@@ -63,13 +63,14 @@ impl Occupant {
         }
     }
 
-    /// Whether the platform is moving the player after this hand. Until then, they can still sit out and sit back in
-    /// (R45).
+    /// Whether the platform is moving the player to another table after this hand. Until then, the player can still sit
+    /// out and sit back in (R45).
     pub(super) const fn is_being_moved(&self) -> bool {
         self.removed && self.plays_on
     }
 
-    /// Whether the platform has removed the player without letting them play on, so that the dealer acts for them.
+    /// Whether the platform has removed the player with immediate effect, so that the dealer acts for them until the
+    /// hand ends.
     pub(crate) const fn is_barred(&self) -> bool {
         self.removed && !self.plays_on
     }
@@ -90,7 +91,7 @@ impl Occupant {
         match event {
             TableEvent::SatOut { sitting_out, .. } => {
                 self.sitting_out = *sitting_out;
-                // Sitting in cancels a pending departure, unless the platform is moving the player.
+                // Sitting in cancels a request to leave, unless the platform is moving the player to another table.
                 if !sitting_out && !self.is_being_moved() {
                     (self.leaving, self.removed, self.plays_on) = (false, false, false);
                 }

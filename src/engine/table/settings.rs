@@ -25,8 +25,8 @@ pub struct TableSettings {
     pub min_buy_in: Chips,
     /// The largest stack that a player may have after a buy-in.
     pub max_buy_in: Option<Chips>,
-    /// A player who returns within this many milliseconds of leaving must bring back at least the stack that they left
-    /// with. 0 disables the rule.
+    /// How long after leaving a returning player must buy in for at least the stack that they left with, in
+    /// milliseconds. 0 disables this rule.
     pub return_window_ms: u32,
     /// The delay between hands when dealing automatically, in milliseconds. If `None`, the dealer waits for a `Deal`
     /// call.
@@ -37,21 +37,22 @@ pub struct TableSettings {
     pub currency: Currency,
     /// The schedule of a tournament table (R42 to R45). A table cannot switch between cash and tournament play.
     pub tournament: Option<Arc<Tournament>>,
-    /// A player loses their seat after sitting out or having no chips for this many milliseconds. 0 means no limit.
+    /// How long a player may sit out or have no chips before losing their seat, in milliseconds. 0 means no limit.
     pub sit_out_limit_ms: u32,
-    /// The time that a hand waits for the players' cuts, in milliseconds (R46). 0 disables cutting.
+    /// How long a hand waits for the players' cuts, in milliseconds (R46). 0 disables cutting.
     pub cut_time_ms: u32,
-    /// Whether players can sit down and add chips under their own identity. Applies only to cash tables.
+    /// Whether players can sit down and add chips directly, without going through the platform. Applies only to cash
+    /// tables.
     pub self_service: bool,
     /// The invited players, if the table is private.
     pub guests: Option<Arc<[PlayerId]>>,
 }
 
 impl TableSettings {
-    /// The maximum number of guests, which is limited because every table record contains the whole list.
+    /// The maximum number of guests. A limit is needed because every table record contains the whole guest list.
     pub(crate) const MAX_GUESTS: usize = 100;
 
-    /// Returns the name of a fixed setting that `new` would change, if there is one.
+    /// Returns the name of a setting that must not change but has a different value in `new`, if there is one.
     pub(super) fn changed_fixed_setting(&self, new: &TableSettings) -> Option<&'static str> {
         if new.currency != self.currency {
             return Some("currency");
@@ -62,7 +63,7 @@ impl TableSettings {
         self.changes_start_after_stop(new).then_some("tournament.start_time")
     }
 
-    /// Whether `new` changes the tournament's start time after its clock has been stopped at least once.
+    /// Whether `new` changes the start time of a tournament whose clock has already been stopped at least once.
     pub(crate) fn changes_start_after_stop(&self, new: &TableSettings) -> bool {
         self.stops().version > 0 && new.tournament_key() != self.tournament_key()
     }
@@ -73,7 +74,8 @@ impl TableSettings {
             .map(|tournament| TournamentKey { currency: self.currency.clone(), start: tournament.start() })
     }
 
-    /// Returns the table's copy of the tournament clock's stops. A cash table has none.
+    /// Returns the table's summary of the pauses and outages that have stopped the tournament clock. It is empty for a
+    /// cash table.
     #[doc(hidden)]
     pub fn stops(&self) -> Stops {
         self.tournament.as_deref().map(Tournament::stops).unwrap_or_default()
@@ -87,7 +89,7 @@ impl TableSettings {
         self.tournament.as_deref().is_some_and(Tournament::stops_in_outage)
     }
 
-    /// Returns a copy of the settings with the tournament clock's stops replaced by `stops`.
+    /// Returns a copy of the settings in which `stops` is the summary of the tournament's pauses and outages.
     pub(crate) fn with_stops(&self, stops: Stops) -> TableSettings {
         let copy =
             |tournament: &Tournament| Arc::new(tournament.clone().with_clock(tournament.stops_in_outage(), stops));
@@ -129,8 +131,8 @@ pub struct Departure {
     pub at: Micros,
 }
 
-/// The maximum number of departures that a table remembers. Beyond that, it drops the one with the fewest chips, so
-/// that players who come and go with small stacks cannot push a large departure off the list.
+/// The maximum number of departures that a table remembers. When the list is full, the departure with the smallest
+/// stack is dropped. Players who come and go with small stacks therefore cannot push a large stack off the list.
 const MAX_DEPARTURES: usize = 100;
 
 /// The settings of a table and its players, without chips and hands.
@@ -140,7 +142,7 @@ pub struct TableState {
     pub settings: TableSettings,
     /// The player in each seat.
     pub seats: PerSeat<Option<Occupant>>,
-    /// The players who left within the return window, oldest first.
+    /// The players who left less than `return_window_ms` ago, in the order in which they left.
     pub departures: Vec<Departure>,
     /// Whether the table is closed to new hands and players.
     pub closed: bool,
@@ -163,16 +165,16 @@ impl TableState {
         }
     }
 
-    /// Whether the dealer has to free a seat, now or later. The store persists this flag, so that the work is resumed
-    /// after a crash.
+    /// Whether the dealer has to free a seat, now or later. The store persists this flag, so that the dealer can find
+    /// such tables after a crash.
     #[doc(hidden)]
     pub fn has_leavers(&self) -> bool {
         let mut occupants = self.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
         self.closing || occupants.any(|occupant| occupant.leaving || occupant.idle_since().is_some())
     }
 
-    /// Whether the dealer must act when a player runs out of chips. The store persists this flag, because the end of a
-    /// hand writes no table record.
+    /// Whether the dealer must act when a player runs out of chips. The end of a hand writes no table record, so the
+    /// store persists this flag to identify the tables at which that may have happened.
     #[doc(hidden)]
     pub const fn frees_seats(&self) -> bool {
         self.settings.tournament.is_some() || self.settings.sit_out_limit_ms > 0
@@ -185,12 +187,13 @@ impl TableState {
         self.settings.guests.as_ref().is_none_or(|guests| is_seated() || guests.contains(player))
     }
 
-    /// Whether this player may sit down and add chips under their own identity.
+    /// Whether this player may sit down and add chips directly, without going through the platform.
     pub(crate) fn can_buy_in(&self, player: &PlayerId) -> bool {
         self.settings.self_service && self.settings.tournament.is_none() && self.is_visible_to(player)
     }
 
-    /// Returns the key of the tournament whose clock the table follows. A closed or closing table follows none.
+    /// Returns the key of the tournament whose clock the table follows. Returns `None` for a cash table, and for a
+    /// table that is closed or closing.
     pub(crate) fn clock_key(&self) -> Option<TournamentKey> {
         self.settings.tournament_key().filter(|_| !self.closed && !self.closing)
     }
@@ -205,8 +208,8 @@ impl TableState {
 
     /// Returns the pledge that applies to `seat` in hand `number` (R46). `before` is the previous hand.
     ///
-    /// Tables and hands have separate streams, so there is no way to tell which pledge was made last. A pledge in the
-    /// table's stream therefore takes precedence.
+    /// A player can pledge with `PledgeCut`, or with their cut in the previous hand. The two are stored in separate
+    /// streams, so there is no way to tell which came last. The pledge from `PledgeCut` therefore takes precedence.
     pub(crate) fn pledge_for(&self, seat: Seat, number: u64, before: Option<&Hand>) -> Option<Pledge> {
         let occupant = self.seats[seat].as_ref().filter(|_| self.settings.cut_time_ms > 0)?;
         match &occupant.cut_pledge {
@@ -226,12 +229,12 @@ impl TableState {
         (self.settings.min_buy_in.max(brings), self.settings.max_buy_in.map(|most| most.max(brings)))
     }
 
-    /// The return window, in microseconds.
+    /// Returns the setting `return_window_ms`, converted to microseconds.
     fn return_window_micros(&self) -> i64 {
         i64::from(self.settings.return_window_ms) * 1000
     }
 
-    /// Records that a player left, and drops departures that are older than the return window.
+    /// Records that a player left, and forgets the departures that are older than `return_window_ms`.
     pub(super) fn record_departure(&mut self, player: &PlayerId, chips: Chips, now: Micros) {
         self.prune_departures(player, now);
         if self.settings.return_window_ms > 0 && !chips.is_zero() {
@@ -244,9 +247,9 @@ impl TableState {
         }
     }
 
-    /// Drops the departure of `player`, and all departures that are older than the return window.
+    /// Forgets the departure of `player`, and all departures that are older than `return_window_ms`.
     pub(super) fn prune_departures(&mut self, player: &PlayerId, now: Micros) {
-        // An audit replays this with the record's timestamp, so the result must not depend on any other clock.
+        // Use no clock other than `now`, because an audit must get the same result from the record's timestamp.
         let window = self.return_window_micros();
         self.departures.retain(|left| left.player != *player && now.0.saturating_sub(left.at.0) < window);
     }

@@ -3,15 +3,16 @@
 use crate::engine::values::currency::Currency;
 use crate::engine::values::time::Micros;
 
-/// A summary of the times when a tournament's clock was stopped. Each table stores a copy, so that a hand's level can
-/// be derived from the table's records alone.
+/// A summary of the pauses and outages that have stopped a tournament's clock. Each table stores a copy, so that a
+/// hand's level can be derived from the table's records alone.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Stops {
-    /// A counter that increases with each change. It is 0 if the clock has never stopped.
+    /// A counter that increases whenever the other fields change. It is 0 if the clock has never stopped.
     pub version: u32,
     /// The time at which the current pause began, or `None` if the clock is running.
     pub pause_time: Option<Micros>,
-    /// The total time that the clock has been stopped since the start, excluding the current pause, in milliseconds.
+    /// The total duration of all pauses and outages since the tournament started, in milliseconds. The current pause is
+    /// not included.
     pub paused_ms: i64,
 }
 
@@ -42,10 +43,10 @@ pub struct TournamentKey {
 pub struct TournamentClock {
     /// The start time of the first level.
     pub start: Micros,
-    /// The clock's stops, of which each table stores a copy.
+    /// The summary of pauses and outages. Each table stores a copy of it.
     pub stops: Stops,
-    /// The time of the last heartbeat from any dealer, or the start time if that is later. `None` if outages do not
-    /// stop this clock.
+    /// The time of the last heartbeat from any dealer, but no earlier than `start`. It is `None` if this clock keeps
+    /// running during outages.
     pub alive_at: Option<Micros>,
 }
 
@@ -65,8 +66,8 @@ impl TournamentClock {
         last.map_or(0, |last| now.max(self.start).0.saturating_sub(last.0))
     }
 
-    /// Returns the clock after a heartbeat at `now`. If the heartbeat ends an outage, the outage counts as stopped
-    /// time.
+    /// Returns the clock as it is after a heartbeat at `now`. If the heartbeat ends an outage, the duration of the
+    /// outage is added to `paused_ms`.
     #[must_use]
     pub fn after_heartbeat(self, now: Micros) -> TournamentClock {
         let gap = self.time_since_heartbeat(now);
@@ -93,8 +94,8 @@ impl TournamentClock {
         self.after_heartbeat(now).next_version(None, now.0.saturating_sub(since.max(self.start).0).max(0))
     }
 
-    /// Increments the version, and adds `stopped_micros` microseconds of stopped time. That time is rounded down to
-    /// milliseconds, so that the clock never returns to an earlier level.
+    /// Increments the version, and adds `stopped_micros` to `paused_ms`. The added time is rounded down to whole
+    /// milliseconds, because rounding up could move the clock back to an earlier level.
     fn next_version(self, pause_time: Option<Micros>, stopped_micros: i64) -> TournamentClock {
         let version = self.stops.version.saturating_add(1);
         let paused_ms = self.stops.paused_ms.saturating_add(stopped_micros / 1000);

@@ -1,5 +1,5 @@
-//! The schedule of a tournament (R43). The current level is computed from the time and the clock's stops, so there is
-//! no timer that could be lost.
+//! The schedule of a tournament (R43). The current level is computed from the current time and from how long the clock
+//! has been stopped, so no timer has to survive a restart.
 
 use super::stops::Stops;
 use crate::engine::rules::stakes::Stakes;
@@ -18,7 +18,7 @@ pub struct Level {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Tournament {
     start: Micros,
-    /// The list is never empty and never ends with a break, so play always resumes.
+    /// The levels and breaks, in order. The list is never empty and never ends with a break, so play always resumes.
     levels: Vec<Level>,
     stops_in_outage: bool,
     stops: Stops,
@@ -53,7 +53,7 @@ pub struct CurrentLevel {
 }
 
 impl Tournament {
-    /// The maximum number of levels, which is limited because every table record contains the whole schedule.
+    /// The maximum number of levels. A limit is needed because every table record contains the whole schedule.
     pub const MAX_LEVELS: usize = 200;
 
     /// Creates a schedule whose first level begins at `start`.
@@ -76,7 +76,7 @@ impl Tournament {
         Ok(Tournament { start, levels, stops_in_outage: false, stops: Stops::default() })
     }
 
-    /// Returns the schedule with the given outage setting and clock stops.
+    /// Returns the schedule with its clock state replaced: whether outages stop the clock, and the stops so far.
     #[doc(hidden)]
     #[must_use]
     pub fn with_clock(self, stops_in_outage: bool, stops: Stops) -> Tournament {
@@ -124,15 +124,16 @@ impl Tournament {
         }
     }
 
-    /// Returns the time left in the level during a pause, in microseconds. Returns `None` if the clock is running,
-    /// before the start, and in the last level.
+    /// Returns the time left in the current level of a paused tournament, in microseconds. Returns `None` if the
+    /// tournament is not paused, has not started, or is in its last level.
     pub(crate) fn time_left(&self) -> Option<i64> {
         let since = self.stops.pause_time?;
         let level = self.level_ignoring_pause(since);
         level.ends_at.filter(|_| level.number > 0).map(|end| end.0.saturating_sub(since.0))
     }
 
-    /// Returns the stakes in force at time `at`, or those of the next level of play if there are none.
+    /// Returns the stakes in force at time `at`. Before the start or during a break, returns the stakes at which play
+    /// will begin.
     pub(crate) fn next_stakes(&self, at: Micros) -> Option<Stakes> {
         self.levels.iter().skip(self.level_at(at).number.saturating_sub(1) as usize).find_map(|level| level.stakes)
     }
@@ -149,8 +150,8 @@ impl Tournament {
         current
     }
 
-    /// Returns the earliest time, no earlier than `at`, at which a hand can be dealt. During a pause that time is
-    /// unknown, so the result is `at`.
+    /// Returns the first time at or after `at` when a hand can be dealt. The end of a pause is unknown, so during a
+    /// pause the result is `at`.
     pub fn next_play(&self, mut at: Micros) -> Micros {
         while let CurrentLevel { stakes: None, ends_at: Some(end), .. } = self.level_at(at) {
             at = end;

@@ -227,8 +227,8 @@ impl fmt::Debug for CardSet {
     }
 }
 
-/// The order of the 52 cards in one hand. Its `Debug` output hides the cards, so that they cannot leak early (promise 3
-/// in `docs/guarantees.md`).
+/// The order of the 52 cards for one deal. The `Debug` output hides the cards, so that they cannot leak early (promise
+/// 3 in `docs/guarantees.md`).
 #[derive(Clone, PartialEq, Eq)]
 pub struct Deck([Card; Card::COUNT]);
 
@@ -239,8 +239,9 @@ impl Deck {
         (all.len() as usize == Card::COUNT).then_some(Deck(order))
     }
 
-    /// Creates a deck that begins with the cards in `top`. The remaining cards, lowest first, fill each `None` and the
-    /// rest of the deck. Returns `None` if a card appears twice, or if `top` has more than 52 entries.
+    /// Creates a deck that begins with the cards in `top`. The cards that `top` does not specify are used, lowest
+    /// first, for each `None` entry and then for the rest of the deck. Returns `None` if a card appears twice, or if
+    /// `top` has more than 52 entries.
     pub(crate) fn starting_with(top: &[Option<Card>]) -> Option<Deck> {
         let given: CardSet = top.iter().copied().flatten().collect();
         let mut others = Card::all().filter(|&card| !given.contains(card));

@@ -6,8 +6,8 @@ use std::ops::{Add, AddAssign, Sub, SubAssign};
 
 /// An amount of chips in minor units, from 0 to 10^15.
 ///
-/// The limit ensures that JavaScript represents every amount exactly. The ledger never allows more chips than that into
-/// play, so sums within a hand stay in range and the arithmetic operators cannot overflow.
+/// The upper limit ensures that JavaScript can represent every amount exactly. The ledger never lets the total of all
+/// chips in play exceed the limit, so sums within a hand stay in range and the arithmetic operators cannot overflow.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Chips(i64);
 
@@ -45,8 +45,8 @@ impl Chips {
         Chips::new(self.0 + other.0)
     }
 
-    /// Returns twice the amount. The result may exceed [`Chips::MAX`], which is safe because it is only compared or
-    /// offered, never transferred.
+    /// Returns twice the amount. The result may exceed [`Chips::MAX`]. That is safe because such a value is only
+    /// compared or offered as a bet size, and is never transferred.
     #[must_use]
     pub const fn double(self) -> Chips {
         Chips(self.0 * 2)

@@ -39,7 +39,7 @@ impl fmt::Display for Currency {
     }
 }
 
-/// A currency filter for lists. The default filter matches only the default currency.
+/// Selects the currencies that a list includes. By default, only the default currency is selected.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Currencies {
     /// Matches only the given currency.

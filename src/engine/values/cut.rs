@@ -10,10 +10,10 @@ use super::card::Card;
 pub struct Cut(pub [u8; 32]);
 
 impl Cut {
-    /// The maximum number of seats at a table with cuts. Each seat is assigned seven deck positions, so eight seats
-    /// would need 56 cards.
+    /// The maximum number of seats at a table where players cut the deck. Cutting reserves seven deck positions for
+    /// each seat, so eight seats would need 56 cards.
     pub const MAX_SEATS: u8 = 7;
-    /// The allowed range of the time that a hand waits for cuts, in milliseconds.
+    /// The valid range of `cut_time_ms`, which is how long a hand waits for cuts.
     pub const WAIT_MS: std::ops::RangeInclusive<u32> = 100..=10_000;
 }
 
@@ -23,7 +23,8 @@ impl std::fmt::Debug for Cut {
     }
 }
 
-/// The hash of a cut. It is stored behind an `Arc`, because every seat has room for a pledge but few use one.
+/// The hash of a cut. An `Arc` keeps the type small, because every seat has a field for a pledge but few players use
+/// one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Pledge(Arc<[u8; 32]>);
 
@@ -45,8 +46,8 @@ impl std::fmt::Debug for Pledge {
     }
 }
 
-/// The deck positions in the dealing order derived from the cuts. A hand accepts the order only if each position
-/// appears exactly once.
+/// The order in which the deck positions are dealt, as derived from the cuts. A hand accepts the order only if each
+/// position appears exactly once.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Positions(Arc<[u8; Card::COUNT]>);
 

@@ -6,9 +6,9 @@
 
 use super::card::{Card, CardSet, Rank, Suit};
 
-/// The value of one to seven cards as a low hand, using the lowest five if there are more. The better hand has the
-/// *lower* value. Two values are comparable only if they come from the same number of cards, or if both come from at
-/// least five.
+/// The value of a low hand of one to seven cards. If there are more than five cards, the best five count. The better
+/// hand has the *lower* value. Two values are comparable only if both hands have the same number of cards, or both have
+/// at least five.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Low(u32);
 
@@ -32,8 +32,8 @@ pub enum LowClass {
 /// The bit offset of the class within a `Low`. The bits below it hold five ranks of four bits each.
 const CLASS_SHIFT: u32 = 20;
 
-/// Maps each mask of distinct ranks to its value: the lowest five ranks, with the highest in the most significant
-/// place.
+/// The value of every unpaired hand, indexed by the bitmask of its ranks. A value holds the five lowest ranks, with the
+/// highest of them in the most significant bits.
 static UNPAIRED: [u32; 1 << 13] = unpaired_table();
 
 #[expect(clippy::large_stack_arrays, reason = "the table is built at compile time, never on a stack")]
@@ -128,8 +128,8 @@ impl Low {
         })
     }
 
-    /// Returns the cards of `held` that form the best low, in the order of [`Low::ranks`]. Within a rank, earlier cards
-    /// are preferred, so that a later card never replaces an equal one.
+    /// Returns the cards of `held` that form the best low, in the order of [`Low::ranks`]. Among cards of the same
+    /// rank, those that come first in `held` are chosen, so a newly dealt card never replaces one of equal rank.
     pub(crate) fn best_cards(held: impl Iterator<Item = Card> + Clone) -> impl Iterator<Item = Card> {
         let low = Low::of(held.clone().collect());
         let group_sizes: &[usize] = match low.class() {
@@ -182,7 +182,7 @@ pub fn low_in_words(low: Low) -> String {
             format!("full house, {} over {}", plural_name(*trips), plural_name(*pair))
         }
         (LowClass::Quads, [quads, rest @ ..]) => with_rest(format!("four {}", plural_name(*quads)), rest),
-        // Unreachable, because every paired class includes the ranks of its groups.
+        // Unreachable, because `ranks` always contains the rank of each pair or larger group.
         (_, _) => String::new(),
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::currency::Currency;
 
-/// The platform's ID for a player: 1 to 64 printable ASCII characters without spaces. This keeps IDs visually distinct,
-/// and safe to use in headers, URLs and logs.
+/// The platform's ID for a player: 1 to 64 printable ASCII characters without spaces. The restriction keeps different
+/// IDs from looking alike, and makes IDs safe to use in headers, URLs and log lines.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PlayerId(Arc<str>);
 
@@ -26,9 +26,9 @@ impl PlayerId {
     }
 }
 
-/// A wallet key is the owner's ID, followed by a space and the currency unless that is the default. IDs contain no
-/// spaces, so a key can never be mistaken for another player's. Keys use the `PlayerId` type because the released
-/// wallet functions take it.
+/// A wallet key is the player's ID, a space and the name of the currency. In the default currency, it is just the ID.
+/// IDs contain no spaces, so the keys of two players never collide. Keys use the `PlayerId` type because the wallet
+/// functions of the public API already accept that type.
 #[doc(hidden)]
 impl PlayerId {
     /// Returns the key of this player's wallet in `currency`.
@@ -44,7 +44,7 @@ impl PlayerId {
         Some(PlayerId::new(owner)?.wallet_key(&Currency::new(currency).filter(|parsed| !parsed.is_default())?))
     }
 
-    /// Returns the owner of the wallet that this key identifies.
+    /// Returns the ID of the player whose wallet this key identifies.
     #[must_use]
     pub fn owner(&self) -> PlayerId {
         self.0.split_once(' ').map_or_else(|| self.clone(), |(owner, _)| PlayerId(owner.into()))

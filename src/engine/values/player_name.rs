@@ -13,8 +13,8 @@ impl PlayerName {
     pub const EXPECTED: &str = "1 to 40 characters, not all invisible, without control characters, \
         and without a space at either end";
 
-    /// Parses a display name, or returns `None` if it is invalid. Stored records are also decoded with this function,
-    /// so it must never become stricter.
+    /// Parses a display name, or returns `None` if it is invalid. The validation must never become stricter, because
+    /// this function also decodes the names in stored records.
     pub fn new(text: &str) -> Option<PlayerName> {
         let fits = text.chars().count() <= Self::MAX_CHARS
             && text.trim() == text

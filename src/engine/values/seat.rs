@@ -90,7 +90,7 @@ impl SeatSet {
         self.iter().next()
     }
 
-    /// Returns `seat` if it is in the set, and otherwise the next seat clockwise that is.
+    /// Returns the first seat of the set that is found by going clockwise from `seat`, including `seat` itself.
     pub fn at_or_after(self, seat: Seat) -> Option<Seat> {
         if self.contains(seat) { Some(seat) } else { seat.clockwise().find(|&next| self.contains(next)) }
     }
@@ -124,7 +124,7 @@ impl fmt::Debug for SeatSet {
     }
 }
 
-/// One value for each of the eight seats. The index is a [`Seat`], so it is always valid.
+/// An array with one value for each of the eight seats. It is indexed by [`Seat`], so indexing cannot panic.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct PerSeat<T>([T; Seat::COUNT]);
 

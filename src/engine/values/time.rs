@@ -5,8 +5,8 @@
 pub struct Micros(pub i64);
 
 impl Micros {
-    /// Whether the time is within the years 1970 to 9999. No record is older, and protobuf cannot represent a later
-    /// time.
+    /// Whether the time is within the years 1970 to 9999. No record predates 1970, and protobuf cannot represent a time
+    /// after 9999.
     pub(crate) const fn is_in_range(self) -> bool {
         0 <= self.0 && self.0 < 253_402_300_800_000_000
     }
@@ -16,7 +16,7 @@ impl Micros {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Now {
     pub at: Micros,
-    /// The time since which the clock has only moved forward.
+    /// The clock's first reading, or its first reading after it was last set back. It has only moved forward since.
     pub set_at: Micros,
 }
 
@@ -24,8 +24,9 @@ impl Now {
     /// An upper bound on the difference between two dealers' clocks, in microseconds.
     pub const MAX_SKEW: i64 = 2_000_000;
 
-    /// Returns a lower bound on the microseconds elapsed since `recorded`. A timestamp in the future must predate a
-    /// clock reset, so the time since that reset is used instead. This avoids waiting for the clock to catch up.
+    /// Returns a lower bound on the microseconds elapsed since `recorded`. If `recorded` is in the future, the clock
+    /// must have been set back since. In that case, returns the time since the reset, so that callers need not wait for
+    /// the clock to catch up.
     pub fn elapsed_since(self, recorded: Micros) -> i64 {
         let then = if self.is_in_future(recorded) { self.set_at } else { recorded };
         self.at.0.saturating_sub(then.0)
@@ -62,7 +63,7 @@ impl Clock {
     }
 }
 
-/// A player's time bank usage and missed turns since they sat down.
+/// The time bank that a player has used since sitting down, and their consecutive missed turns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct TimeUsed {
     /// The amount of time bank used, in milliseconds.

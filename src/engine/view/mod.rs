@@ -19,7 +19,7 @@ use super::values::player_name::PlayerName;
 use super::values::seat::Seat;
 use viewer::{Sight, Viewer};
 
-/// The stage of a hand's life cycle.
+/// How far a hand has progressed: playing, played out, settled or voided.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Status {
     /// The hand is in progress.
@@ -63,7 +63,7 @@ pub struct SeatView {
     pub put_in: Chips,
     /// Whether the player is active, all-in or folded.
     pub standing: Standing,
-    /// The up cards, starting with the door card. A folded player's cards are dead.
+    /// The up cards, starting with the door card. If the player has folded, these cards are out of play.
     pub board: Vec<Card>,
     /// The number of down cards that the player holds.
     pub down_count: usize,
@@ -159,7 +159,7 @@ impl View {
             legal: hand.legal(),
             shown_order: hand.shown().collect(),
             deck_root: hand.opening().bond.root,
-            // A voided hand pays nothing, even if awards were recorded before (R39).
+            // A voided hand pays nothing, even if pots were awarded before it was voided (R39).
             awards: if voided { Vec::new() } else { hand.awards().to_vec() },
         }
     }

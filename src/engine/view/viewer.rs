@@ -25,9 +25,9 @@ pub enum Viewer {
 pub enum Sight {
     /// The viewer may not see the cards.
     Nothing,
-    /// The cards were shown, so everyone sees them.
+    /// The player has shown the cards, so everyone sees them.
     Open,
-    /// The cards were not shown, but the viewer may see them unencrypted.
+    /// The player has not shown the cards, but this viewer may see them unencrypted.
     Clear,
     /// The viewer receives the cards encrypted for their card key.
     Sealed(CardKey),
@@ -35,12 +35,12 @@ pub enum Sight {
 
 impl Hand {
     /// Returns the form in which `viewer` may see the down cards at `seat` (R32). Everyone sees cards that were shown,
-    /// and players always see their own. Once play has finished, the players of the hand also see mucked hands if the
-    /// house rules allow it. Folded hands are never shown to other players. The exception is a table with `open_decks`,
-    /// where all cards become public at settlement.
+    /// and players always see their own. Once play has finished, those who were dealt in also see mucked cards if the
+    /// house rules allow it. Folded cards stay hidden from other players, except at a table with `open_decks`, where
+    /// all cards become public at settlement.
     ///
-    /// A player with a card key receives their own cards encrypted. Such a player neither sees other players' mucked
-    /// hands nor reveals their own.
+    /// A player with a card key receives their own cards encrypted. Such a player cannot see other players' mucked
+    /// cards, and other players cannot see theirs.
     pub fn sight(&self, viewer: &Viewer, seat: Seat) -> Sight {
         let Some(player) = self.player(seat) else { return Sight::Nothing };
         if player.showing() == Showing::Shown {

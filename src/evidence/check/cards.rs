@@ -1,4 +1,5 @@
-//! Check 9: the hidden cards in the file match the deck, and were dealt to the right seat.
+//! Check 9 of `docs/audit/evidence-format.md`: the hidden cards in the file match the deck, and were dealt to the right
+//! seat.
 
 use super::Failure;
 use super::records::Records;
@@ -43,20 +44,20 @@ pub(crate) enum SealedCards {
     Absent,
     /// No secret key was given.
     NoKey,
-    /// The secret key does not match the player's card key in the first record.
+    /// The given secret key does not match the card key that the hand's first record has for the player.
     OtherKey,
-    /// The cards were decrypted, but the file has no paths to prove them.
+    /// The cards were decrypted, but the file has no Merkle paths to prove them.
     Unproved(Vec<Card>),
     Proved,
 }
 
-/// Returns the player whose view the file is, if they were dealt in.
+/// Returns the player for whom the file was created, if that player was dealt in.
 fn viewer<'a>(file: &EvidenceFile, records: &'a Records) -> Option<&'a DealtIn> {
     records.opening.dealt_in.iter().find(|dealt| Some(&dealt.player) == file.player.as_ref())
 }
 
-/// Returns the seat whose view the file is. If the file specifies no player but all its hidden cards belong to one
-/// seat, it counts as that seat's view.
+/// Returns the seat of the player for whom the file was created. If the file specifies no player but all its hidden
+/// cards belong to one seat, returns that seat.
 pub(super) fn own_seat(file: &EvidenceFile, records: &Records) -> Option<Seat> {
     if file.player.is_some() || file.deck.is_some() || records.opening.settings.open_decks {
         return viewer(file, records).map(|dealt| dealt.seat);
@@ -67,7 +68,7 @@ pub(super) fn own_seat(file: &EvidenceFile, records: &Records) -> Option<Seat> {
     seats.first().filter(|_| seats.len() == 1)
 }
 
-/// Checks `cards` and `deck`, and returns the cards that they prove.
+/// Verifies the file's `cards` and `deck` fields, and returns the cards that they prove.
 pub(super) fn verify_card_proofs(
     file: &EvidenceFile,
     records: &Records,
@@ -102,7 +103,7 @@ pub(super) fn verify_card_proofs(
     Ok(proved)
 }
 
-/// Decrypts the sealed cards, and adds them to `proved` if the file has their paths.
+/// Decrypts the sealed cards. If the file has their Merkle paths, also verifies the cards and adds them to `proved`.
 pub(super) fn open_sealed_cards(
     file: &EvidenceFile,
     records: &Records,

@@ -1,4 +1,5 @@
-//! Checks 7a and 7b: the deal follows from the pledged cuts, and record 1 is the one that the player cut for.
+//! Checks 7a and 7b of `docs/audit/evidence-format.md`: the dealing order follows from the pledged cuts, and the hand's
+//! first record matches the player's receipts.
 
 use super::Failure;
 use super::records::Records;
@@ -19,8 +20,8 @@ pub(super) fn check_cuts(file: &EvidenceFile, records: &Records, receipts: &[Rec
 
 fn compare_with_receipt(receipt: &Receipt, records: &Records, opening: Hash) -> Result<(), String> {
     let Receipt { table, number, player, seat, .. } = receipt;
-    // Compare the table and number too. Otherwise the house could show many uncut hands under the ID of one honest
-    // hand.
+    // Compare the table and the hand number, not only the hand ID. Otherwise the house could give many uncut hands the
+    // ID of one honest hand.
     if (records.start.table, records.opening.number) != (*table, *number) {
         return Err(format!("it is not hand {number} of table {table}"));
     }

@@ -4,7 +4,7 @@ use crate::engine::Seat;
 use crate::fairness::{HandoverError, ProofError, Root};
 use crate::replay::{CardConflict, RuleViolation, ViolationKind, Wrong};
 
-/// The first check that failed. A message may quote the file.
+/// The first check that an evidence file failed. The error message may quote text from the file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum Failure {
     #[error("the signature of the checkpoint is false")]
@@ -53,7 +53,7 @@ pub(crate) enum Failure {
 }
 
 impl Failure {
-    /// The name of the check, which is the same in every verifier.
+    /// Returns the name of the failed check, which all verifier implementations share.
     pub(crate) const fn name(&self) -> &'static str {
         match self {
             Failure::FalseSignature | Failure::OtherKey { .. } => "NOT_SIGNED",
@@ -80,7 +80,8 @@ impl Failure {
         }
     }
 
-    /// Whether a record was written by a newer version. In that case the evidence is unreadable rather than invalid.
+    /// Whether the check failed because a newer version wrote a record. Such evidence is reported as unreadable rather
+    /// than invalid.
     pub(crate) const fn is_newer_format(&self) -> bool {
         matches!(self, Failure::BadRecord(Wrong { newer: Some(_), .. }))
     }

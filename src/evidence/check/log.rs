@@ -1,4 +1,5 @@
-//! Checks 1 and 2: the signed log contains the hand, with exactly these records.
+//! Checks 1 and 2 of `docs/audit/evidence-format.md`: the signed log contains the hand, with exactly the records in the
+//! file.
 
 use prost::Message;
 
@@ -15,7 +16,7 @@ use crate::record::{Hash, Stream, Tip, chain};
 pub(crate) struct LogPosition {
     pub(crate) origin: String,
     pub(crate) signers: Vec<String>,
-    /// The heads of the log that the inclusion proof determines.
+    /// The size and root of each version of the log that can be computed from the inclusion proof.
     pub(crate) heads: Vec<Head>,
     pub(crate) index: u64,
     /// The number of leaves that the checkpoint covers.
@@ -26,7 +27,8 @@ pub(crate) struct LogPosition {
 }
 
 impl EvidenceFile {
-    /// Runs check 1, and returns the keys that signed the checkpoint, as `NAME+ID`. Checks nothing if `keys` is empty.
+    /// Verifies the checkpoint's signatures (check 1), and returns the keys that signed it, as `NAME+ID`. Verifies
+    /// nothing if `keys` is empty.
     pub(crate) fn signers(&self, keys: &[Verifier]) -> Result<Vec<String>, Failure> {
         let checkpoint = self.ended.checkpoint();
         let mut signers = Vec::new();
@@ -68,8 +70,8 @@ pub(super) fn check_inclusion(file: &EvidenceFile, keys: &[Verifier]) -> Result<
     })
 }
 
-/// Decodes only the fields that the leaf needs. An altered record therefore fails as `NOT_IN_LOG`, and only a signed
-/// record can fail as `BAD_RECORD`.
+/// Decodes only the fields that are needed to build the hand's leaf. Full decoding waits until the leaf is verified, so
+/// an altered record fails as `NOT_IN_LOG`, and only a signed record can fail as `BAD_RECORD`.
 fn read_table_and_hand_number(first: &[u8]) -> Option<(TableId, u64)> {
     let record = pb::HandRecord::decode(first).ok()?;
     let Some(pb::hand_event::Kind::HandOpened(opened)) = &record.events.first()?.kind else { return None };

@@ -44,12 +44,12 @@ pub(crate) struct CheckedHand {
     pub(crate) records: Vec<HandRecord>,
     pub(crate) hand: Hand,
     pub(crate) deal: Deal,
-    /// The cards that are revealed or proved.
+    /// The cards that the records reveal or that the file proves.
     pub(crate) known: KnownDeck,
-    /// The cards verified against the deck root. If the hand was voided without its key, this excludes the revealed
-    /// cards.
+    /// The cards that were verified against the deck root. A hand that was voided without the deck's key has no proof
+    /// of its face-up cards, so those are left out.
     pub(crate) proved: KnownDeck,
-    /// The player whose view the file claims to be.
+    /// The player for whom the file claims to have been created.
     pub(crate) player: Option<PlayerId>,
     /// The user's seat according to their receipts, or else the seat of `player`.
     pub(crate) own_seat: Option<Seat>,
@@ -58,8 +58,8 @@ pub(crate) struct CheckedHand {
 }
 
 impl CheckedHand {
-    /// Returns the seats that the dealer acted for. `away` selects the seats recorded as away, or else those that ran
-    /// out of time.
+    /// Returns the seats for which the dealer acted. If `away` is true, these are the players recorded as away. If it
+    /// is false, they are the players who ran out of time.
     pub(crate) fn timed_out_seats(&self, away: bool) -> SeatSet {
         self.records.iter().filter_map(find_time_out).filter(|it| it.1 == away).map(|it| it.0).collect()
     }
@@ -82,8 +82,8 @@ impl EvidenceFile {
         let known = KnownDeck::from_cards(records.revealed().chain(proved.iter().copied()))?;
         let hand = check_play(&records.all, &known)?;
         let warnings = check_origins(&records.all)?;
-        // The seat in the receipts takes precedence over the file. Otherwise the house could show a player another
-        // seat's cards, and then give them that seat's evidence.
+        // Trust the seat in the receipts over the seat in the file. Otherwise the house could show a player the cards
+        // of another seat, and later give the player the evidence for that seat.
         let file_seat = cards::own_seat(self, &records);
         let receipt = receipts.iter().find(|receipt| Some(receipt.seat) == file_seat).or(receipts.first());
         Ok(CheckedHand {

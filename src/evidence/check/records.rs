@@ -1,4 +1,5 @@
-//! Checks 3 to 7: the records are well formed, end the hand, and prove the cards that they reveal.
+//! Checks 3 to 7 of `docs/audit/evidence-format.md`: the records are well formed, describe a finished hand, and prove
+//! the cards that they reveal.
 
 use std::sync::Arc;
 
@@ -64,7 +65,8 @@ impl Records {
         self.check_proof_placement()?;
         let mut proved = Vec::new();
         let proof = self.cards.multiproof();
-        // The proof may be missing only if the hand was voided during play, which is possible without the deck's key.
+        // Only a hand that was voided during play may lack the proof, because the dealer can void a hand without the
+        // deck's key.
         let is_played_out = |event: &Event| matches!(event, Event::PotAwarded(_) | Event::HandSettled { .. });
         if !proof.nodes.is_empty() || self.events().any(is_played_out) {
             proof.verify(self.hand_ref(), self.root()).map_err(Failure::in_part("the revealed cards"))?;
@@ -84,8 +86,8 @@ impl Records {
         Ok((0..).zip(deck.order.iter().copied()).collect())
     }
 
-    /// Returns the index of the record that ends the play. Folds are counted too, because without antes a hand can end
-    /// with no pot to award.
+    /// Returns the index of the record in which play ends. Looking for an award is not enough, because without antes
+    /// all but one player can fold and leave no pot to award.
     fn end_of_play(&self) -> Option<usize> {
         let mut folds = 0;
         self.all.iter().position(|record| {

@@ -16,7 +16,8 @@ pub(crate) enum Warning {
     VoidedWin(Vec<(Seat, Chips)>),
 }
 
-/// Runs check 12, and returns the warnings for the hand. The records must already have passed the check of the play.
+/// Checks who requested each record (check 12), and returns the warnings for the hand. The records must already have
+/// passed `check_play`.
 pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Failure> {
     let mut hand = Hand::default();
     let mut moved_at = None;
@@ -44,7 +45,7 @@ pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Fail
 }
 
 impl Warning {
-    /// The name of the warning, which is the same in every verifier.
+    /// Returns the name of the warning, which all verifier implementations share.
     pub(crate) const fn name(&self) -> &'static str {
         match self {
             Warning::ScriptedDeck => "scripted deck",
