@@ -16,9 +16,9 @@ use crate::tlog::{Log, LogError};
 use crate::world::Stopwatch;
 use crate::world::panics::contain;
 
-/// The interval between updates. Hands in the same batch share the writes to their sums.
+/// The interval between updates. Hands that end within one interval are batched, which saves writes to the sums.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(2);
-/// How long a call waits for an update before it responds with the entries processed so far.
+/// How long an API call waits for an update. After that, the response covers only the entries processed so far.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The approximate maximum number of entries per transaction. On SQLite, commands wait for that transaction.
 const BATCH_ENTRIES: u64 = 512;
@@ -37,8 +37,8 @@ pub(crate) struct Reports {
 struct Freshness {
     /// The reports include everything that was committed before this time.
     complete_at: Stopwatch,
-    /// The size of the log at the last update, and when it had that size. Another dealer may bring the reports up to
-    /// it.
+    /// The log's size at the last update, and the time at which that size was observed. It is saved because another
+    /// dealer may be the one that brings the reports up to this size.
     goal: Option<(u64, Stopwatch)>,
 }
 
@@ -53,7 +53,7 @@ impl Freshness {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum UpdateOutcome {
-    /// The reports include every entry that this dealer had seen hashed.
+    /// The reports include every entry that, as far as this dealer knew, had been hashed into the log's tree.
     Done,
     /// The stored cursor changed unexpectedly, because another dealer advanced it or the reports were cleared.
     Overtaken,
@@ -76,8 +76,8 @@ impl Reports {
         store.ok_or_else(|| StoreError::Unusable("this kind of store has no reports".to_owned()))
     }
 
-    /// Updates the reports in an endless loop. A dealer that loses a race also pauses, so usually only one dealer works
-    /// on a backlog.
+    /// Updates the reports in an endless loop. If another dealer stores a batch first, this dealer waits for the next
+    /// interval, so usually only one dealer works on a backlog.
     pub async fn run(self) {
         let mut has_warned = false;
         loop {
@@ -124,7 +124,8 @@ impl Reports {
         size.await.ok()?
     }
 
-    /// Takes a snapshot of the reports. `wanted` is the result of [`Reports::catch_up`].
+    /// Takes a snapshot of the reports. `wanted` is the log size that the snapshot should cover, as returned by
+    /// [`Reports::catch_up`].
     pub async fn snapshot(&self, wanted: Option<u64>) -> Result<Snapshot<'_>, StoreError> {
         let wanted = match wanted {
             Some(size) => size,

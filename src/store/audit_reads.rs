@@ -14,11 +14,13 @@ pub struct StoredRecord {
     pub record: Sealed,
     /// When the record was stored, by the database's clock.
     pub stored_at: Micros,
-    /// The key of the request that created the record. `None` for hand records, which have it only in their bytes.
+    /// The key of the request that created the record. `None` for a hand record, whose key is stored only inside the
+    /// encoded record.
     pub request: Option<RequestKey>,
 }
 
-/// A wallet record with the copy of its transfer that the database uses to move the chips.
+/// A wallet record and its transfer. The transfer is also stored in separate columns, which the database uses to move
+/// the chips.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredTransfer {
     /// The wallet record.
@@ -32,7 +34,7 @@ pub struct StoredTransfer {
 pub struct StoredWallet {
     /// The wallet's key.
     pub player: PlayerId,
-    /// The tip of the wallet's stream.
+    /// The sequence number and hash of the wallet's last record.
     pub tip: Tip,
     /// The balance, in minor units.
     pub balance: i64,
@@ -80,14 +82,14 @@ pub struct Total {
     pub at_tables: i128,
 }
 
-/// The reads that an audit needs.
+/// The queries with which an audit reads the stored tables, hands, wallets and chip totals.
 #[async_trait]
 pub trait AuditReads: Send + Sync + 'static {
     /// Lists the records of a table, in order.
     async fn table_records(&self, table: TableId, after: Seq, limit: u32) -> Result<Vec<StoredRecord>, StoreError>;
 
-    /// Lists a table's hands with a number above `after`, ordered by number. The records are read before the results,
-    /// or from the same snapshot.
+    /// Lists a table's hands with a number above `after`, ordered by number. Implementations must read a hand's records
+    /// before its results, or read both from one snapshot.
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError>;
 
     /// Lists all wallets, ordered by key.

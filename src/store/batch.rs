@@ -1,4 +1,5 @@
-//! Group commit: commands that arrive while a transaction is being written share the next one. There is no timer.
+//! Group commit. Commands that arrive while a transaction is being written are all committed in the next transaction.
+//! No timer delays a batch.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -20,18 +21,18 @@ const MAX_RECORD_BYTES: usize = 256 * 1024;
 /// The number of commands that can be queued for the next transaction. Further callers wait for a free slot.
 pub(super) const QUEUE_CAPACITY: usize = 1_024;
 
-/// How long a command may wait for its transaction. The record holds the time of the decision, so it must not be stored
-/// much later.
+/// How long a command may wait for its transaction. The wait is limited because the record's timestamp is set before
+/// the command is queued, and must be close to the time of the commit.
 const MAX_QUEUE_TIME: Duration = Duration::from_secs(2);
 
-/// The result of a commit.
+/// The result that a writer sends back to the caller of a queued command.
 pub(super) type CommitResult = Result<(), StoreError>;
 
 /// A queued command, with the channel on which its caller awaits the result.
 pub(super) struct PendingCommit {
     pub epoch: Epoch,
     pub commit: Commit,
-    /// Measures the time since the command was decided.
+    /// Measures the time since the command was submitted.
     queued_for: Stopwatch,
     responder: oneshot::Sender<CommitResult>,
     /// The caller's tracing span.
@@ -73,9 +74,10 @@ pub(super) fn drain_queue(waiting: &mut VecDeque<PendingCommit>, queue: &mut mps
     }
 }
 
-/// Builds the next batch from the oldest command of each subject, and leaves the rest queued in order. Drops commands
-/// whose callers have stopped waiting, because those callers may already have read the store. Fails commands that have
-/// waited too long with `Busy`.
+/// Builds the next batch from the oldest command of each `Subject`, and leaves the rest queued in order.
+///
+/// A command that has waited too long fails with `Busy`. A command whose caller has stopped waiting is dropped, because
+/// that caller may already have read the store to learn the outcome.
 pub(super) fn next_batch(waiting: &mut VecDeque<PendingCommit>) -> Vec<PendingCommit> {
     let mut subjects = BTreeSet::new();
     let mut batch = Vec::with_capacity(waiting.len());
@@ -100,7 +102,7 @@ pub(super) async fn submit(queue: &mpsc::Sender<PendingCommit>, epoch: Epoch, co
     outcome.await.unwrap_or(Err(StoreError::OutcomeUnknown))
 }
 
-/// Rejects a command that neither database could store.
+/// Rejects a command that neither SQLite nor Postgres could store.
 pub(super) fn validate_commit(commit: &Commit) -> CommitResult {
     for (stream, record) in commit.records() {
         if record.bytes.len() > MAX_RECORD_BYTES {

@@ -8,7 +8,8 @@ use crate::ledger::{HandId, Seq, TableId};
 /// A table's position, and the records that were added to one of its hands.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Progress {
-    /// The table's position. Its `hand` may be the default tip if the hand has fewer records than the caller has seen.
+    /// The table's position. If the hand has fewer records than the caller has seen, `position.hand` may be
+    /// `Tip::default()`.
     pub position: Position,
     /// The records that the caller has not seen, and the age of the last one.
     pub added: StoredHand,

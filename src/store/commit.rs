@@ -9,7 +9,7 @@ use crate::engine::{Currency, Opening, PerSeat, PlayerId, Settings};
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer};
 use crate::record::{Hash, Sealed, Stream};
 
-/// The turn length, in milliseconds, above which a dealer may check a hand before the turn ends.
+/// If turns are longer than this many milliseconds, a dealer may check a hand for overdue work before the turn ends.
 const LONG_TURN_MS: u32 = 60_000;
 
 /// The whole effect of a command.
@@ -42,7 +42,7 @@ pub struct Act {
 pub struct Deal {
     /// The ID of the table.
     pub table: TableId,
-    /// The hash of the table's last record, whose settings and players the hand starts with.
+    /// The hash of the table's last record. The hand starts with the settings and players in that record.
     pub table_hash: Hash,
     /// The hand's number at its table.
     pub number: u64,
@@ -58,8 +58,9 @@ pub struct Deal {
     pub end: Option<End>,
 }
 
-/// Returns the idle time after which a hand may have overdue work. A normal turn is not checked before its time runs
-/// out. A long turn is, so that a played-out hand is settled promptly.
+/// Returns how long a hand may be idle before a dealer checks it for overdue work. Normally this is the length of a
+/// turn. If turns are longer than `LONG_TURN_MS`, the check may come earlier, so that a hand whose play is over is
+/// settled promptly.
 ///
 /// The audit expects this value for every stored hand, including those written by earlier releases.
 pub(crate) fn wake_after_ms(opening: &Opening) -> u32 {
@@ -92,8 +93,8 @@ pub struct End {
     pub results: Vec<PlayerResult>,
 }
 
-/// Creates or changes a table. A change is rejected if the table has changed, or a hand was dealt or ended, since it
-/// was read. A new table is rejected if its ID is taken, and does not depend on the epoch.
+/// Creates or changes a table. A change is rejected if, since the table was read, it has changed or a hand has begun or
+/// ended at it. A new table is rejected if its ID is taken, and its epoch is not checked.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TableChange {
     /// The ID of the table.
@@ -122,7 +123,8 @@ pub struct TableChange {
     pub transfer: Option<NewTransfer>,
     /// The currency of the table. It never changes.
     pub currency: Currency,
-    /// Whether the dealer must act on a seat that has no chips left after a hand.
+    /// Whether the dealer must handle players who run out of chips. True at tournament tables and at tables with a
+    /// `sit_out_limit`.
     pub frees_seats: bool,
     /// The guests after the change, if the table is private.
     pub guests: Option<Arc<[PlayerId]>>,
@@ -146,7 +148,7 @@ pub struct NewTransfer {
     pub request: RequestKey,
 }
 
-/// Identifies a request. A caller may reuse an ID for a different table, hand or wallet.
+/// The idempotency key of a request. A caller may reuse a request ID for a different table, hand or wallet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct RequestKey {
     /// The caller who made the request.

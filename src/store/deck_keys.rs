@@ -31,7 +31,7 @@ pub struct StoredDeck {
     pub deck: SealedDeck,
 }
 
-/// The operations behind the `keys` commands. Only the owner of the schema may use those that write.
+/// The store operations that the `keys` subcommands use. Only the owner of the schema may call the methods that write.
 #[async_trait]
 pub trait DeckKeys: Send + Sync + 'static {
     /// Lists the decks, ordered by hand ID.
@@ -41,13 +41,13 @@ pub trait DeckKeys: Send + Sync + 'static {
     /// been replaced since `old` was read.
     async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError>;
 
-    /// Returns the IDs of the keys that open hands need, with the number of hands for each.
+    /// Returns the ID of each key that is needed by an open hand, with the number of such hands.
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError>;
 
-    /// Returns the IDs of the keys that previously encrypted decks, and whether each is retired.
+    /// Returns the ID of each key that was once used to encrypt decks, and whether that key is retired.
     async fn old_keys(&self) -> Result<BTreeMap<Vec<u8>, bool>, StoreError>;
 
     /// Retires a key, so that no new deck can be encrypted with it. Fails with `KeyNeeded` if a deck still uses the
-    /// key, and with `KeyUnknown` if none ever did. Dealing continues during the search for such decks.
+    /// key, and with `KeyUnknown` if no deck ever used it. Dealing continues while the decks are searched.
     async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError>;
 }

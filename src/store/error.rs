@@ -6,7 +6,7 @@ pub enum StoreError {
     /// Another command committed first, or the server was restarted. Reload and decide again.
     #[error("another command changed the same data first")]
     Conflict,
-    /// The command waited too long for other commands, or for a session that had locked its table. Retry later.
+    /// The command waited too long, either behind other commands or for a lock on its table. Retry later.
     #[error("the database is too busy")]
     Busy,
     /// The request ID has already been used.
@@ -70,8 +70,8 @@ pub enum StoreError {
 const MISSING_MONTH: (&str, &str) = ("a partition of ", " is missing: attach or restore it");
 
 impl StoreError {
-    /// Returns the error for a monthly partition that was detached or dropped. It reuses `Corrupt`, because a new
-    /// variant would break callers that match on this type.
+    /// Returns the error for a monthly partition that was detached or dropped. The error is a `Corrupt`, because adding
+    /// a variant would break callers that match on `StoreError`.
     pub(crate) fn missing_month(month: &str) -> StoreError {
         StoreError::Corrupt([MISSING_MONTH.0, month, MISSING_MONTH.1].concat())
     }
@@ -81,7 +81,7 @@ impl StoreError {
         Some(message.split_once(MISSING_MONTH.0)?.1.split_once(MISSING_MONTH.1)?.0)
     }
 
-    /// Whether the store as a whole is failing, regardless of the request.
+    /// Whether this error means that the whole store is failing, rather than just one request.
     pub const fn is_outage(&self) -> bool {
         use StoreError::{Held, NotMigrated, OutcomeUnknown, Unreachable, Unusable};
         matches!(self, Unreachable(_) | Held | NotMigrated { .. } | OutcomeUnknown | Unusable(_))

@@ -18,7 +18,7 @@ pub struct HandQuery {
     pub from: Option<Micros>,
     /// If set, matches only hands that began before this time.
     pub until: Option<Micros>,
-    /// The currencies to match. If `table` is set, the default currency means that table's currency.
+    /// The currencies to match. If `table` is set and this is the default currency, the currency is not checked.
     pub currencies: Currencies,
 }
 
@@ -42,10 +42,11 @@ impl HandQuery {
     }
 }
 
-/// The end of a hand. Ends are numbered from 1 across the whole database, with gaps.
+/// A finished hand and its end number. End numbers count up from 1 across the whole database as hands end, and may have
+/// gaps.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct HandEnd {
-    /// The number of this end.
+    /// The end number, which orders hands by when they ended.
     pub number: u64,
     /// The ID of the hand.
     pub hand: HandId,
@@ -57,17 +58,17 @@ pub type RecordsOf = (HandId, Vec<Sealed>);
 /// The reads for listing and exporting hands.
 #[async_trait]
 pub trait HandLists: Send + Sync + 'static {
-    /// Lists the matching hands, including open ones, newest first. The next page begins after the last hand. No hand
-    /// is skipped or repeated.
+    /// Lists the matching hands, including open ones, newest first. To get the next page, pass the last hand as
+    /// `after`. No hand is skipped or repeated.
     ///
-    /// A player filter matches the open hand of every table where the player sits. Check the records to see whether
-    /// they were dealt in.
+    /// If `query.player` is set, the list includes the open hand of every table where that player sits. Check the
+    /// hand's records to see whether the player was dealt in.
     async fn hands(&self, query: &HandQuery, after: Option<HandId>, limit: u32) -> Result<Vec<HandId>, StoreError>;
 
-    /// Returns the number of the latest end. No end with this number or a lower one will appear later.
+    /// Returns the highest end number so far. Every hand that ends later gets a higher number.
     async fn last_end(&self) -> Result<u64, StoreError>;
 
-    /// Lists the ends of the matching hands in order, from after `after` up to and including `until`.
+    /// Lists the matching hands whose end number is above `after` and at most `until`, ordered by that number.
     async fn ends(&self, query: &HandQuery, after: u64, until: u64, limit: u32) -> Result<Vec<HandEnd>, StoreError>;
 
     /// Loads the records of `hands`, ordered by hand ID. Hands without records are omitted.

@@ -5,12 +5,13 @@
 //! completes the page. This costs a few times as much as the best index alone, and each statement reads a bounded
 //! number of rows.
 //!
-//! More indexes would add writes to every hand. Without them, the costs are as follows
+//! More indexes would add writes to every hand. With the existing indexes, the costs are as follows
 //! (`tests/service/store/search/costs.rs` counts the reads):
 //! - The cost of a page in a rare currency grows with the page size and the number of tables in that currency.
-//! - An export reads about as many hands as it writes. When it resumes, it reads the hands that have ended since, or
-//!   those that match its filter, whichever are fewer.
-//! - Two filters that each match many hands, but few together, cost as much as the more selective one.
+//! - An export reads about as many hands as it writes. A resumed export reads either the hands that have ended since
+//!   it stopped or the hands that match its filter, whichever are fewer.
+//! - If two filters each match many hands but few hands match both, the search costs as much as the more selective
+//!   filter alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
@@ -25,19 +26,19 @@ use crate::ledger::{HandId, TableId};
 const MAX_ROWS_PER_STEP: u32 = 4_096;
 /// The maximum number of tables in one step. In Postgres, each table costs a lookup in every monthly partition.
 const MAX_TABLES_PER_STEP: u32 = 256;
-/// The maximum number of results per hand.
+/// The maximum number of player results in a hand, which is one per seat.
 const MAX_RESULTS_PER_HAND: u32 = 8;
 
 /// A table's creation time and ID.
 pub(super) type TableKey = (Micros, TableId);
 
-/// The attributes of a hand that filters test.
+/// The attributes of a hand that are compared with a `HandQuery`.
 pub(super) struct HandAttributes {
     pub hand: HandId,
     pub table: Option<TableId>,
     /// The table's currency. A hand whose table is missing gets the default currency, so that lists still show it.
     pub currency: String,
-    /// The number of the hand's end. `None` if the hand is open, or the requested player has no result in it.
+    /// The hand's end number. `None` if the hand is open, or if the requested player has no result in it.
     pub ended: Option<i64>,
 }
 
@@ -47,8 +48,8 @@ pub(super) trait HandIndexes: Sync {
     /// Lists hands newest first. If `player` is set, lists only the hands in which that player has a result.
     async fn hands_by_time(&self, player: Option<&PlayerId>, ids: &Range<HandId>, limit: u32) -> ScanResult<HandId>;
 
-    /// Lists each table's newest hands, from `first` up to but excluding the ID paired with the table. `limit` applies
-    /// per table.
+    /// Lists the newest hands of each table in `tables`. Hand IDs must be at least `first`, and below the hand ID that
+    /// is paired with the table. `limit` applies per table.
     async fn hands_at_tables(
         &self,
         tables: &[(TableId, HandId)],
@@ -56,7 +57,7 @@ pub(super) trait HandIndexes: Sync {
         limit: u32,
     ) -> ScanResult<(TableId, HandId)>;
 
-    /// Lists ends in order, with one row per player result. Hands outside `ids` may be omitted.
+    /// Lists finished hands by end number, with one row for each player in a hand. Hands outside `ids` may be omitted.
     async fn hands_by_end(&self, numbers: &RangeInclusive<u64>, ids: &Range<HandId>, limit: u32)
     -> ScanResult<HandEnd>;
 
@@ -68,7 +69,8 @@ pub(super) trait HandIndexes: Sync {
         limit: u32,
     ) -> ScanResult<TableKey>;
 
-    /// Lists the table of each of a wallet's transfers, by descending table ID.
+    /// Lists the tables that a wallet has transferred chips to or from, by descending ID. A table appears once per
+    /// transfer.
     async fn tables_of_wallet(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> ScanResult<TableId>;
 
     /// Lists the open hands at the tables where a player sits.
@@ -112,7 +114,7 @@ pub(super) async fn find_ended_hands(
 enum Page {
     Newest(BTreeSet<HandId>),
     Ended {
-        /// The range of ends that have not been examined and could still be on the page.
+        /// The range of end numbers that have not been examined and could still be on the page.
         numbers: RangeInclusive<u64>,
         /// The matches by end number. In a damaged database, several hands can share a number. The page must include
         /// all of them, because the next page begins after that number.
@@ -125,8 +127,8 @@ struct Search<'a> {
     query: &'a HandQuery,
     limit: u32,
     page: Page,
-    /// The range of hand IDs that have not been examined and could still be on the page. Each index scan narrows it for
-    /// the others.
+    /// The range of hand IDs that have not been examined and could still be on the page. All index scans share this
+    /// range, so progress in one scan saves work in the others.
     ids: Range<HandId>,
     /// The tables that may have more matches, each with the oldest hand examined there.
     tables: Vec<(TableId, HandId)>,
@@ -174,8 +176,8 @@ impl<'a> Search<'a> {
     async fn step_by_end(&mut self, step: u32) -> Result<(), StoreError> {
         let Page::Ended { numbers, .. } = &self.page else { return Ok(()) };
         let mut limit = (step + 1) * MAX_RESULTS_PER_HAND;
-        // The limit may cut off the rows of the last end number, so the scan resumes at that number. If it is also the
-        // first number, raise the limit to make progress.
+        // An end number has several rows, and the limit may cut off some rows of the last one. The next scan therefore
+        // resumes at that number. If all rows have the first number of the range, raise the limit to make progress.
         let (mut ends, next) = loop {
             let ends = self.store.hands_by_end(numbers, &self.ids, limit).await?;
             match ends.get(limit as usize - 1).map(|last| last.number) {
@@ -184,8 +186,8 @@ impl<'a> Search<'a> {
             }
         };
         ends.dedup();
-        // Hands at small tables have fewer results, so the rows can cover more than `step` hands. Leave the surplus for
-        // the next step.
+        // A hand with few players has few rows, so the scan may have returned more than `step` hands. Leave the extra
+        // hands for the next step.
         let next = ends.get(step as usize).map(|end| end.number).filter(|next| next > numbers.start()).or(next);
         let hands = ends.iter().filter(|end| next.is_none_or(|next| end.number < next)).map(|end| end.hand);
         self.add_matching_hands(hands.collect(), self.query.player.as_ref()).await?;
@@ -229,7 +231,8 @@ impl<'a> Search<'a> {
         let Some(currency) = self.query.currency() else { return Ok(()) };
         let mut keys = match &self.query.player {
             None => self.store.tables_in_currency(currency, self.last_table, limit).await?,
-            // A player must buy in before playing, so their wallet's transfers cover all their tables.
+            // A player must buy in before playing, so every table that they played at appears in their wallet's
+            // transfers.
             Some(player) => {
                 let wallet = player.wallet_key(currency);
                 let before = self.last_table.map(|(_, id)| id);

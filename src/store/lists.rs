@@ -7,7 +7,8 @@ use crate::record::{Micros, Sealed, Seq, Tip};
 
 /// A filter for listing tables. A table must match every field that is set.
 ///
-/// A tournament's stakes change with time, without a write, so the store leaves it to the dealer to filter by them.
+/// The store does not filter tournament tables by stakes, because their stakes rise over time without a write to the
+/// database. The dealer filters those tables itself.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LobbyFilter {
     /// If true, matches only tables with a free seat.
@@ -22,8 +23,8 @@ pub struct LobbyFilter {
     pub closed: bool,
     /// The currencies to match.
     pub currencies: Currencies,
-    /// If set, hides private tables unless this player is a guest or sits there. The store applies this filter rather
-    /// than the dealer, so that a page token cannot reveal a hidden table.
+    /// If set, hides private tables unless this player is a guest or sits there. This filter is applied in the store,
+    /// not in the dealer, so that a page token cannot reveal a hidden table.
     pub viewer: Option<PlayerId>,
 }
 
@@ -32,7 +33,7 @@ pub struct LobbyFilter {
 pub struct ListedTable {
     /// When the table was created, by the database's clock.
     pub created_at: Micros,
-    /// The tip of the table's stream before `record`.
+    /// The sequence number and hash of the record before `record`.
     pub previous: Tip,
     /// The table's last record.
     pub record: Sealed,

@@ -15,11 +15,11 @@ use crate::record::{Hash, Micros, Sealed};
 pub struct StoredLog {
     /// The epoch in which the state was read.
     pub epoch: Epoch,
-    /// The size and root of the tree of hashed leaves.
+    /// The size and root hash of the Merkle tree over the leaves that have been hashed so far.
     pub head: Head,
     /// The latest checkpoint. It may cover a smaller tree than `head`.
     pub checkpoint: Option<String>,
-    /// The number of leaves, hashed or not, computed as the highest index plus one.
+    /// The number of leaves in the log, including those not yet hashed. It is computed as the highest index plus one.
     pub leaves: u64,
     /// Whether any leaves are waiting in the queue.
     pub has_queued: bool,
@@ -41,10 +41,10 @@ pub struct StoredLeaf {
     pub bytes: Vec<u8>,
 }
 
-/// The result of hashing more leaves.
+/// The update to store after more leaves have been hashed into the tree.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Advance {
-    /// The new head.
+    /// The new size and root hash of the tree.
     pub head: Head,
     /// The checkpoint for the new head. `None` keeps the stored checkpoint.
     pub checkpoint: Option<String>,
@@ -63,7 +63,8 @@ pub struct LinkedRecord {
     pub stored_at: Micros,
 }
 
-/// Access to a database's signed log. Reads return only the rows that exist, and the owner may have deleted some.
+/// Access to a database's signed log. A read may return fewer rows than requested, because the database owner can
+/// delete rows.
 #[async_trait]
 pub trait LogStore: Send + Sync {
     /// Reads the current state of the log.
@@ -73,7 +74,8 @@ pub trait LogStore: Send + Sync {
     /// while another dealer is appending.
     async fn append(&self, limit: u32) -> Result<u64, StoreError>;
 
-    /// Stores a new head if the epoch, head and checkpoint still match `from`. Returns whether the head was stored.
+    /// Stores the update `to`, provided that the stored epoch, head and checkpoint still match `from`. Returns whether
+    /// the update was stored.
     async fn advance(&self, from: &StoredLog, to: &Advance) -> Result<bool, StoreError>;
 
     /// Discards the tree's hashes and renumbers the leaves without gaps, but keeps the checkpoint. Only the owner may
@@ -86,11 +88,12 @@ pub trait LogStore: Send + Sync {
     /// Reads the stored subtrees in `indexes` at one level, in order.
     async fn subtrees(&self, level: u32, indexes: Range<u64>) -> Result<Vec<Subtree>, StoreError>;
 
-    /// Finds the leaves with the [`Subject::key`] of `subject`, in order. An intact log has at most one.
+    /// Finds the leaves whose key is the [`Subject::key`] of `subject`, in order. An intact log has at most one such
+    /// leaf.
     async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError>;
 
-    /// Loads the table or wallet record of each subject. An entry is `None` if the record is missing or the subject is
-    /// a hand.
+    /// Loads the table or wallet record of each subject. The result has `None` where the record is missing or the
+    /// subject is a hand.
     async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError>;
 
     /// Legacy accessor for [`super::Parts::log_audit`].
@@ -129,8 +132,8 @@ pub(super) fn decode_subtrees(level: u32, rows: Vec<(i64, Vec<u8>)>) -> Result<V
     rows.into_iter().map(subtree).collect()
 }
 
-/// The columns of a linked record: the index of its subject in the request, sequence number, hash, bytes, previous hash
-/// and time stored.
+/// The columns of a `LinkedRecord`. The first is the position of its subject in the request. The others are the
+/// sequence number, hash, bytes, previous hash and time stored.
 pub(super) type LinkedRow = (i64, i64, Vec<u8>, Vec<u8>, Option<Vec<u8>>, i64);
 
 pub(super) fn decode_linked_records(

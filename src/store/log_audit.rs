@@ -19,8 +19,8 @@ pub struct KnownLeaf {
     pub bytes: Vec<u8>,
 }
 
-/// The columns of a table's row that the database's constraints, the lobby and the dealers' background jobs rely on.
-/// Fields without a comment match those of [`super::TableChange`].
+/// The columns of a table's row that are audited because constraints, the lobby and background jobs rely on them.
+/// Fields without a comment have the same meaning as in [`super::TableChange`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are columns")]
 #[doc(hidden)]
@@ -36,21 +36,21 @@ pub struct TableColumns {
     pub leaving: bool,
     pub frees_seats: bool,
     pub guests: Option<String>,
-    /// Whether `hand_open` or `wake_after` is set although `hand` is not.
+    /// Whether the row is inconsistent: `hand` is NULL, but `hand_open` or `wake_after` is set.
     pub lacks_hand: bool,
     /// When the table was created, in microseconds since 1970.
     pub created_at: i64,
-    /// When record 1 was stored.
+    /// When the table's record with sequence number 1 was stored.
     pub first_stored_at: Option<i64>,
     /// The lowest sequence number among the table's records.
     pub first_seq: Option<i64>,
-    /// The sequence number of the last record that changed the bank. Only SQLite stores this.
+    /// The sequence number of the last record that moved chips to or from the table. Only SQLite stores this column.
     pub bank_seq: Option<i64>,
-    /// The sequence number of the last record with a transfer. Set only if there is a `bank_seq`.
+    /// The value that `bank_seq` should have, according to the wallet records. Set only if there is a `bank_seq`.
     pub transfer_seq: Option<i64>,
 }
 
-/// The columns that exports and dealers' timers use to find a hand.
+/// The columns of a hand that are audited because exports and timers find the hand by them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[doc(hidden)]
 pub struct HandColumns {
@@ -58,11 +58,12 @@ pub struct HandColumns {
     pub number: i64,
     /// See [`super::Deal::wake_after_ms`]. Postgres stores this only for the latest hand of a table.
     pub wake_after: Option<i64>,
-    /// The lowest `ended` among the hand's results, or `None` while the hand is open.
+    /// The lowest end number (column `ended`) among the hand's player results, or `None` while the hand is open.
     pub min_ended: Option<i64>,
-    /// The highest `ended` among the hand's results.
+    /// The highest end number among the hand's player results.
     pub max_ended: Option<i64>,
-    /// The last end number assigned. `None` if the store has no counter for ends, or this role may not read it.
+    /// The last end number that the database has assigned. `None` if the store has no such counter, or if this role may
+    /// not read it.
     pub last_end: Option<i64>,
 }
 
@@ -93,7 +94,8 @@ from_row! { HandColumns: hand number wake_after min_ended max_ended last_end }
 /// The reads that an audit needs when the database has a signed log.
 #[async_trait]
 pub trait LogAudit: Send + Sync {
-    /// Reads the first `limit` leaves in `indexes`, in order. Gaps of any length add no cost.
+    /// Reads the first `limit` leaves in `indexes`, in order. Missing indexes do not slow the read, however many there
+    /// are.
     async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError>;
 
     /// Reads the first `limit` leaves in `keys`, ordered by key. If `with_queue` is set, the log and the queue are read
@@ -137,7 +139,7 @@ pub(super) const ENDS_FROM: &str = "SELECT DISTINCT ended, hand FROM ( \
                                     ) AS page ORDER BY ended, hand";
 
 pub(super) fn decode_known_leaves(rows: Vec<(Option<i64>, Vec<u8>)>) -> Vec<KnownLeaf> {
-    // No checkpoint covers a negative index, so such a row is not in the log.
+    // Skip rows with a negative index. No checkpoint can cover them, so they are not part of the log.
     let known =
         |(index, bytes): (Option<i64>, _)| Some(KnownLeaf { index: index.map(u64::try_from).transpose().ok()?, bytes });
     rows.into_iter().filter_map(known).collect()

@@ -45,15 +45,17 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (20, "cases", include_str!("../../migrations/sqlite/0020_cases.sql")),
 ];
 
-/// Migration lines with this prefix are skipped. They need CREATEROLE even if the role exists, so `migrate` creates
-/// missing roles itself. The checksum still covers the whole file.
+/// Migration lines with this prefix are skipped, because they need the CREATEROLE privilege even if the role exists.
+/// `migrate` creates missing roles separately. The checksum still covers the whole file.
 const CREATE_ROLE_PREFIX: &str = "DO $$ BEGIN CREATE ROLE ";
 
-/// The first 8 bytes of the checksum of the first migration in commit `603530c`, for Postgres and for SQLite.
+/// Checksum prefixes that identify a database written by commit `603530c`, one for Postgres and one for SQLite. Each is
+/// the first 8 bytes of the first migration's checksum.
 const FIRST_CHECKSUMS_OF_603530C: [&str; 2] = ["d6acef1df2cea6de", "d16f4fb36a7541cb"];
 
-/// Checksum prefixes of the other schemas from before 0.1.0, which `603530c` cannot read. Each schema is identified by
-/// its first migration, or by its last if the first is the same as in `603530c`.
+/// Checksum prefixes that identify the other schemas from before 0.1.0, which commit `603530c` cannot read. Each prefix
+/// is from the schema's first migration. If that migration is the same as in `603530c`, the prefix is from the last one
+/// instead.
 const OTHER_UNRELEASED_CHECKSUMS: &str = "\
     05669079165ae3e8 ef343b2816b406a1 6630dc26993e840f 9f79ea3015e96815 09f1684200012f00 496919486172c406 \
     c0c7bdd354d71965 43761603ebf61ff3 ce74e2ecf0c84074 33c7d86699e96b22 998d5925e37fb5cf 23efd0c6029bdad5 \

@@ -63,8 +63,8 @@ pub use parts::Parts;
 pub use wallet_lists::{OwnerTransfers, TransferCursor, WalletFilter, WalletLists};
 pub(crate) use writable::Writable;
 
-/// Identifies one run of the database server. After a restart or a failover, the server may have lost its last commits,
-/// so a commit that is based on data from another epoch is rejected.
+/// Identifies one run of the database server. A restart or a failover starts a new epoch, and may lose the latest
+/// commits. The store therefore rejects a commit that is based on data read in another epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Epoch(pub i64);
 
@@ -75,7 +75,7 @@ pub struct StoredTable {
     pub id: TableId,
     /// The epoch in which the table was read.
     pub epoch: Epoch,
-    /// The tip of the table's stream before `record`.
+    /// The sequence number and hash of the record before `record`.
     pub previous: Tip,
     /// The table's last record, which holds the settings and the players.
     pub record: Sealed,
@@ -111,20 +111,20 @@ pub struct StoredHand {
     pub idle: Duration,
 }
 
-/// The tips of a table and its latest hand, which show whether a cached table is up to date.
+/// Identifies the last records of a table and of its latest hand. Used to check whether a cached table is up to date.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Position {
     /// The epoch in which the position was read.
     pub epoch: Epoch,
-    /// The last record of the table.
+    /// The sequence number and hash of the table's last record.
     pub table: Tip,
     /// The latest hand.
     pub latest: Option<LatestHand>,
-    /// The last record of the latest hand.
+    /// The sequence number and hash of the latest hand's last record.
     pub hand: Tip,
 }
 
-/// The last position of a table that the caller has seen.
+/// The position that a table had when the caller last saw it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SeenTable {
     /// The ID of the table.
@@ -175,8 +175,8 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// Whether other processes may write concurrently, in which case a cached table can be stale.
     fn is_shared(&self) -> bool;
 
-    /// Returns the database's time, if it has its own clock. All dealers that share the database then agree on the
-    /// time.
+    /// Returns the database's time, if the database has its own clock. Using this clock makes all dealers that share
+    /// the database agree on the time.
     fn now(&self) -> Option<Micros>;
 
     /// Loads a table, or returns `None` if it does not exist.
@@ -224,12 +224,12 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// Lists the open hands, ordered by table ID.
     async fn open_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError>;
 
-    /// Lists the open hands that have been idle for longer than their `wake_after_ms`, ordered by table ID. Such a hand
-    /// may still be waiting for a player.
+    /// Lists the open hands that have been idle for longer than their `wake_after_ms`, ordered by table ID. The player
+    /// to act in such a hand may still have time left.
     async fn overdue_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError>;
 
-    /// Lists the tables that have waited over two seconds for a dealer to deal the next hand, remove a leaving player
-    /// or handle a seat without chips. The tables are ordered by ID.
+    /// Lists the tables with work that is more than two seconds overdue, ordered by ID. The work is dealing the next
+    /// hand, removing a player who is leaving, or handling a player who has no chips.
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError>;
 
     /// Counts the open hands and the chips at their tables.
@@ -238,13 +238,13 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// Loads the encrypted deck of a hand.
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError>;
 
-    /// Durably commits a command that was decided on data read at `epoch`. Other commands may share its transaction,
-    /// but cannot make it fail. The command may still be committed if the caller stops waiting.
+    /// Durably commits a command that is based on data read at `epoch`. Other commands may share the transaction, but
+    /// cannot make this command fail. The command may still be committed if the caller stops waiting.
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError>;
 
-    /// Ensures that the data read at `epoch` is durable. It always is, unless a commit was cancelled while it waited
-    /// for the standby, or the server has just restarted. Call this before responding to a retry, because the response
-    /// acknowledges the original commit.
+    /// Ensures that the data read at `epoch` is durable. Data can be visible but not durable if a commit was cancelled
+    /// while waiting for the standby, or if the server has just restarted. Call this before responding to a retry,
+    /// because the response acknowledges the original commit.
     async fn confirm(&self, _epoch: Epoch) -> Result<(), StoreError> {
         Ok(())
     }
@@ -274,8 +274,8 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
         Ok(moved)
     }
 
-    /// Returns the schema version of the oldest dealers that may use this database. Do not write anything that those
-    /// dealers cannot read. `migrate --finish` raises the version.
+    /// Returns the schema version that the oldest permitted dealers were built for. Do not write anything that those
+    /// dealers cannot read. `migrate --finish` raises this version.
     #[doc(hidden)]
     async fn oldest_dealer(&self) -> Result<i64, StoreError> {
         Ok(if self.is_shared() { 1 } else { i64::MAX })

@@ -1,4 +1,4 @@
-//! Detects missing months in a store that partitions its hands by month.
+//! Detects missing partitions in a store that partitions its hands by month.
 
 use async_trait::async_trait;
 
@@ -11,7 +11,7 @@ pub(crate) const ALL_HANDS: (HandId, HandId) = (HandId([0; 16]), HandId([u8::MAX
 
 #[async_trait]
 pub(crate) trait Months: Send + Sync {
-    /// Fails with the month's name if a partition that overlaps the half-open range `ids` is missing.
+    /// Fails if a partition that overlaps the half-open range `ids` is missing. The error says which month it is.
     async fn check_range(&self, ids: (HandId, HandId)) -> Result<(), StoreError>;
 }
 
@@ -21,7 +21,8 @@ pub(crate) async fn check_range(store: &dyn Store, ids: (HandId, HandId)) -> Res
     months.check_range(ids).await
 }
 
-/// Loads a requested hand. Fails if the hand's month is missing, because "no such hand" could then be false.
+/// Loads a hand, or returns `None` if it does not exist. Fails if the partition for the hand's month is missing,
+/// because the hand might be in that partition.
 pub(crate) async fn find_hand(store: &dyn Store, id: HandId) -> Result<Option<StoredHand>, StoreError> {
     let stored = store.hand(id).await?;
     if !stored.records.is_empty() {
@@ -30,9 +31,10 @@ pub(crate) async fn find_hand(store: &dyn Store, id: HandId) -> Result<Option<St
     check_hand_month(store, id).await.map(|()| None)
 }
 
-/// Fails if the hand is over a day old and its month is missing.
+/// Fails if the hand is over a day old and the partition for its month is missing.
 pub(crate) async fn check_hand_month(store: &dyn Store, id: HandId) -> Result<(), StoreError> {
-    // Skip recent IDs: requests for them hold a read permit that live play needs, so an unknown ID must stay cheap.
+    // Skip the check for recent IDs. A request for one holds a read permit that live play needs, so it must be quick
+    // even if the ID is unknown.
     if store.now().is_some_and(|now| id.is_old(now)) {
         check_range(store, (id, HandId::first_at(Micros(id.began_at().0 + 1_000)))).await?;
     }

@@ -8,16 +8,16 @@ use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
 use super::{CatchUp, LogAudit, WalletLists};
 
-/// The optional parts of a store, with one small trait for each kind of data besides records and the signed log. Add a
-/// new kind as a field here, not as a method of `Store`, so that a wrapper cannot forget to forward it.
+/// The optional parts of a store. Each kind of data other than records and the signed log has its own small trait. Add
+/// a new kind as a field here, not as a method of `Store`, because a wrapper could forget to forward a method.
 #[derive(Clone, Copy, Default)]
 #[non_exhaustive]
 pub struct Parts<'a> {
-    /// The audit's reads of the signed log. If `None`, the audit does not check the log.
+    /// The queries for auditing the signed log. If `None`, the audit does not check the log.
     pub log_audit: Option<&'a dyn LogAudit>,
     /// The reports that are derived from the feed.
     pub reports: Option<&'a dyn ReportStore>,
-    /// The audit's reads of the reports.
+    /// The queries for auditing the reports.
     pub(crate) report_audit: Option<&'a dyn ReportAudit>,
     /// Each webhook's position in the feed.
     pub webhooks: Option<&'a dyn WebhookStore>,

@@ -1,10 +1,12 @@
-//! Finds pairs of players who play differently against each other than against everyone else, using only public
-//! actions.
+//! Finds pairs of players who play differently against each other than against everyone else. The detector uses only
+//! public actions.
 //!
-//! `conduct` encodes the stored actions of a hand, and `heads_up` extracts the heads-up spot between the last two
-//! players. `signal` defines the signals that are counted in those spots, `model` predicts the counts, and `chance`
-//! computes how unlikely the actual counts are. `docs/audit/fraud.md` describes the method and its limits. After a
-//! change, update its table with `cargo bench -p razz-dealer-bench --bench cheaters`.
+//! `conduct` encodes the stored actions of a hand. `heads_up` extracts the heads-up spot, which is the part of the hand
+//! in which only two players remain. `signal` defines the signals that are counted in those spots, `model` predicts the
+//! counts, and `chance` computes how unlikely the actual counts are.
+//!
+//! `docs/audit/fraud.md` describes the method and its limits. After changing the method, update the table on that page
+//! with `cargo bench -p razz-dealer-bench --bench cheaters`.
 
 mod chance;
 mod conduct;
@@ -31,7 +33,7 @@ pub struct Verdict {
 /// Two players who play differently against each other than against everyone else.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SuspiciousPair {
-    /// The ID of the player who lost more chips to the other.
+    /// The ID of the net loser of the pair, who lost more chips to `other` than they won back.
     pub player: String,
     /// The ID of the other player.
     pub other: String,

@@ -1,5 +1,5 @@
 //! A logistic regression that predicts how often honest players show a signal. The odds are the product of three
-//! factors, for the situation, the player and the opponent.
+//! factors: one for the situation, one for the player and one for the opponent.
 
 use super::chance::{self, odds_to_probability, to_float};
 use super::heads_up::{HeadsUpSpot, SITUATIONS};
@@ -9,11 +9,11 @@ use super::signal::FraudSignal;
 const PLAYER_VARIANCE: f64 = 1.0;
 /// The prior variance of the logarithm of a situation's factor. It is large, so the prior assumes almost nothing.
 const SITUATION_VARIANCE: f64 = 25.0;
-/// The variance by which an honest pair's log odds differ from the model, because players have moods and adapt to each
-/// other. Without it, every pair would become suspicious after enough hands.
+/// The variance of an honest pair's log odds around the model's prediction. It allows for players having moods and
+/// adapting to each other. Without this allowance, every pair would become suspicious after enough hands.
 const PAIR_VARIANCE: f64 = 0.06;
-/// The maximum weight of one opponent, in heads-up spots, so that one partner cannot define what is normal for a
-/// player.
+/// The maximum total weight of a player's heads-up spots against one opponent. The cap keeps a single opponent from
+/// defining what is normal for the player.
 const MAX_OPPONENT_WEIGHT: f64 = 100.0;
 const NEWTON_ROUNDS: usize = 5;
 
@@ -22,16 +22,16 @@ const SITUATION: usize = 0;
 const PLAYER: usize = 1;
 const OPPONENT: usize = 2;
 
-/// One player's side of one heads-up spot.
+/// One observation for the model: whether one player showed the signal in one heads-up spot.
 #[derive(Clone, Copy)]
 struct Trial {
-    /// The index of the trial's factor in each role: situation, player and opponent.
+    /// The IDs of the situation, the player and the opponent, which are indexes into `Model::factors`.
     keys: [u32; 3],
     hit: bool,
     weight: f64,
 }
 
-/// Returns the trials for one side of a pair, from all of the pair's heads-up spots.
+/// Returns a trial for each of a pair's heads-up spots to which `signal` applies. `side` selects the player, 0 or 1.
 fn side_trials(signal: FraudSignal, spots: &[HeadsUpSpot], side: usize) -> impl Iterator<Item = Trial> {
     let weight = 1.0 / (1.0 + to_float(spots.len()) / MAX_OPPONENT_WEIGHT);
     spots.iter().filter_map(move |spot| {
@@ -64,11 +64,11 @@ impl NewtonSums {
     }
 }
 
-/// One side of a pair, compared with the model.
+/// How often one player of a pair showed the signal, compared with the model's prediction.
 pub(super) struct Comparison {
     pub hits: usize,
     pub trials: usize,
-    /// The expected fraction of hits.
+    /// The fraction of trials in which the model expects the signal.
     pub usual: f64,
     /// The probability of at least this many hits if the pair is honest, before correcting for multiple tests.
     pub chance: f64,
@@ -120,15 +120,15 @@ impl<'a> Model<'a> {
         self.factors.iter().zip(trial.keys).map(|(factors, key)| factors[key as usize]).product()
     }
 
-    /// Compares one side of a pair with both players' play against others. Returns `None` if the pair is clearly
-    /// ordinary.
+    /// Compares how often the player on `side` showed the signal with what both players' play against others predicts.
+    /// Returns `None` if the pair is clearly ordinary.
     pub fn compare(&self, spots: &[HeadsUpSpot], side: usize) -> Option<Comparison> {
         let pair = spots[0].pair();
         let own = || side_trials(self.signal, spots, side);
         let mut fit = NewtonSums::default();
         own().for_each(|trial| fit.add(Trial { weight: 1.0, ..trial }, self.odds(trial)));
-        // Skip clearly ordinary pairs, only to save time. A pair with a large share of a player's spots has pulled the
-        // model towards itself, so it is skipped only if it has no excess hits.
+        // Skip clearly ordinary pairs to save time. If a pair accounts for many of a player's spots, it has biased the
+        // model in its own favour. Such a pair is skipped only if it has no more hits than expected.
         let is_large = pair.iter().any(|&player| 10 * spots.len() > self.counts[player as usize]);
         if fit.excess <= if is_large { 0.0 } else { 1.0 + 2.5 * fit.information.sqrt() } {
             return None;
@@ -145,8 +145,8 @@ impl<'a> Model<'a> {
         })
     }
 
-    /// Refits a player's factor without this pair. Returns the ratio of the new factor to the old, and the variance of
-    /// its logarithm.
+    /// Refits a player's factor without this pair's spots. Returns the ratio of the new factor to the old one, and the
+    /// variance of the new factor's logarithm.
     fn refit_without(&self, pair: [u32; 2], role: usize, player: u32) -> (f64, f64) {
         let others = self.spots[player as usize].iter().filter(|spots| spots[0].pair() != pair);
         let side = |spots: &[HeadsUpSpot]| usize::from((spots[0].sides[1].player == player) == (role == PLAYER));

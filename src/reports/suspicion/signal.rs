@@ -36,7 +36,8 @@ impl FraudSignal {
         }
     }
 
-    /// Returns how many sides of a pair are tested. Soft play is symmetric, so it needs only one.
+    /// Returns how many of a pair's two players are tested for this signal. Soft play is symmetric, so testing one
+    /// player is enough.
     pub const fn tested_sides(self) -> usize {
         match self.kind() {
             Kind::ChipDumping => 2,
@@ -44,7 +45,7 @@ impl FraudSignal {
         }
     }
 
-    /// Whether this side shows the signal in a heads-up spot. Returns `None` if the signal does not apply to the spot.
+    /// Returns whether the player on `side` shows the signal in `spot`, or `None` if the signal does not apply there.
     pub fn is_present(self, spot: &HeadsUpSpot, side: usize) -> Option<bool> {
         let own = spot.sides[side];
         let other = spot.sides[1 - side];

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use crate::record::Micros;
 use crate::world::Stopwatch;
 
-/// Two clocks are assumed to drift apart by less than the elapsed time divided by this number.
+/// Bounds the assumed drift between the local clock and the database's clock: at most one part in this many.
 const DRIFT_DIVISOR: u32 = 1_000;
 
 /// An estimate of the database's time, based on the last accepted reading.
@@ -24,9 +24,9 @@ struct ClockReading {
 }
 
 impl Clock {
-    /// Sets the clock from a time that the database returned. `round_trip` was started when the query was sent, and the
-    /// time is assumed to be from halfway through the round trip. A reading that is less precise than the current
-    /// estimate is ignored.
+    /// Sets the clock from a time that the database returned. `round_trip` must have been started when the query was
+    /// sent. The database is assumed to have read its clock halfway through the round trip. A reading that is less
+    /// precise than the current estimate is ignored.
     pub fn set(&self, database_time: Micros, round_trip: Stopwatch) {
         let max_error = round_trip.elapsed() / 2;
         let new =

@@ -30,8 +30,8 @@ fn decode_deck((hand, table, number, key_id, sealed, in_use): DeckRow) -> Result
     Ok(StoredDeck { hand, table, number: from_i32(number)?, in_use, deck: SealedDeck { key_id, sealed } })
 }
 
-/// Builds the statement that replaces a sealed deck unless the new key is retired, and records that the old key was
-/// used.
+/// Builds the statement that replaces a sealed deck, unless the new key is retired. The statement also adds the old key
+/// to `deck_keys`.
 fn reseal_query(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> TypedQuery<(i64,)> {
     let sql = "WITH known AS (INSERT INTO deck_keys (key_id, retired) VALUES ($3, false) ON CONFLICT DO NOTHING) \
                UPDATE hands SET key_id = $4, sealed = $5 WHERE hand = $1 AND sealed = $2 \
@@ -75,13 +75,13 @@ impl DeckKeys for PostgresStore {
         Ok(self.pool.read(|| sqlx::query_as("SELECT key_id, retired FROM deck_keys")).await?.into_iter().collect())
     }
 
-    /// Retires the key without taking locks, so dealing continues meanwhile. If no deck is sealed with the key, this
-    /// marks it as retired, waits for deals that have not seen the mark yet, and then searches the decks again.
+    /// Retires the key without taking locks, so that dealing can continue. If no deck is sealed with the key, sets the
+    /// key's `retired` flag. Then waits for deals that began before the flag was set, and searches the decks again.
     async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError> {
         // Decks in a missing partition might still need the key.
         check_months(&self.pool, ALL_HANDS).await?;
         if self.is_key_needed(key_id).await? {
-            // An earlier attempt may have been interrupted after marking the key as retired, so clear the mark.
+            // Clear the `retired` flag, in case an earlier attempt set it and was then interrupted.
             return self.cancel_retirement(key_id).await;
         }
         let retire_sql = "UPDATE deck_keys SET retired = true WHERE key_id = $1 RETURNING 1::bigint";
@@ -94,7 +94,7 @@ impl DeckKeys for PostgresStore {
 }
 
 impl PostgresStore {
-    /// Clears the `retired` mark of a key that decks still need, and returns `KeyNeeded`.
+    /// Clears the `retired` flag of a key that decks still need, and returns `KeyNeeded`.
     async fn cancel_retirement(&self, key_id: &[u8]) -> Result<(), StoreError> {
         let sql = "UPDATE deck_keys SET retired = false WHERE key_id = $1 RETURNING 1::bigint";
         self.pool.write(sqlx::query_as::<_, (i64,)>(sql).bind(key_id.to_vec())).await?;

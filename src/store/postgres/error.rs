@@ -4,7 +4,7 @@ use sqlx::postgres::{PgDatabaseError, PgSeverity};
 
 use crate::store::StoreError;
 
-/// Advice for errors that suggest a connection pooler which the dealer is not configured for.
+/// Advice for errors that suggest that the dealer is behind a connection pooler but is not configured for one.
 const POOLER_ADVICE: &str =
     "if a pooler such as pgbouncer shares connections between transactions, use --database-pooler";
 
@@ -129,7 +129,8 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
     }
 }
 
-/// Converts a server error that is not caused by a particular row. It is either transient or needs an operator.
+/// Converts a server error that is not caused by a particular row. A transient error becomes `Unreachable`, and one
+/// that an operator must fix becomes `Unusable`.
 fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
     match code {
         "57014" => StoreError::Unreachable(format!("{message} (--database-timeout-ms)")),
@@ -137,7 +138,7 @@ fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
         "42P05" | "26000" => StoreError::Unusable(format!("{message}: {POOLER_ADVICE}")),
         "08P01" if message.contains("startup parameter") => StoreError::Unusable(format!("{message}: {POOLER_ADVICE}")),
         "42501" => StoreError::Unusable(format!("{message}: {ROLE_ADVICE}")),
-        // The role, password, database, schema or table is wrong or missing, or the server is read-only.
+        // The server is read-only, or something is wrong or missing: the role, password, database, schema or table.
         "3D000" | "3F000" | "25006" => StoreError::Unusable(message.to_owned()),
         _ if code.starts_with("28") || code.starts_with("42") => StoreError::Unusable(message.to_owned()),
         _ => StoreError::Unreachable(message.to_owned()),

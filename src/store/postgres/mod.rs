@@ -118,15 +118,15 @@ impl PostgresStore {
         Ok((is_owner, is_cashier))
     }
 
-    /// Lets lists and audits use all connections. Meant for subcommands that do not serve games.
+    /// Lets lists and audits use all connections. This is for subcommands that do not run any games.
     pub(crate) fn without_list_limit(mut self) -> PostgresStore {
         self.shares.lists = self.pool.share(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
         self
     }
 
-    /// Runs a read in the monthly partition of `hand`. Loading a table needs its latest hand, however old that is. If
-    /// an old partition is locked for maintenance, the read fails at once instead of holding a connection that gameplay
-    /// needs.
+    /// Runs a read in the monthly partition of `hand`. Even an old partition may be read, because loading a table reads
+    /// its latest hand. If an old partition is locked for maintenance, the read fails at once instead of holding a
+    /// connection that gameplay needs.
     async fn read_in_partition<T: DecodeRow>(
         &self,
         hand: Option<HandId>,

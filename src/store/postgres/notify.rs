@@ -31,16 +31,17 @@ const HELLO: &str = "hello";
 /// How long to collect changed tables before sending them in one notification.
 const BATCH_DELAY: Duration = Duration::from_millis(3);
 
-/// How often a dealer announces that it has watchers. Other dealers stop sending table changes after three such
-/// intervals without an announcement.
+/// How often a dealer announces that it has watchers. Other dealers stop sending table changes if they receive no such
+/// announcement for three intervals.
 const WATCHING_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How long the connection may be idle before it is checked. Without the check, a silently dropped connection would
 /// never be replaced.
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 
-/// The listener's session settings. The server ends the session if the idle checks stop, because a listener that no
-/// longer reads keeps all notifications in the queue. Notifications need not wait for a standby.
+/// The listener's session settings. The timeout ends the session if the dealer stops checking the connection, because
+/// Postgres keeps all notifications queued until every listener has read them. `synchronous_commit` is off because
+/// notifications need not wait for a standby.
 const LISTENER_SETTINGS: &str = "SET idle_session_timeout = '30s'; SET synchronous_commit = off";
 
 /// How long to wait before reconnecting.
@@ -97,7 +98,8 @@ impl Notifier {
         }
     }
 
-    /// Returns whether other dealers know that this dealer has watchers, and their notifications are being received.
+    /// Returns whether this dealer can rely on notifications, which is the case if its own `WATCHING` message came back
+    /// recently.
     pub fn is_working(&self) -> bool {
         is_recent(self.outgoing.lock().watching_echoed, WATCHING_INTERVAL + RETRY_INTERVAL)
     }

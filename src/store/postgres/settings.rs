@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-/// The longest wait for a lock. A dealer may first try to change a locked table, and must then still be able to time
-/// out the player whose turn it is.
+/// The longest wait for a lock. It is short so that a dealer that is blocked while changing a table can still enforce
+/// the time limit of the player to act.
 const MAX_LOCK_TIMEOUT: Duration = Duration::from_millis(1_500);
 
 /// Settings for connecting to a Postgres database.
@@ -16,7 +16,8 @@ pub struct PostgresSettings {
     pub needs_primary: bool,
     /// The maximum number of connections for reads and for commands that need their own transaction.
     pub connections: u32,
-    /// The number of connections that write actions. Deals and hand ends each get one more connection.
+    /// The number of connections that write actions. There are two more writer connections: one for deals and one for
+    /// ending hands.
     pub writers: u32,
     /// How long a caller waits for a connection.
     pub acquire_timeout: Duration,
@@ -30,13 +31,13 @@ pub struct PostgresSettings {
 }
 
 impl PostgresSettings {
-    /// Returns how long a change to a table or wallet waits for a lock. This is shorter than the statement timeout, so
-    /// that a lock held by another session is not mistaken for a database that is slow for all callers.
+    /// Returns how long a change to a table or wallet waits for a lock. The wait is shorter than the statement timeout,
+    /// so that a blocked change is not mistaken for a slow database.
     pub(super) fn lock_timeout(&self) -> Duration {
         MAX_LOCK_TIMEOUT.min(self.statement_timeout / 2)
     }
 
-    /// Returns the total number of sessions of the pool and the writers.
+    /// Returns the maximum number of sessions that the pool and the writers can have open together.
     pub(super) fn max_sessions(&self) -> usize {
         self.connections.max(1) as usize + self.writers.max(1) as usize + 2
     }

@@ -13,14 +13,15 @@ use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, Staf
 const STORED_AT_MICROS: &str = "(extract(epoch FROM stored_at) * 1000000)::bigint";
 
 impl PostgresStore {
-    /// Runs the `first` statements and adds a staff record, in one transaction. A duplicate request rolls everything
-    /// back. Returns `Conflict` if one of the statements matches no row.
+    /// Runs the statements in `first` and then adds a staff record, in one transaction. If the request is a duplicate,
+    /// everything is rolled back. Returns `Conflict` if one of the statements matches no row.
     pub(super) async fn add_staff_record_after(
         &self,
         mut first: Vec<Statement>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
-        // This lock keeps other sessions from taking a record number or changing a case until the commit.
+        // Until this transaction commits, the lock keeps other sessions from numbering a staff record or changing a
+        // suspension case.
         first.push(query("SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))"));
         let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request.clone();
         let insert = query_as(staff::insert_sql(STORED_AT_MICROS)).bind(kind.name()).bind(subject).bind(reason);

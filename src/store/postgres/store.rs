@@ -104,7 +104,7 @@ impl Store for PostgresStore {
         limit: u32,
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError> {
         let query = || lists::lobby_query(filter, before, limit);
-        // A player sits at few tables, so those are looked up by ID and then sorted. Other filters use index order.
+        // With a player filter, look up the player's few tables by ID and sort them. Otherwise, read in index order.
         let rows =
             if filter.player.is_some() { self.pool.read(query).await? } else { self.pool.read_in_order(query).await? };
         Ok(rows.into_iter().map(lists::LobbyRow::into_keyed_row).collect())
@@ -291,7 +291,7 @@ impl AuditReads for PostgresStore {
     }
 
     async fn total(&self) -> Result<Total, StoreError> {
-        // This is a slow read because it scans all deposits and withdrawals.
+        // Use the long timeout, because this query scans all deposits and withdrawals.
         self.shares
             .lists
             .read_slowly(audit::default_total_query())

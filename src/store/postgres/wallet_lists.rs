@@ -42,7 +42,7 @@ fn wallets_query(
     sqlx::query_as(AssertSqlSafe(sql)).bind(value.to_owned()).bind(after).bind(i64::from(limit))
 }
 
-/// Builds a query that reads a page of transfers from each of the owner's wallets and merges the pages.
+/// Builds a query that reads a page of transfers from each of one player's wallets and merges the pages.
 fn owner_transfers_query(
     query: &OwnerTransfers,
     after: Option<&TransferCursor>,
@@ -50,7 +50,8 @@ fn owner_transfers_query(
 ) -> TypedQuery<TransferRow> {
     let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
     let timestamp = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
-    // Prefer the time stored in the cursor's row, because a page token cannot represent every damaged timestamp.
+    // Use the timestamp of the row that the cursor points to, if that row exists. The page token's own timestamp may be
+    // wrong, because a token cannot represent every damaged value.
     let stored = format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OWNER_CONDITION}");
     let from = timestamp(2);
     let until = timestamp(3);

@@ -19,9 +19,9 @@ use tracing::{Dispatch, Event, Level, Metadata, Subscriber, dispatcher};
 /// The log target under which sqlx reports the server's notices and warnings.
 const NOTICE_TARGET: &str = "sqlx::postgres::notice";
 
-/// Two dispatchers, of which the second is never used but must exist. If a process has only one, `tracing` asks only
-/// the thread's default whether a callsite is enabled, and caches the result. A single warning outside [`with_warning`]
-/// would then hide all later ones.
+/// The first dispatcher captures warnings. The second is never used, but must exist: with only one dispatcher,
+/// `tracing` asks just the thread's default subscriber whether a callsite is enabled, and caches the result. A single
+/// warning outside [`with_warning`] would then disable all later warnings.
 static DISPATCHERS: LazyLock<[Dispatch; 2]> =
     LazyLock::new(|| [Dispatch::new(WarningCapture), Dispatch::new(WarningCapture)]);
 

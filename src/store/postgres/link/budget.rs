@@ -1,8 +1,9 @@
 //! Limits the number of sessions that a dealer has on one server.
 //!
-//! A session that is waiting for a standby or a disk does not notice that its client has disconnected. A connection
-//! that is dropped during a commit therefore keeps its permit until the server shows that the commit has ended. Such a
-//! session is never terminated, because that would expose a commit that no standby has.
+//! A session that is waiting for a standby or a disk does not notice that its client has disconnected. If a connection
+//! is dropped during a commit, its session therefore counts as *abandoned*, and keeps its permit until the server shows
+//! that the commit has ended. The dealer never terminates such a session, because that would make a commit visible
+//! before any standby has it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +25,8 @@ pub(super) struct WriteActivity {
 }
 
 impl WriteActivity {
-    /// Returns whether a write may still be in progress, given the time since it was `abandoned`.
+    /// Returns whether this snapshot may include an abandoned write. `abandoned` measures the time since that write's
+    /// connection was dropped.
     pub fn may_include(&self, abandoned: Stopwatch) -> bool {
         abandoned.elapsed() <= self.since_query.elapsed() + self.oldest_write
     }
@@ -99,7 +101,8 @@ impl SessionBudget {
         let _ = self.stalled.subscribe().wait_for(|stalled| !stalled).await;
     }
 
-    /// Waits until a session is abandoned or the server is stalled, which is when its [`WriteActivity`] must be polled.
+    /// Waits until a session is abandoned or the server is stalled. In both cases, the caller must poll the server's
+    /// [`WriteActivity`].
     pub async fn until_check_needed(&self) {
         while !self.has_abandoned() && !self.is_stalled() {
             self.check_needed.notified().await;

@@ -13,7 +13,7 @@ use crate::store::postgres::error::Failure;
 pub(crate) struct WriterConnection {
     pub servers: Arc<Servers>,
     open: Option<Session>,
-    /// The number of connections that all writers have lost. `lost_seen` is the value that this writer last saw.
+    /// The total number of connections lost by all writers. `lost_seen` is the value that this writer last saw.
     lost: Arc<AtomicU64>,
     lost_seen: u64,
 }
@@ -38,8 +38,8 @@ impl WriterConnection {
         let mut open = self.open.take().filter(|session| self.servers.is_in_use(session.server));
         let lost = self.lost.load(Ordering::Relaxed);
         if lost != self.lost_seen {
-            // Whatever broke another writer's connection may have broken this one too. Ping it before a commit depends
-            // on it, and leave enough time to reconnect.
+            // Whatever broke another writer's connection may have broken this one too, so ping it before committing.
+            // Use only half of the timeout, to leave time for reconnecting.
             self.lost_seen = lost;
             let limit = self.servers.settings.acquire_timeout / 2;
             if let Some(session) = &mut open

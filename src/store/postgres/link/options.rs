@@ -6,13 +6,13 @@ use sqlx::postgres::PgConnectOptions;
 
 use crate::store::postgres::settings::PostgresSettings;
 
-/// The settings of every session. All lookups are by key, so sequential scans and hash and merge joins are disabled.
-/// Without statistics, the planner would otherwise read whole tables.
+/// The settings of every session. Sequential scans, hash joins and merge joins are disabled, because all lookups are by
+/// key. If they were enabled, a planner without statistics would read whole tables.
 const SESSION_SETTINGS: [(&str, &str); 8] = [
     ("default_transaction_isolation", "read committed"),
     // Makes acknowledged commands survive a crash, whatever the role's defaults are.
     ("synchronous_commit", "on"),
-    // The server reports a commit that no standby has confirmed with a warning, which must reach the dealer.
+    // The dealer must receive warnings, because the server sends one if no standby has confirmed a commit.
     ("client_min_messages", "warning"),
     ("search_path", "public"),
     ("enable_seqscan", "off"),
@@ -30,7 +30,7 @@ const IDLE_TRANSACTION_MS: u16 = 1_000;
 pub(crate) enum Workload {
     /// A few large statements, each of which is planned only once.
     Writes,
-    /// Lookups that are planned for each hand ID, so that they read only one month's partition.
+    /// Lookups that are planned again on each execution, so that the hand ID selects a single monthly partition.
     Reads,
 }
 
@@ -43,8 +43,8 @@ impl Workload {
     }
 }
 
-/// Adds the session settings to `options`. A pooler does not preserve them, so behind a pooler each transaction sets
-/// them instead.
+/// Adds the session settings to `options`, unless a pooler is used. A pooler does not preserve session settings, so
+/// each transaction applies them instead.
 pub(super) fn with_settings(
     options: PgConnectOptions,
     settings: &PostgresSettings,
@@ -95,8 +95,8 @@ pub(super) fn client_check_sql(settings: &PostgresSettings) -> String {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ReadMode {
     Normal,
-    /// Disables sorting, to force index order. With stale statistics, the planner would read and sort all rows for one
-    /// page.
+    /// Disables sorting, so that rows are read in index order. Otherwise, a planner with stale statistics would read
+    /// and sort all rows to return one page.
     InOrder,
     UnlessLocked,
     Slow,
@@ -113,7 +113,7 @@ impl ReadMode {
         let mode_settings = match self {
             ReadMode::Normal if !settings.pooler => return None,
             ReadMode::Normal => String::new(),
-            // This read locks no rows, so a busy dealer can be given a longer idle timeout.
+            // Extend the idle timeout, in case the dealer is busy. This is safe because the read locks no rows.
             ReadMode::InOrder => format!(
                 "SET LOCAL enable_sort = off; SET LOCAL enable_incremental_sort = off; \
                  SET LOCAL idle_in_transaction_session_timeout = {timeout}"

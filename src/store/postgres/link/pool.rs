@@ -22,11 +22,11 @@ use crate::world::Stopwatch;
 /// silently.
 const PING_AFTER_IDLE: Duration = Duration::from_secs(5);
 
-/// How long a statement waits for a permit from its share of the pool.
+/// How long a statement waits if its kind of work is already using all the connections allowed by `PoolShares`.
 const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a read on a pool share continues after its caller has gone. Most reads finish by then, so their connections
-/// can be reused.
+/// How long a read that is limited by `PoolShares` keeps running after its caller stops waiting. Most reads finish in
+/// this time, so their connections can be reused.
 const ABANDONED_READ_GRACE: Duration = Duration::from_millis(250);
 
 /// A query with bound parameters, whose rows are decoded as `T`.
@@ -63,11 +63,11 @@ pub(crate) struct Pool {
     /// The idle sessions, each with the time since its last use.
     idle: Arc<Mutex<Vec<(Session, Stopwatch)>>>,
     permits: Arc<Semaphore>,
-    /// The additional concurrency limits of a share. Empty for the whole pool.
+    /// The extra concurrency limits set by `Pool::share`. Empty for the main pool.
     limits: Vec<Arc<Semaphore>>,
 }
 
-/// A connection borrowed from the pool. Dropping it without giving it back closes it.
+/// A connection borrowed from the pool. The connection is closed on drop, unless it is returned with `give_back`.
 pub(crate) struct PooledConnection {
     pub session: Session,
     _permit: OwnedSemaphorePermit,
@@ -79,8 +79,9 @@ impl Pool {
         Pool { servers, idle: Arc::default(), permits, limits: Vec::new() }
     }
 
-    /// Creates a share of this pool: it uses the same connections, but each statement also needs a permit from each of
-    /// `limits`. A share's reads are cancelled soon after their callers have gone.
+    /// Creates a share of this pool, which is a handle to the same connections with extra concurrency limits. Each
+    /// statement needs a permit from every semaphore in `limits`. A read through this handle is cancelled soon after
+    /// its caller stops waiting.
     pub fn share(&self, limits: Vec<Arc<Semaphore>>) -> Arc<Pool> {
         let Pool { servers, idle, permits, .. } = self;
         Arc::new(Pool { servers: Arc::clone(servers), idle: Arc::clone(idle), permits: Arc::clone(permits), limits })
@@ -90,7 +91,7 @@ impl Pool {
         let mut permits = Vec::new();
         for limit in &self.limits {
             let permit = timeout(SHARE_TIMEOUT, Arc::clone(limit).acquire_owned()).await;
-            // Acquiring can only time out, because the semaphore is never closed.
+            // The only possible error is a timeout, because the semaphore is never closed.
             permits.extend(permit.map_err(|_| Failure::NotExecuted(StoreError::Busy))?);
         }
         Ok(permits)
@@ -147,8 +148,9 @@ impl Pool {
         decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Slow).await }.await)
     }
 
-    /// Runs one attempt of a read in a separate task, so that it can finish if the caller stops waiting. Otherwise the
-    /// connection would be closed, and opening a new one costs the server more than a quick read.
+    /// Runs one attempt of a read in a separate task, so that the read can finish even if the caller stops waiting.
+    /// Cancelling the read would close the connection, and reconnecting costs the server more than finishing a quick
+    /// read.
     async fn try_read(self: &Arc<Pool>, query: Statement, mode: ReadMode) -> Result<Vec<PgRow>, Failure> {
         let share = self.acquire_share_permits().await?;
         let pool = Arc::clone(self);
@@ -164,7 +166,7 @@ impl Pool {
                 rows = pool.read_on_connection(borrowed, query, mode) => return rows,
                 () = abandoned, if !share.is_empty() => {}
             }
-            // The connection is closed now. Keep the share's permits until the server has noticed and ended the
+            // Cancelling the read closed the connection. Hold the permits until the server has noticed and ended the
             // session.
             sleep(CLIENT_CHECK_INTERVAL).await;
             Err(unreachable_failure("the caller cancelled the read"))
@@ -177,8 +179,8 @@ impl Pool {
         self.write_after(Vec::new(), query).await
     }
 
-    /// Runs the `first` statements and then `query`, in one transaction. If one of `first` matches no row, the
-    /// transaction is rolled back and no rows are returned.
+    /// Runs the statements in `first` and then `query`, in one transaction. If a statement in `first` matches no row,
+    /// the transaction is rolled back and no rows are returned.
     pub async fn write_after<T: DecodeRow>(
         &self,
         first: Vec<Statement>,
@@ -231,8 +233,8 @@ impl Pool {
         result
     }
 
-    /// Borrows a connection for a commit. It is pinged first, so that only a loss during the commit makes the outcome
-    /// unknown.
+    /// Borrows a connection for a commit. The connection is pinged first, because committing on one that is already
+    /// broken would needlessly make the outcome unknown.
     pub async fn borrow_checked(&self) -> Result<PooledConnection, Failure> {
         self.servers.wait_until_ready_to_commit().await?;
         let mut borrowed = self.borrow(true).await?;
@@ -269,7 +271,8 @@ impl Pool {
         matches!(timeout(limit, session.conn.ping()).await, Ok(Ok(())))
     }
 
-    /// Takes an idle session. This is a separate function so that a `while let` loop does not keep the lock.
+    /// Takes an idle session. This is a separate function so that the lock is not held in the body of a `while let`
+    /// loop.
     fn pop_idle(&self) -> Option<(Session, Stopwatch)> {
         self.idle.lock().pop()
     }
@@ -292,7 +295,7 @@ impl Pool {
 
     /// Closes all connections.
     pub async fn close(&self) {
-        // Wait for reads that are still running after their callers have gone.
+        // Wait for reads that are still running although their callers have stopped waiting.
         let all = self.permits.acquire_many(self.servers.settings.connections.max(1));
         let _ = timeout(self.servers.settings.acquire_timeout, all).await;
         self.permits.close();

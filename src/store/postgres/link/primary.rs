@@ -9,8 +9,9 @@ use crate::store::StoreError;
 pub(super) struct ConfirmedServer {
     /// The server's start time, in microseconds since 1970.
     pub start: i64,
-    /// The server's system identifier, which its standbys share. `pg_upgrade`, logical replication and restoring a dump
-    /// all produce a new identifier and restart at timeline 1, so timelines are comparable only within one system.
+    /// The system identifier, which a primary shares with its standbys. Timelines are comparable only between servers
+    /// with the same identifier. A copy made by `pg_upgrade`, by logical replication or from a dump gets a new
+    /// identifier and restarts at timeline 1.
     pub system: i64,
     /// The timeline ID. It increases whenever a standby is promoted, so a former primary has a lower one than its
     /// successor.
@@ -90,8 +91,8 @@ impl ClusterState {
         })
     }
 
-    /// Selects the server to use. A former primary is never used again, even if it is the only one that responds. If
-    /// several servers claim to be the primary, the one in use is kept, and no new one is selected.
+    /// Selects the server to use. A former primary is never used again, even if it is the only server that responds. If
+    /// several servers claim to be the primary, keeps the one in use, or returns `None` if none of them is in use.
     pub fn choose_primary(&mut self, in_use: Option<Primary>) -> Option<Primary> {
         for server in self.servers.iter().flatten().flatten() {
             let newest = self.newest_timelines.entry(server.system).or_default();
@@ -107,8 +108,8 @@ impl ClusterState {
         Some(chosen)
     }
 
-    /// Returns the reason why a server may be missing commits, if there is one. An earlier system at the address of the
-    /// most recently used server is accepted, because it means that an operator has rolled back an upgrade.
+    /// Returns `FormerPrimary` or `OldCluster` if the server may be missing commits. An old cluster is accepted if it
+    /// is at the address of the most recently used server, because an operator must then have rolled back an upgrade.
     fn outdated_status(&self, index: usize, server: &ConfirmedServer) -> Option<ServerStatus> {
         if self.newest_timelines.get(&server.system).is_some_and(|newest| server.timeline < *newest) {
             return Some(ServerStatus::FormerPrimary);
@@ -162,9 +163,10 @@ mod tests {
             &[([2, 1], Some(0))],
             // A failover, then a Postgres upgrade, then another failover.
             &[([0, 3], Some(1)), ([-1, -1], None), ([0, 11], Some(1)), ([12, 11], Some(0)), ([-1, 11], None)],
-            // A server of the old system comes back, first alongside the new one and then at its address.
+            // A server of the old cluster comes back, first alongside the new server and then at the new server's
+            // address.
             &[([3, 0], Some(0)), ([-1, 11], Some(1)), ([3, 11], Some(1)), ([3, -1], None), ([-1, 3], Some(1))],
-            // A higher timeline in a different system does not count as newer.
+            // A higher timeline does not count as newer if the system identifiers differ.
             &[([1, -1], Some(0)), ([1, 15], Some(0))],
             &[([1, 15], None)],
             &[([1, -1], Some(0)), ([1, 0], Some(0))],

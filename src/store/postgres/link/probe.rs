@@ -46,8 +46,8 @@ impl<'a> Probe<'a> {
         let activity = self.read_activity().await?;
         let mut conn = self.take_or_connect().await?;
         let (start, timeline, is_synchronous) = self.with_timeout(status_queries::server_state(&mut conn)).await?;
-        // Skip the test commit on a stalled server. Each probe, and each restart of the dealer, would add another
-        // waiting session.
+        // Skip the test commit if earlier commits are stuck. Otherwise each probe, and each restart of the dealer,
+        // would leave one more session waiting on the server.
         let is_stalled = activity.oldest_wait > self.settings.statement_timeout
             || self.unconfirmed.is_some_and(|since| activity.may_include(since));
         let Some(timeline) = timeline.filter(|_| !is_stalled) else {

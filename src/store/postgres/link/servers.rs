@@ -1,8 +1,9 @@
 //! Finds the primary server, connects to it, and follows failovers.
 //!
-//! A single server is simply used. With several, each is probed regularly, and a server is used only while it confirms
-//! commits. A former primary cannot do that, because its commits wait for a standby that no longer follows it. A dealer
-//! that reaches only the former primary therefore stops serving instead of returning stale data.
+//! If only one server is configured, it is always used. If there are several, each is probed regularly, and a server is
+//! used only while it confirms commits. A former primary cannot confirm commits, because they wait for a standby that
+//! no longer follows it. A dealer that reaches only the former primary therefore stops serving instead of returning
+//! stale data.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -23,7 +24,8 @@ use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::settings::PostgresSettings;
 
-/// How much longer than the server's own timeout the dealer waits. Only an unresponsive connection takes longer.
+/// The margin that the dealer adds to the server's own timeout. The margin runs out only if the connection is
+/// unresponsive.
 const TIMEOUT_MARGIN: Duration = Duration::from_secs(2);
 
 /// The time between two probes of a server.
@@ -44,7 +46,8 @@ const STALLED_MESSAGE: &str = "the database does not confirm commits: is its syn
 pub(crate) struct Servers {
     pub settings: PostgresSettings,
     endpoints: Vec<Endpoint>,
-    /// The session budget of each server. The probe's session and the notification listener's session are not counted.
+    /// The session limit of each server. The sessions of the probe and of the notification listener do not count
+    /// towards it.
     budgets: Vec<Arc<SessionBudget>>,
     cluster: Mutex<ClusterState>,
     in_use: watch::Sender<Option<Primary>>,
@@ -78,7 +81,8 @@ impl Servers {
         Ok(Servers { settings, endpoints, budgets, cluster, in_use, probe_now, last_connect_error })
     }
 
-    /// Returns the timeout for the first connection, which may be longer because a server may have to wake up.
+    /// Returns the timeout for the first connection. It can be longer than `acquire_timeout`, because the server may
+    /// have to wake up first.
     pub fn start_timeout(&self) -> Duration {
         self.endpoints[0].connect_timeout.unwrap_or_default().max(self.settings.acquire_timeout)
     }
@@ -133,7 +137,8 @@ impl Servers {
         }
     }
 
-    /// Monitors a lone server. It is probed only while it is stalled or has abandoned commits.
+    /// Monitors the server when only one is configured. The server is probed only while it is stalled or has abandoned
+    /// commits.
     async fn monitor_single(&self, mut probe: Probe<'_>) {
         loop {
             while tokio::time::timeout(PROBE_IDLE_TIMEOUT, self.budgets[0].until_check_needed()).await.is_err() {
@@ -147,8 +152,8 @@ impl Servers {
         }
     }
 
-    /// Checks whether a lone server is already stalled. Otherwise each newly started dealer would add more waiting
-    /// sessions.
+    /// Checks at startup whether a single configured server is already stalled. Without this check, each new dealer
+    /// would add more sessions that wait for the standby.
     pub async fn check_stalled(&self, session: &mut Session) -> Result<(), Failure> {
         if !self.settings.needs_primary {
             let activity = status_queries::write_activity(&mut session.conn);
@@ -166,10 +171,10 @@ impl Servers {
         }
     }
 
-    /// Waits briefly for a stalled server to recover, and fails if it does not. Call this before a commit, which would
-    /// otherwise tie up a session that reads need.
+    /// Waits briefly for a stalled server to recover, and fails if it does not. Call this before each commit, because a
+    /// stalled commit would tie up a session that is needed for reads.
     pub async fn wait_until_ready_to_commit(&self) -> Result<(), Failure> {
-        // Only a lone server needs this check. With several servers, a stalled one is taken out of use.
+        // This check matters only with a single server. With several servers, a stalled one is taken out of use.
         let budget = &self.budgets[0];
         if !budget.is_stalled() {
             return Ok(());
@@ -206,8 +211,8 @@ impl Servers {
         }
     }
 
-    /// Builds the error for a caller that timed out waiting for a connection. It gives the cause if one is known, and
-    /// `fallback` if not.
+    /// Builds the error for a caller that timed out waiting for a connection. The message is the cause if one is known,
+    /// and `fallback` otherwise.
     pub fn connect_timeout_error(&self, fallback: &str) -> Failure {
         let (in_use, connect_error) = (*self.in_use.borrow(), self.last_connect_error.lock().clone());
         Failure::NotExecuted(StoreError::Unreachable(match (in_use, connect_error) {
@@ -228,8 +233,8 @@ impl Servers {
         format!("no server is the primary{}", why.collect::<String>())
     }
 
-    /// Returns whether the server has been running since it was probed. After a crash, it may expose commits that its
-    /// standby does not have yet.
+    /// Returns whether the server has not restarted since it was probed. A server that has crashed and restarted may
+    /// show commits that its standby does not have yet.
     async fn has_same_start_time(&self, server: Primary, conn: &mut PgConnection) -> bool {
         !self.settings.needs_primary || status_queries::start_time(conn).await.ok() == Some(server.start)
     }
@@ -280,8 +285,8 @@ impl Servers {
         }
     }
 
-    /// Completes a commit. If the server sent a warning, it must also confirm an empty commit, which makes the original
-    /// commit durable too.
+    /// Returns the result of a commit. If the server sent a warning, first makes an empty commit, whose success proves
+    /// that the original commit is durable.
     pub async fn confirm_if_warned<T>(
         &self,
         session: &mut Session,
@@ -359,8 +364,8 @@ impl Servers {
     }
 }
 
-/// Returns the delay before the next check for abandoned sessions. It is short while commits are fast, so that a lost
-/// connection's permit is released quickly.
+/// Returns the delay before the next check for abandoned sessions. The delay is short while commits are fast, so that
+/// the permit of a lost connection is released quickly.
 fn check_interval(activity: Option<WriteActivity>) -> Duration {
     activity.map_or(RETRY_INTERVAL, |activity| activity.oldest_write.clamp(MIN_CHECK_INTERVAL, RETRY_INTERVAL))
 }

@@ -1,7 +1,7 @@
 //! Divides the connection pool among the kinds of work other than gameplay.
 //!
-//! Such work can be slow or wait for locks, so each kind has its own limit and cannot starve the others. Together they
-//! always leave a quarter of the connections for gameplay.
+//! Such work can be slow or wait for locks, so each kind is limited to a *share* of the connections and cannot starve
+//! the others. A combined limit always leaves a quarter of the connections for gameplay.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use tokio::sync::Semaphore;
 use super::pool::Pool;
 
 pub(crate) struct PoolShares {
-    /// The share for lists, exports and audits.
+    /// The part of the pool that lists, exports and audits may use.
     pub lists: Arc<Pool>,
     pub reports: Arc<Pool>,
-    /// The share for the signed log.
+    /// The part of the pool that the signed log may use.
     pub log: Arc<Pool>,
     pub webhooks: Arc<Pool>,
 }

@@ -47,7 +47,8 @@ pub(super) async fn system_identifier(conn: &mut PgConnection) -> Result<i64, sq
 pub(super) async fn write_activity(conn: &mut PgConnection) -> Result<WriteActivity, sqlx::Error> {
     let since_query = Stopwatch::start();
     let (write, wait): (i64, i64) = match query_row(conn, include_str!("sql/activity.sql")).await {
-        // The role may not read `pg_stat_activity`. Report no writes, or abandoned permits would never be released.
+        // The role may not read `pg_stat_activity`. Report that there are no writes, because otherwise the permits of
+        // abandoned sessions would never be released.
         Err(sqlx::Error::Database(error)) if error.code().as_deref() == Some("42501") => (0, 0),
         result => result?,
     };

@@ -18,8 +18,8 @@ use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Tota
 const LEAVES_BY_KEY: &str = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < \
                       $2 ORDER BY razz_leaf_key(leaf) LIMIT $3";
 
-/// Like `LEAVES_BY_KEY`, but includes the queue, which is scanned in full because it has no index on keys. A leaf
-/// begins with its key, so sorting by leaf also sorts by key.
+/// Like `LEAVES_BY_KEY`, but includes the queue, which is scanned in full because it has no index on the key. Sorting
+/// by the leaf's bytes also sorts by key, because a leaf begins with its key.
 const LEAVES_BY_KEY_WITH_QUEUE: &str = "(SELECT n, leaf FROM tlog_leaves \
                                      WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < $2 \
                                      ORDER BY razz_leaf_key(leaf) LIMIT $3) \
@@ -57,7 +57,7 @@ impl LogAudit for PostgresStore {
     }
 
     async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
-        // This is a slow read because it scans all deposits and withdrawals.
+        // Use the long timeout, because this query scans all deposits and withdrawals.
         let rows = self.shares.lists.read_slowly(audit::totals_query()).await?;
         rows.into_iter().map(|row| Ok((row.0.clone(), audit::decode_total(row)?))).collect()
     }

@@ -1,4 +1,4 @@
-//! Creates, migrates and checks the schema. Only its owner migrates it, and dealers only check it.
+//! Creates, migrates and checks the schema. The schema's owner runs the migrations, and dealers only check the schema.
 
 pub(super) mod old_dealers;
 mod repair;
@@ -25,12 +25,14 @@ static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| {
     migrator
 });
 
-/// Begins one step of `migrate`. Each step is one transaction, so that a pooler keeps it in one session.
-/// `DEALLOCATE ALL` is needed because sqlx names its prepared statements, and the session may still have those of an
-/// earlier client. The advisory lock excludes other migrations, and its key is "razz" in ASCII.
+/// The SQL that begins one step of `migrate`. Each step is a single transaction, so that a pooler runs all of it in the
+/// same session.
 ///
-/// The search path is set because the schema's functions expect the tables in `public`. By default, a role that has a
-/// schema with its own name would create the tables in that schema.
+/// `DEALLOCATE ALL` removes prepared statements left by an earlier client of the session, whose names could clash with
+/// those of sqlx. The advisory lock excludes other migrations, and its key is "razz" in ASCII.
+///
+/// The search path is set because the schema's functions expect the tables in `public`. With the default path, the
+/// tables would be created in a schema named after the role, if one exists.
 const BEGIN_STEP: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; DEALLOCATE ALL; SELECT \
                      pg_advisory_xact_lock(1918990970); SET LOCAL search_path = public";
 
@@ -47,9 +49,9 @@ pub struct Migrated {
     pub to: i64,
 }
 
-/// Migrates the schema to the version that this build needs. The role in the URL will own it. A newer schema is left
-/// unchanged. Dealers built for the previous schema keep working until `migrate --finish`. This also restores any
-/// privileges and sequence positions that were lost when the database was copied.
+/// Migrates the schema to the version that this build needs. The role in the URL will own the schema. A newer schema is
+/// left unchanged. Dealers built for the previous schema keep working until `migrate --finish`. Migrating also restores
+/// any privileges and sequence positions that were lost when the database was copied.
 ///
 /// # Errors
 /// `NewerFormat` if this build is too old for the schema. `Unreachable` or `Unusable` if the connection or a statement
@@ -82,13 +84,13 @@ pub(crate) async fn upgrade(settings: &PostgresSettings, finish: bool) -> Result
     Ok(UpgradeOutcome { schema: Migrated { from, ..upgraded.schema }, ..upgraded })
 }
 
-/// Runs a migration step, and retries while a table is locked. A migration waits only briefly for a lock, because
-/// dealers queue behind it.
+/// Runs a migration step, and retries while a table is locked. Each attempt waits only briefly for a lock, because the
+/// dealers' statements are blocked while it waits.
 async fn run_step_with_retry(conn: &mut PgConnection, finish: bool) -> Result<UpgradeOutcome, StoreError> {
     for attempt in 1..=LOCK_ATTEMPTS {
         match run_step(conn, finish).await {
-            // Ping, because a dropped transaction is rolled back and releases its locks only when the connection is
-            // next used.
+            // Ping to release the locks. sqlx does not roll back a dropped transaction until the connection is used
+            // again.
             Err(StoreError::Busy) => conn.ping().await.map_err(migration_error)?,
             done => return done,
         }

@@ -12,8 +12,8 @@ use crate::store::postgres::link::options::Workload;
 use crate::store::postgres::link::servers::Servers;
 use crate::store::postgres::settings::PostgresSettings;
 
-/// Waits until no old dealer has been connected for `seconds`. A single check would miss a dealer that is reconnecting,
-/// or that shares a pooler's sessions.
+/// Waits until `seconds` have passed without any old dealer being connected. A single check could miss a dealer that is
+/// reconnecting, or one that is behind a pooler.
 pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u32) -> Result<(), StoreError> {
     let store_error = |error: sqlx::Error| Failure::from(error).into_read_error();
     let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;

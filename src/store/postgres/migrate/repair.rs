@@ -35,7 +35,8 @@ pub(super) fn incomplete_schema_message(missing: &[(String,)]) -> Option<String>
 
 /// Restores missing privileges and sequence positions. An intact database is left unchanged.
 pub(super) async fn repair_database(conn: &mut PgConnection) -> Result<Repairs, StoreError> {
-    // Check this before restoring the privileges, because their absence keeps dealers out of an incomplete database.
+    // Check that the schema is complete before restoring privileges. If it is incomplete, the missing privileges are
+    // what stops dealers from using it.
     if let Some(why) =
         incomplete_schema_message(&missing_guards_query().fetch_all(&mut *conn).await.map_err(migration_error)?)
     {
@@ -45,7 +46,7 @@ pub(super) async fn repair_database(conn: &mut PgConnection) -> Result<Repairs, 
     for (statement,) in &missing {
         sqlx::raw_sql(AssertSqlSafe(statement.as_str())).execute(&mut *conn).await.map_err(migration_error)?;
     }
-    // Check again, because Postgres only warns when a role other than the owner grants privileges.
+    // Check again, because a `GRANT` by a role other than the owner has no effect and causes only a warning.
     if let Some((statement,)) = missing_rights_query().fetch_all(&mut *conn).await.map_err(migration_error)?.first() {
         return Err(StoreError::Unusable(format!("`{statement}` is needed: run `migrate` as the owner of the schema")));
     }

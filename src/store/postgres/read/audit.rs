@@ -38,7 +38,8 @@ pub(crate) fn table_hands_query(table: TableId, after: u64, limit: u32) -> Typed
 /// A hand's ID, and the sequence number, hash and bytes of one of its records.
 pub(crate) type HandRecordRow = (Uuid, i32, Vec<u8>, Vec<u8>);
 
-/// Builds a query for the records of `hands`. Their ID range is bound too, so that only their partitions are read.
+/// Builds a query for the records of `hands`. The query also filters by their ID range, so that only their partitions
+/// are read.
 pub(crate) fn hand_records_query(hands: &[Uuid]) -> TypedQuery<HandRecordRow> {
     let sql = "SELECT hand, seq, hash, bytes FROM unnest($1::uuid[]) AS asked (hand) JOIN hand_records USING (hand) \
                WHERE hand_records.hand BETWEEN $2 AND $3 ORDER BY hand, seq";
@@ -140,8 +141,8 @@ pub(crate) fn decode_wallet_row((name, seq, hash, balance): (String, i32, Vec<u8
 /// How many hands one statement checks for orphaned rows.
 const ORPHAN_PAGE_SIZE: i64 = 10_000;
 
-/// The checks for orphaned rows of hands. Each has the kind of row, the kind of its parent, and the query for one page
-/// of hands.
+/// The checks for hand data whose hand or table is missing. Each tuple holds the kind of row, the kind of parent, and
+/// the query that checks one page of hands.
 pub(crate) const HAND_ORPHAN_CHECKS: [(&str, &str, &str); 3] = [
     (
         "records",
@@ -163,8 +164,8 @@ pub(crate) const HAND_ORPHAN_CHECKS: [(&str, &str, &str); 3] = [
     ),
 ];
 
-/// The checks for orphaned records of tables and wallets, which can exist because the owner can disable foreign keys.
-/// Each query returns at most `$1` IDs.
+/// The checks for orphaned records of tables and wallets. Such records can exist because the database owner can disable
+/// foreign keys. Each query returns at most `$1` IDs.
 pub(crate) const RECORD_ORPHAN_CHECKS: [(&str, &str, &str); 4] = [
     (
         "records of table",

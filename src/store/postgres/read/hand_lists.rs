@@ -1,8 +1,8 @@
 //! Queries that list and search hands.
 //!
-//! Each statement must scan one particular index in order, whatever the statistics say. With `column = value`, the
-//! planner may scan the primary key and filter it. `= ANY` keeps the column in the sort order, which only the intended
-//! index provides.
+//! Each statement must scan one particular index in order, whatever the statistics say. The statements therefore
+//! compare with `= ANY` instead of `=`. With `column = value`, the planner drops the column from the sort order, and
+//! may then scan and filter the primary key. With `= ANY`, only the intended index provides the required order.
 
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
@@ -31,8 +31,8 @@ const RECENT_MICROS: i64 = 60 * 24 * 60 * 60 * 1_000_000;
 /// How long to wait for transactions that end hands. They usually take a few milliseconds.
 const END_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Searches for hands in the most recent months first, and then in the rest. Postgres plans a statement for every
-/// partition that it may read, and with years of data that takes longer than the search itself.
+/// Searches for hands in the most recent months first, and then in the rest. This is faster because Postgres plans for
+/// every partition that a statement may read. With years of data, the planning takes longer than the search itself.
 pub(crate) async fn search(
     pool: &Arc<Pool>,
     now: Option<Micros>,
@@ -50,7 +50,7 @@ pub(crate) async fn search(
             found.extend(hand_search::find_newest_hands(pool, query, ids, missing).await?);
         }
     }
-    // A full page does not depend on older hands, so their partitions need no check.
+    // If the page is full, older hands cannot change it, so skip checking their partitions.
     let oldest = found.last().copied().filter(|_| found.len() >= limit as usize);
     check_months(pool, (oldest.unwrap_or(first), end)).await?;
     Ok(found)
@@ -61,8 +61,8 @@ pub(crate) async fn check_months(pool: &Arc<Pool>, (first, end): (HandId, HandId
     let sql = include_str!("sql/partial_months.sql");
     let partial: Vec<(String, bool)> = pool.read(|| query_as(sql).bind(uuid(first.0)).bind(uuid(end.0))).await?;
     let mut missing = partial.iter().find(|(_, has_tables)| *has_tables).map(|(month, _)| (month.clone(),));
-    // A month with no partitions at all was either dropped or had no running dealer. A gap in the hand numbers shows
-    // that it was dropped.
+    // If a month has no partitions at all, either they were dropped or no dealer ran in that month. A gap in the hand
+    // numbers shows that they were dropped.
     if missing.is_none() && !partial.is_empty() {
         let months: Vec<String> = partial.into_iter().map(|(month, _)| month).collect();
         missing = pool.read(|| query_as(include_str!("sql/dropped_month.sql")).bind(months.clone())).await?.pop();
@@ -71,8 +71,8 @@ pub(crate) async fn check_months(pool: &Arc<Pool>, (first, end): (HandId, HandId
     Err(StoreError::missing_month(&month))
 }
 
-/// Returns the number of the latest hand end. It is read from the rows, because the sequence restarts in a copy made by
-/// logical replication.
+/// Returns the highest end number of any hand. The number is read from the rows and not from the sequence, because
+/// logical replication does not copy a sequence's position.
 pub(crate) async fn last_end(pool: &Arc<Pool>) -> Result<u64, StoreError> {
     let sql = "SELECT ended FROM hand_players WHERE ended > 0 ORDER BY ended DESC LIMIT 1";
     let last = pool.read_in_order(|| query_as::<_, (i64,)>(sql)).await?.pop();
@@ -135,7 +135,8 @@ impl HandIndexes for Arc<Pool> {
         ids: &Range<HandId>,
         limit: u32,
     ) -> ScanResult<HandEnd> {
-        // Widen the ID range to whole months, because rows that a filter drops would not count towards the limit.
+        // Widen the ID range to whole months, so that it only selects partitions. A narrower range would filter out
+        // rows, and `LIMIT` would then not bound the number of rows scanned.
         let first = first_id_of_month(ids.start, 0).unwrap_or(ids.start);
         let end = first_id_of_month(ids.end, 1).unwrap_or(ids.end);
         let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN $1 AND $2 AND hand >= $3 AND hand < $4 \

@@ -69,7 +69,8 @@ impl TableRow {
     }
 }
 
-/// Decodes a table's last record, and returns it after the tip of the chain that precedes it.
+/// Decodes a table's last record. Returns the previous record's sequence number and hash, followed by the decoded
+/// record.
 pub(super) fn decode_last_record(
     table: Uuid,
     seq: i32,
@@ -102,8 +103,8 @@ pub(crate) fn decode_position(row: PositionRow) -> Result<Position, StoreError> 
     })
 }
 
-/// The columns of a [`PositionRow`] for one hand record, followed by the record's bytes if it is new, and its age in
-/// microseconds.
+/// A [`PositionRow`] for one hand record, with two more columns: the record's bytes (NULL if the caller has already
+/// seen the record) and its age in microseconds.
 pub(crate) type ProgressRow =
     (i64, i32, Vec<u8>, Option<Uuid>, bool, Option<i32>, Option<Vec<u8>>, Option<Vec<u8>>, i64);
 
@@ -172,7 +173,7 @@ pub(crate) fn wallet_request_query(player: &PlayerId, actor: &str, id: &str) -> 
     sqlx::query_as(sql).bind(player.as_str().to_owned()).bind(actor.to_owned()).bind(id.to_owned())
 }
 
-/// An open hand's table, ID and number, and the sequence number and age in microseconds of its last record.
+/// An open hand's table, ID and number, followed by its last record's sequence number and age in microseconds.
 pub(crate) type OpenHandRow = (Uuid, Uuid, i32, Option<i32>, Option<i64>);
 
 pub(crate) fn open_hands_query(after: Option<TableId>, limit: u32) -> TypedQuery<OpenHandRow> {

@@ -1,5 +1,5 @@
-//! Commits commands. Writers batch actions, deals and hand ends, with one statement per batch. Every other command gets
-//! its own transaction.
+//! Commits commands. Actions, deals and the ends of hands are written in batches, with one statement per batch. Every
+//! other command gets its own transaction.
 
 mod statements;
 pub(super) mod suspension;
@@ -58,7 +58,7 @@ impl Writers {
     pub async fn commit(&self, pool: &Pool, epoch: Epoch, commit: Commit) -> CommitResult {
         let outcome = match self.queue_for(&commit)?.filter(|_| pool.servers.settings.batches) {
             Some(queue) => submit(&queue, epoch, commit).await,
-            // Box this future, or its size would be added to the future of every action.
+            // Box this large future, so that it does not increase the size of every action's future.
             None => Box::pin(transaction::commit_in_transaction(pool, epoch, &commit)).await,
         };
         if outcome.as_ref().is_err_and(StoreError::is_outage) {

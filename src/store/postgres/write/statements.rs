@@ -73,7 +73,7 @@ pub(super) async fn write_deals(
     fetch_hand_ids(conn, query.persistent(prepared)).await
 }
 
-/// Writes the hand ends in the batch, and updates the chips at their tables.
+/// Writes the `Commit::End` commands in the batch, and updates the chips at their tables.
 pub(super) async fn write_hand_ends(
     conn: &mut PgConnection,
     commits: &[(Epoch, &Commit)],
@@ -116,7 +116,7 @@ fn gains_per_seat(results: &[PlayerResult]) -> PerSeat<i64> {
     gains
 }
 
-/// A deal or hand end that the batch statement did not write.
+/// A `Commit::Deal` or `Commit::End` that the batch statement did not write.
 struct SkippedCommit<'a> {
     epoch: Epoch,
     table: TableId,
@@ -127,8 +127,8 @@ struct SkippedCommit<'a> {
 }
 
 impl<'a> SkippedCommit<'a> {
-    /// Describes a deal or hand end. Returns `None` for an action, which is never skipped because of a lock: it is
-    /// either written or too late.
+    /// Describes a skipped `Commit::Deal` or `Commit::End`. Returns `None` for an action, because locks never cause an
+    /// action to be skipped. An unwritten action was simply too late.
     fn from_commit(epoch: Epoch, commit: &'a Commit) -> Option<SkippedCommit<'a>> {
         if let Some(deal) = commit.as_deal() {
             let facts = (&deal.table_hash.0[..], deal.number, &deal.deck.key_id[..]);
@@ -139,7 +139,7 @@ impl<'a> SkippedCommit<'a> {
     }
 }
 
-/// Finds out why each deal or hand end was not written. `None` means that another session had locked the table.
+/// Finds out why each skipped command was not written. `None` means that another session had locked the table.
 pub(super) async fn find_skip_reasons(
     conn: &mut PgConnection,
     skipped: &[(Epoch, &Commit)],

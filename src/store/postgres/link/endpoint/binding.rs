@@ -1,6 +1,6 @@
 //! Channel binding, which ties a login to the server's certificate (`tls-server-end-point`, RFC 5929).
 //!
-//! A man in the middle presents a different certificate, so the real server rejects any proof that it relays.
+//! A man in the middle has a different certificate, so the real server rejects any login that the attacker relays.
 
 use sha2::{Digest, Sha224, Sha256, Sha384, Sha512, Sha512_224, Sha512_256};
 use x509_cert::der::{AnyRef, Decode, Tagged};
@@ -13,12 +13,13 @@ const DSA: &str = "2.16.840.1.101.3.4.3";
 const HASH: &str = "2.16.840.1.101.3.4.2";
 const SHA1: &str = "1.3.14.3.2.26";
 
-/// The OIDs for which SHA-256 is used instead: MD5 with RSA, SHA-1 with RSA, ECDSA or DSA, and plain SHA-1.
+/// The OIDs of algorithms whose weak hash function is replaced by SHA-256. In order, they are MD5-RSA, SHA1-RSA,
+/// SHA1-ECDSA, SHA1-DSA and plain SHA-1.
 const WEAK_ALGORITHMS: [&str; 5] =
     ["1.2.840.113549.1.1.4", "1.2.840.113549.1.1.5", "1.2.840.10045.4.1", "1.2.840.10040.4.3", SHA1];
 
-/// Hashes a certificate with the hash function of its signature. Returns `None` if that function is unknown, or if
-/// there is none, as with Ed25519.
+/// Hashes a certificate with the hash function that its signature uses. Returns `None` if that function is unknown, or
+/// if the algorithm specifies none, as with Ed25519.
 pub(super) fn certificate_hash(certificate: &[u8]) -> Option<Vec<u8>> {
     let algorithm = signature_algorithm(certificate)?;
     let algorithm =

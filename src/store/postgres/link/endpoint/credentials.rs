@@ -26,7 +26,7 @@ pub(super) struct CredentialSources {
 /// The password and TLS setup for one connection.
 pub(super) struct Credentials {
     pub mode: PgSslMode,
-    /// The password as UTF-8, for sqlx. The tunnel has the exact bytes.
+    /// The password for sqlx, converted lossily to UTF-8. `tunnel` holds the original bytes.
     pub password: String,
     pub tunnel: Option<Tunnel>,
     /// A warning for each password file that was ignored.
@@ -65,8 +65,8 @@ impl CredentialSources {
 }
 
 /// Reads libpq's password file, and returns the password from the first matching line. Each line is
-/// `host:port:database:user:password`, and `*` matches anything. An error is a warning that says why the file is
-/// ignored.
+/// `host:port:database:user:password`, and `*` matches anything. If the file must be ignored, returns `Err` with a
+/// warning that says why.
 pub(super) fn find_password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<Vec<u8>>, String> {
     let Ok(metadata) = path.metadata() else { return Ok(None) };
     let ignored = |why: &str| format!("the password file {} is ignored: {why}", path.display());

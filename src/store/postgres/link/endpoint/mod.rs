@@ -73,8 +73,8 @@ impl Endpoint {
         self.open(workload, |options| async move { PgConnection::connect_with(&options).await }).await
     }
 
-    /// Opens a connection by calling `connect`, which wraps an sqlx function. The options passed to it are valid for
-    /// only one connection.
+    /// Opens a connection by calling `connect`, which wraps an sqlx function. The options that `connect` receives are
+    /// valid for only one connection.
     pub async fn open<T, F: Future<Output = Result<T, sqlx::Error>>>(
         &self,
         workload: Workload,
@@ -142,8 +142,8 @@ fn is_hba_rejection(error: &sqlx::Error) -> bool {
     error.as_database_error().is_some_and(|error| error.code().as_deref() == Some("28000"))
 }
 
-/// Returns whether the certificate was signed by an untrusted CA. A certificate that only rustls cannot handle does not
-/// count, because that is no reason to drop TLS.
+/// Returns whether the certificate was signed by an untrusted CA. Returns false if rustls merely cannot handle the
+/// certificate, because that is no reason to connect without TLS.
 fn is_untrusted_certificate(error: &sqlx::Error) -> bool {
     let sqlx::Error::Io(error) = error else { return false };
     matches!(
@@ -154,8 +154,8 @@ fn is_untrusted_certificate(error: &sqlx::Error) -> bool {
 
 /// Builds the sqlx connection options, except for the password and TLS.
 fn driver_options(parameters: &Parameters, address: &Address) -> Result<PgConnectOptions, String> {
-    // sqlx accepts `options` verbatim only through a URL, and reads `PGOPTIONS` itself. The empty password stops it
-    // from reading the password file, whose malformed lines it would log.
+    // Build a URL, because that is the only way to pass `options` to sqlx verbatim. sqlx reads `PGOPTIONS` itself. The
+    // empty password stops sqlx from reading the password file and logging its malformed lines.
     let mut query = url::form_urlencoded::Serializer::new(String::new());
     let differs_from_env = |options: &&str| std::env::var("PGOPTIONS").ok().as_deref() != Some(options);
     query.extend_pairs(parameters.get("options").filter(differs_from_env).map(|options| ("options", options)));

@@ -1,5 +1,5 @@
-//! Normalises a password for SCRAM in the same way as Postgres. Unlike RFC 4013, Postgres checks the characters before
-//! normalising, and uses a password with prohibited characters unchanged.
+//! Normalises a password for SCRAM in the same way as Postgres. Unlike RFC 4013, Postgres checks for prohibited
+//! characters before normalising. If it finds any, it uses the password unchanged.
 
 use sha2::{Digest, Sha256};
 use stringprep::{saslprep, tables};
@@ -19,16 +19,17 @@ const PROHIBITED_CHARACTERS: [fn(char) -> bool; 9] = [
     tables::unassigned_code_point,
 ];
 
-/// Returns whether the SCRAM implementation in sqlx can log in with these credentials. It follows the RFC, applies it
-/// to the role name too, and does not escape commas.
+/// Returns whether the SCRAM implementation in sqlx can log in with these credentials. Unlike Postgres, sqlx normalises
+/// both the password and the role name by RFC 4013. sqlx also does not escape commas in the role name.
 pub(super) fn is_supported_by_driver(role: &str, password: &[u8]) -> bool {
     let by_driver = str::from_utf8(password).ok().and_then(|password| saslprep(password).ok());
     by_driver.is_some_and(|by_driver| by_driver.as_bytes() == normalise_password(password))
         && saslprep(&format!("n={role}")).is_ok_and(|role| !role.contains(','))
 }
 
-/// Returns the password to pass to `ScramSha256`, which would normalise it by the RFC unless it contains a zero byte.
-/// The HMAC key is unchanged, because HMAC itself hashes a long key and pads a short one with zeros.
+/// Returns the password to pass to `ScramSha256`, padded with zeros. A zero byte stops `ScramSha256` from normalising
+/// the password by RFC 4013. A long password is hashed first. Neither step changes the HMAC key, because HMAC hashes
+/// and pads its key in the same way.
 pub(super) fn scram_key(password: &[u8]) -> Vec<u8> {
     let mut key = normalise_password(password);
     if key.len() > HMAC_BLOCK_BYTES {

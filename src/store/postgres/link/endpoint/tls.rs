@@ -114,7 +114,8 @@ impl TlsSettings {
     }
 }
 
-/// Loads the client certificate and its key. X.509 version 1 is allowed, because only the server has to parse it.
+/// Loads the client certificate and its key. An X.509 version 1 certificate is allowed, because only the server has to
+/// parse it.
 fn load_client_identity(
     provider: &CryptoProvider,
     certificate: &Path,
@@ -122,7 +123,7 @@ fn load_client_identity(
 ) -> Result<Arc<SingleCertAndKey>, String> {
     let (chain, key): (Vec<CertificateDer<'static>>, _) =
         (read_pem_objects("sslcert", certificate)?, read_parameter_file("sslkey", key)?);
-    // Decode a copy for PEM parsing. A DER key is binary, so it needs the original bytes.
+    // Decode a copy of the file as text for the PEM parser. Keep the original bytes, because a DER key is binary.
     let pem = input::decode(key.clone()).unwrap_or_default();
     let key = PrivateKeyDer::from_pem_slice(&pem).ok().or_else(|| PrivateKeyDer::try_from(key).ok());
     let key = key.and_then(|key| provider.key_provider.load_private_key(key).ok());

@@ -1,8 +1,8 @@
 //! Opens a connection to the server directly, and exposes it to sqlx through a private Unix socket.
 //!
-//! sqlx has no hook for its socket or for certificate verification. It always trusts the public CAs too, and supports
-//! neither keepalives nor channel binding. A tunnel is used only if the URL needs one of these features, or if sqlx
-//! cannot use the password.
+//! sqlx lets a caller customise neither the socket nor certificate verification. It trusts the public CAs in addition
+//! to any configured ones, and supports neither keepalives nor channel binding. A tunnel is used only if the URL needs
+//! something that sqlx lacks, or if sqlx cannot use the password.
 
 use std::io;
 use std::path::PathBuf;
@@ -155,8 +155,8 @@ impl LocalListener {
     async fn accept(self) -> io::Result<UnixStream> {
         loop {
             let (stream, _) = self.listener.accept().await?;
-            // Any process can connect to an abstract socket, but no other may use a connection that is authenticated
-            // with our client certificate.
+            // Accept only this process. Any process can connect to an abstract socket, and could otherwise use a
+            // connection that is authenticated with our client certificate.
             if stream.peer_cred()?.pid().map(i32::unsigned_abs) == Some(std::process::id()) {
                 return Ok(stream);
             }
