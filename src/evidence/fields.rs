@@ -1,5 +1,5 @@
-//! Reads the fields of a JSON object. A missing field is an error. So is an unknown field, because a reader might
-//! assume that it had been verified.
+//! Reads the fields of a JSON object. Missing and unknown fields are errors. Unknown fields are not ignored, because a
+//! person who reads the file might assume that they had been verified.
 
 use serde_json::{Map, Value};
 use uuid::Uuid;
@@ -7,7 +7,7 @@ use uuid::Uuid;
 use crate::engine::Card;
 use crate::fairness::{Node, Revealed};
 
-/// An error in the format of a file. The message may quote the file.
+/// A description of what is malformed in a file. It may quote text from the file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct FormatError(pub(super) String);
@@ -34,7 +34,7 @@ fn decode_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
     hex::decode(text).ok().filter(|_| is_lower_case)?.try_into().ok()
 }
 
-/// The fields of an object. Each one is removed when it is read.
+/// The fields of a JSON object that have not been read yet. Reading a field removes it.
 pub(super) struct Fields(Map<String, Value>);
 
 impl Fields {

@@ -9,7 +9,7 @@ use crate::engine::PlayerId;
 use crate::fairness::{CardProof, Node, OpenedDeck, OpenedFrom, PATH_NODES, Root};
 use crate::ledger::HandId;
 
-/// The value of the field `format`.
+/// The value of the `format` field that identifies an evidence file.
 pub(crate) const FORMAT: &str = "razz.evidence.v1";
 
 /// The data that proves one hand to one viewer.
@@ -17,18 +17,18 @@ pub(crate) const FORMAT: &str = "razz.evidence.v1";
 pub struct Evidence {
     /// The ID of the hand.
     pub hand: HandId,
-    /// The player whose view this is. `None` means the public view.
+    /// The player for whom the evidence is created. `None` means that it contains only public information.
     pub player: Option<PlayerId>,
     /// The stored bytes of the hand's records, in order.
     pub records: Vec<Vec<u8>>,
-    /// The `tlog-proof` of the hand's leaf.
+    /// The proof that the hand's leaf is in the signed log, in the `tlog-proof` format.
     pub ended: String,
     /// Proofs of the cards that the viewer may see but the records do not reveal.
     pub cards: Vec<CardProof>,
     /// The viewer's down cards, if they are sealed to the viewer's key.
     pub sealed_cards: Option<Vec<u8>>,
-    /// The Merkle path of each sealed card, in the order dealt: `commitment.card_proof(position).path`. A path reveals
-    /// nothing about the card, but the player needs it to check the card against the root.
+    /// The Merkle path of each sealed card, in the order dealt, as given by `commitment.card_proof(position).path`. The
+    /// player needs the path to check the card against the deck root. A path reveals nothing about its card.
     pub sealed_paths: Vec<[Node; PATH_NODES]>,
     /// The whole deck, if an auditor has opened it.
     pub deck: Option<OpenedDeck>,
@@ -76,8 +76,8 @@ impl Evidence {
     }
 }
 
-/// Escapes non-ASCII characters, such as the dash of a signature line, so that a code page conversion cannot damage the
-/// file.
+/// Escapes non-ASCII characters, such as the em dash in a checkpoint's signature line, so that converting the file to
+/// another code page cannot damage it.
 fn escape_non_ascii(json: &str) -> String {
     let mut ascii = String::with_capacity(json.len());
     for unit in json.encode_utf16() {

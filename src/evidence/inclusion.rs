@@ -12,7 +12,7 @@ use super::tree::{Head, MAX_PROOF_HASHES, TreeHash, inclusion_ranges};
 
 const HEADER: &str = "c2sp.org/tlog-proof@v1";
 
-/// A Merkle path from a leaf to a checkpoint. It is displayed as a `tlog-proof`.
+/// A Merkle path from a leaf to a checkpoint. `Display` writes it in the `tlog-proof` format.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Inclusion {
     index: u64,
@@ -46,16 +46,17 @@ impl Inclusion {
         self.checkpoint.head().includes(self.index, leaf, &self.path)
     }
 
-    /// Returns the tree heads that this proof of `leaf` determines, smallest first, or `None` if the proof is invalid.
+    /// Returns the size and root of each version of the tree that can be computed from this proof of `leaf`, smallest
+    /// first. Returns `None` if the proof is invalid.
     ///
-    /// The leaf and the path divide the tree into ranges, and the end of each range gives a head. So if two proofs
-    /// disagree on the hash of any range, they disagree on a head.
+    /// The leaf and the path's hashes divide the tree into consecutive ranges. For each range, the result has the tree
+    /// that ends with that range. Two proofs that disagree on the hash of a range therefore also disagree on a root.
     pub(super) fn proved_heads(&self, leaf: &[u8]) -> Option<Vec<Head>> {
         let signed = self.proves(leaf).then(|| self.checkpoint.head())?;
         let mut ranges: Vec<_> = inclusion_ranges(self.index, signed.size).into_iter().zip(self.path.clone()).collect();
         ranges.push((self.index..self.index + 1, TreeHash::of_leaf(leaf)));
         ranges.sort_unstable_by_key(|(range, _)| range.start);
-        // Drop the last range, which is the only one that may not be a full subtree.
+        // Drop the last range, because it may not be a full subtree. All the others are.
         ranges.pop();
         let mut subtrees = Vec::new();
         let heads = ranges.into_iter().map(|(range, hash)| {

@@ -1,5 +1,5 @@
-//! Parses the JSON subset of proof files and evidence files: strings, whole numbers, arrays, and objects without
-//! duplicate keys.
+//! Parses the subset of JSON that proof files and evidence files use: strings, whole numbers, arrays, and objects
+//! without duplicate keys.
 
 use std::fmt;
 
@@ -34,8 +34,8 @@ impl<'de> Deserialize<'de> for Strict {
     }
 }
 
-/// A visitor that rejects `null`, booleans, and numbers with a sign, a decimal point or an exponent, by not
-/// implementing their methods.
+/// A visitor that accepts only the supported subset of JSON. It rejects `null`, booleans, negative numbers and
+/// floating-point numbers, because it does not implement the methods for them.
 struct StrictVisitor;
 
 impl<'de> Visitor<'de> for StrictVisitor {

@@ -1,4 +1,4 @@
-//! The leaves of the signed log and their encoding. The triggers in `migrations/` write the same bytes.
+//! The leaves of the signed log and their encoding. The database triggers in `migrations/` use the same encoding.
 
 use std::fmt;
 
@@ -35,8 +35,8 @@ pub enum Subject {
 }
 
 impl Subject {
-    /// Returns the prefix of the encoded leaf: the type letter, the ID and the number. Keys are unique in an honest
-    /// log.
+    /// Returns the bytes that identify the subject and begin its encoded leaf: a type letter, an ID, and a hand number
+    /// or sequence number. In an honest log, no two leaves have the same key.
     pub fn key(&self) -> Vec<u8> {
         let (letter, id, number) = match self {
             Subject::Hand { table, number, .. } => (b'E', &table.0[..], *number),
@@ -59,19 +59,20 @@ impl fmt::Display for Subject {
     }
 }
 
-/// One entry of the log.
+/// One entry of the signed log: a hand or record, and its hash.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Leaf {
     /// The hand or record that the leaf represents.
     pub subject: Subject,
-    /// The hash of the record, or of the hand's last record. It covers all earlier records of the stream.
+    /// The hash of the record, or of the last record if the subject is a hand. Records are chained, so the hash also
+    /// covers all earlier records of the stream.
     pub hash: Hash,
 }
 
-/// An error from decoding a leaf.
+/// The reason why a leaf cannot be decoded: it is either malformed or of an unknown kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum LeafError {
-    /// The type letter is unknown. A newer version may have written the leaf.
+    /// The first byte is not a known leaf type. A newer version may have written the leaf.
     #[error("the leaf is of an unknown kind")]
     UnknownKind,
     /// The bytes are not a valid leaf in any version.
@@ -80,7 +81,7 @@ pub enum LeafError {
 }
 
 impl Leaf {
-    /// Encodes the leaf as the bytes that the tree hashes.
+    /// Encodes the leaf as the bytes that are hashed into the Merkle tree.
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = self.subject.key();
         bytes.extend(self.hash.0);

@@ -17,7 +17,8 @@ pub(super) const SIGNATURE_PREFIX: &str = "\u{2014} ";
 
 const MAX_NAME_BYTES: usize = 255;
 const MAX_SIGNATURES: usize = 100;
-/// The size limit of a note. It leaves room for witnesses to add large signatures that use other algorithms.
+/// The maximum size of a signed note. It leaves room for third parties (witnesses) to add large signatures that use
+/// other algorithms.
 const MAX_NOTE_BYTES: usize = 128 * 1024;
 
 /// A parse error that says what was expected. It never quotes the input, which may be a secret key.
@@ -25,7 +26,7 @@ const MAX_NOTE_BYTES: usize = 128 * 1024;
 #[error("expected {0}")]
 pub struct Malformed(pub &'static str);
 
-/// An error from verifying the signatures of a note.
+/// The reason why a note's signatures were not accepted: they are either missing or invalid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum SignatureError {
     /// None of the keys has signed the note.
@@ -53,12 +54,12 @@ impl Verifier {
         Ok(Verifier { name: name.to_owned(), id: [hash[0], hash[1], hash[2], hash[3]], key })
     }
 
-    /// The name of the key, which is the origin of its log.
+    /// The name of the key, which is also the name (origin) of the log that it signs.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Returns `NAME+ID`, which is enough to distinguish the keys of one house.
+    /// Returns `NAME+ID`, a short label that is enough to tell a log's keys apart.
     pub(crate) fn label(&self) -> String {
         format!("{}+{}", self.name, hex::encode(self.id))
     }

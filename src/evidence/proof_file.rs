@@ -9,7 +9,7 @@ use crate::fairness::{
     CardProof, HandRef, Multiproof, Node, OpenedDeck, OpenedFrom, ProofError, Revealed, Root, SaltsKey, Seed,
 };
 
-/// The value of the field `format`.
+/// The value of the `format` field that identifies a proof file.
 pub(crate) const FORMAT: &str = "razz.proof.v1";
 /// The size limit of a proof file. A proof of all 52 cards takes less than 10 KiB.
 pub(crate) const MAX_KIB: usize = 256;
@@ -31,7 +31,8 @@ pub(crate) struct ProofFile {
 
 #[derive(Clone)]
 pub(crate) enum Proof {
-    /// The proof of one card. `path` may have any length, so that verification can report a wrong length specifically.
+    /// The proof of one card. The length of `path` is not checked during parsing, so that verification can report a
+    /// wrong length with its own error.
     Card {
         revealed: Revealed,
         path: Vec<Node>,
@@ -63,7 +64,7 @@ impl ProofFile {
         Ok(ProofFile { hand, root, proof })
     }
 
-    /// Checks the proof against the hand and the root in the file.
+    /// Verifies the proof against the hand ID and the deck root that the file itself states.
     pub(crate) fn verify(&self) -> Result<(), ProofError> {
         match &self.proof {
             Proof::Card { revealed, path } => {
@@ -85,8 +86,8 @@ impl ProofFile {
     }
 }
 
-/// Checks the size and depth limits, and parses the JSON. Escapes are rejected, because each value in a proof file has
-/// exactly one spelling.
+/// Checks the size and depth limits, and parses the JSON. Escape sequences are rejected, so that there is only one way
+/// to write each value.
 fn parse_with_limits(text: &str) -> FormatResult<Value> {
     if text.len() > MAX_KIB * 1024 {
         return Err(FormatError(format!("it is too large; expected at most {MAX_KIB} KiB")));
@@ -100,8 +101,8 @@ fn parse_with_limits(text: &str) -> FormatResult<Value> {
     json::parse(text).map_err(|error| FormatError(error.to_string()))
 }
 
-/// Returns the maximum nesting depth of brackets. Strings need no special handling, because those in a valid proof
-/// contain no brackets.
+/// Returns the maximum nesting depth of brackets. Brackets inside strings are counted too, which is harmless because
+/// the strings of a valid proof contain none.
 fn nesting_depth(text: &str) -> usize {
     let step = |open: &mut usize, byte| {
         match byte {

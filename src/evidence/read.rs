@@ -16,11 +16,11 @@ use crate::ledger::HandId;
 
 /// The size limit of a file. An action takes about 150 bytes, so this allows about 100,000 actions in one hand.
 pub(crate) const MAX_KIB: usize = 16 * 1024;
-/// This limit and the next bound memory use, because parsed JSON and parsed records are many times larger than their
-/// input. No real file comes close to either limit.
+/// The maximum number of JSON values in a file. Together with `MAX_RECORD_KIB`, it bounds memory use, because parsed
+/// JSON and parsed records are many times larger than their input. No real file comes close to either limit.
 const MAX_VALUES: usize = 500_000;
 const MAX_RECORD_KIB: usize = 256;
-/// A seat has at most three down cards.
+/// The maximum number of sealed cards in a file. A seat has at most three down cards.
 const MAX_SEALED_CARDS: usize = 3;
 
 /// The contents of an evidence file, not yet verified.
@@ -28,12 +28,12 @@ pub(crate) struct EvidenceFile {
     pub(crate) hand: HandId,
     pub(super) records: Vec<Vec<u8>>,
     pub(super) ended: Inclusion,
-    /// Proofs of kind `card`.
+    /// The proofs of single cards.
     pub(super) cards: Vec<ProofFile>,
     pub(super) player: Option<PlayerId>,
     pub(super) sealed_cards: Option<Vec<u8>>,
     pub(super) sealed_paths: Vec<[Node; PATH_NODES]>,
-    /// A proof of kind `deck`.
+    /// The proof of the whole deck, if the file has one.
     pub(super) deck: Option<ProofFile>,
 }
 
@@ -43,7 +43,8 @@ pub(crate) enum AnyFile {
     Proof(ProofFile),
 }
 
-/// An error from parsing an evidence file or a proof file. The message may quote the file.
+/// The reason why a file is neither a well-formed evidence file nor a proof file. The message may quote text from the
+/// file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum ReadError {
     #[error("neither an evidence file nor a proof file: {0}")]
@@ -78,8 +79,8 @@ impl AnyFile {
     }
 }
 
-/// Whether the text begins like a receipts file from one of our cutting programs. Evidence and proof files have no
-/// `table_id` field.
+/// Whether the text looks like a receipts file written by one of our cutting programs. Receipts are recognised by their
+/// `table_id` field, which evidence and proof files lack.
 fn is_receipts_file(text: &str) -> bool {
     text.trim_start_matches('\u{feff}').starts_with("{\"table_id\"")
 }

@@ -1,5 +1,5 @@
-//! Recovers keys and checkpoints from files that people have saved in any common encoding, and that editors or mail
-//! programs may have altered.
+//! Recovers keys and checkpoints from files that people have saved. Such a file may be in any common encoding, and an
+//! editor or mail program may have altered it.
 //!
 //! This module only guesses the original text. A key's ID or a checkpoint's signature shows whether the guess is right.
 
@@ -18,7 +18,8 @@ const MISREAD_BYTE_ORDER_MARKS: [&str; 3] = ["ï»¿", "ÿþ", "þÿ"];
 /// The length of a key ID plus an Ed25519 signature.
 const SIGNATURE_BYTES: usize = 68;
 
-/// Decodes UTF-8, UTF-16 or Windows-1252, converts line endings to line feeds, and drops invisible marks.
+/// Decodes UTF-8, UTF-16 or Windows-1252 text. Converts line endings to line feeds, and drops invisible characters such
+/// as byte order marks.
 pub(crate) fn decode_leniently(bytes: &[u8]) -> Zeroizing<String> {
     // Allocate enough in advance, because a reallocation could leave a copy of a secret key in memory.
     let mut text = Zeroizing::new(String::with_capacity(3 * bytes.len()));
@@ -42,8 +43,9 @@ pub(crate) fn decode_leniently(bytes: &[u8]) -> Zeroizing<String> {
     text
 }
 
-/// Detects the byte order of UTF-16 from the zero bytes, since keys and checkpoints are mostly ASCII. Returns `None`
-/// unless the whole text is UTF-16, because PowerShell appends UTF-16 to files of any encoding.
+/// Detects the byte order of UTF-16 text from the positions of its zero bytes, which works because keys and checkpoints
+/// are mostly ASCII. Returns `None` unless the whole text is UTF-16. A file can be mixed, because PowerShell appends
+/// UTF-16 to files of any encoding.
 fn detect_utf16_byte_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     if !bytes.contains(&0) || bytes.split(|byte| !byte.is_ascii_graphic()).any(|word| word.len() >= 32) {
         return None;
@@ -65,14 +67,14 @@ fn strip_quoting(text: &str) -> &str {
 /// Extracts one or more verifier keys from `text`. `#` begins a comment.
 ///
 /// # Errors
-/// If there is no key, or a key is damaged or secret. Several keys mixed with other words are an error too, because the
-/// words might say that one of the keys was stolen.
+/// Fails if the text has no key, a damaged key or a secret key. Also fails if it has several keys and other words,
+/// because those words might say that one of the keys was stolen.
 pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
     let mut keys = Vec::new();
     let mut has_other_words = false;
     'lines: for line in text.lines() {
         for word in line.split_whitespace() {
-            // Try the whole word first, because a key's name may contain any punctuation.
+            // Try the word before stripping punctuation from it, because a key's name may contain any punctuation.
             if let Ok(key) = word.parse() {
                 keys.push(key);
                 continue;
@@ -114,8 +116,8 @@ struct Word<'a> {
     line: usize,
 }
 
-/// Finds all checkpoints in `text`, with an error in place of each damaged one. Returns a single error if there are
-/// none.
+/// Finds all checkpoints in `text`. Each damaged checkpoint yields an error. If the text contains no checkpoint at all,
+/// the result is a single error.
 pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Malformed>> {
     if let Some(intact) = parse_intact_note(text) {
         return vec![Ok(intact)];
@@ -138,8 +140,8 @@ pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Ma
     found
 }
 
-/// Parses text that is exactly one undamaged note. This needs no guessing, so it works with any origin and any
-/// extension lines.
+/// Parses text that consists of exactly one undamaged checkpoint. No guessing is needed, so this works with any log
+/// name and any extension lines.
 fn parse_intact_note(text: &str) -> Option<RecoveredCheckpoint> {
     let found =
         RecoveredCheckpoint::from_note(text.trim().lines().flat_map(|line| [line.trim_end(), "\n"]).collect()).ok()?;
@@ -148,7 +150,7 @@ fn parse_intact_note(text: &str) -> Option<RecoveredCheckpoint> {
     (is_single && found.note.contains(&format!("\n{SIGNATURE_PREFIX}{origin} "))).then_some(found)
 }
 
-/// Whether three words are an origin, a size and a root.
+/// Whether three words look like the start of a checkpoint: a log name, a size and a root hash.
 fn is_checkpoint_start(words: &[Word<'_>]) -> bool {
     words[1].text.bytes().all(|byte| byte.is_ascii_digit()) && TreeHash::from_base64(words[2].text).is_some()
 }
@@ -157,7 +159,8 @@ fn is_signature(word: &Word<'_>) -> bool {
     STANDARD.decode(word.text).is_ok_and(|bytes| bytes.len() >= SIGNATURE_BYTES)
 }
 
-/// Rebuilds a note from `words`, which begin with the origin, size and root, and contain the signatures after those.
+/// Rebuilds a checkpoint from `words`. The first three are the log name, the size and the root hash, and the signatures
+/// follow.
 fn rebuild_note(words: &[Word<'_>], lines: &[&str]) -> Result<RecoveredCheckpoint, Malformed> {
     let origin = words[0].text;
     let size = words[1].text;
@@ -168,7 +171,7 @@ fn rebuild_note(words: &[Word<'_>], lines: &[&str]) -> Result<RecoveredCheckpoin
     let mut note: String = [origin, size, root.text].iter().chain(extensions).flat_map(|line| [*line, "\n"]).collect();
     note.push('\n');
     for pair in signatures {
-        // A garbled em dash may be attached to the start of the name.
+        // The em dash that begins a signature line may be garbled and joined to the key's name.
         let is_dash = |start: &str| !start.contains(|letter: char| letter.is_ascii_alphanumeric());
         let name = if pair[0].text.strip_suffix(origin).is_some_and(is_dash) { origin } else { pair[0].text };
         note.extend([SIGNATURE_PREFIX, name, " ", pair[1].text, "\n"]);

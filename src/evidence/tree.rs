@@ -12,7 +12,8 @@ use base64::engine::general_purpose::STANDARD;
 
 use crate::sha256::sha256;
 
-/// A stored subtree of level `n` has `2^(n * TILE_HEIGHT)` leaves, as in c2sp.org/tlog-tiles.
+/// The number of tree levels between the subtrees that are stored, as in c2sp.org/tlog-tiles. A stored subtree of level
+/// `n` has `2^(n * TILE_HEIGHT)` leaves.
 pub const TILE_HEIGHT: u32 = 8;
 
 /// The maximum number of hashes in a proof.
@@ -23,7 +24,7 @@ pub const MAX_PROOF_HASHES: usize = 65;
 pub struct TreeHash(pub [u8; 32]);
 
 impl TreeHash {
-    /// The hash of a leaf.
+    /// Computes the hash of a leaf from its encoded bytes.
     pub fn of_leaf(leaf: &[u8]) -> TreeHash {
         TreeHash(sha256(&[&[0], leaf]))
     }
@@ -94,8 +95,8 @@ impl Head {
             return old == Head::default() && (self.size > 0 || *self == old);
         }
         let mut steps = ranges.iter().zip(proof.iter().copied()).peekable();
-        // Hashing starts at the last full subtree of the old tree. If that is the whole old tree, the proof omits its
-        // hash.
+        // Start from the hash of the old tree's last full subtree. If that subtree is the whole old tree, the proof
+        // omits the hash, so use `old.root`.
         let start = steps.next_if(|(range, _)| range.end == old.size).map_or(old.root, |(_, hash)| hash);
         let roots = steps.fold((start, start), |(old_hash, new_hash), (range, sibling)| {
             if range.start >= old.size {
@@ -119,7 +120,7 @@ pub struct Subtree {
     pub hash: TreeHash,
 }
 
-/// The right edge of a tree: enough to compute its root, and to add leaves.
+/// The subtree hashes along the right edge of a tree. They are enough to compute the root and to append leaves.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Frontier {
     size: u64,
@@ -169,7 +170,8 @@ impl Frontier {
     }
 }
 
-/// Splits a proof's range, or a whole tree, into subtrees whose sizes are powers of two.
+/// Splits a range of leaves into subtrees whose sizes are powers of two. The range must be a whole tree, or one of the
+/// ranges of a proof.
 pub fn full_subtrees(mut range: Range<u64>) -> Vec<Range<u64>> {
     let mut subtrees = Vec::new();
     while !range.is_empty() {
@@ -185,7 +187,8 @@ pub fn inclusion_ranges(index: u64, size: u64) -> Vec<Range<u64>> {
     descend(index, size, |range| range.end - range.start <= 1).1
 }
 
-/// Returns the ranges whose hashes prove that a tree of `size` leaves extends one of `old_size`, from the bottom up.
+/// Returns the ranges whose hashes prove that a tree of `size` leaves extends a tree of `old_size` leaves. The ranges
+/// are ordered from the bottom of the tree up.
 pub fn consistency_ranges(old_size: u64, size: u64) -> Vec<Range<u64>> {
     if old_size == 0 || old_size >= size {
         return Vec::new();
@@ -203,7 +206,7 @@ fn descend(index: u64, size: u64, stops_at: impl Fn(&Range<u64>) -> bool) -> (Ra
     let mut subtree = 0..size;
     let mut siblings = Vec::new();
     while !stops_at(&subtree) {
-        // The size of the left child is the largest power of two that is smaller than the range.
+        // Split the range so that the left child's size is the largest power of two below the range's length.
         let middle = subtree.start + (1 << (subtree.end - subtree.start - 1).ilog2());
         let (left, right) = (subtree.start..middle, middle..subtree.end);
         let sibling;

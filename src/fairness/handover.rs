@@ -52,11 +52,11 @@ impl std::fmt::Debug for CardSecret {
 /// The error for cards that cannot be encrypted or decrypted. The messages never contain a card.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum HandoverError {
-    /// The key is a low-order point, so anyone could decrypt messages encrypted for it.
+    /// The key is a low-order curve point, so anyone could decrypt messages encrypted with it.
     #[error("the given key has low order, so anyone could decrypt the cards")]
     LowOrderKey,
-    /// The key is not in canonical form. Its owner would derive different bytes for it, and could never decrypt the
-    /// cards.
+    /// The key is not in canonical form. The player would derive different public key bytes from their secret key, and
+    /// so could never decrypt the cards.
     #[error("the given key is not in canonical form: it must be below 2^255 - 19, with the highest bit clear")]
     KeyNotCanonical,
     /// The message length does not correspond to a whole number of cards.
@@ -71,7 +71,7 @@ pub enum HandoverError {
 }
 
 impl HandoverError {
-    /// Returns the error's name in the specification.
+    /// Returns the error's machine-readable name, such as `NOT_OPENED` in `docs/audit/proof-formats.md`.
     pub const fn name(self) -> &'static str {
         match self {
             HandoverError::LowOrderKey => "LOW_ORDER_KEY",
@@ -114,7 +114,7 @@ pub fn hand_over(
         b"",
         &mut rng,
     );
-    // Encryption can fail only if the key agreement is with a low-order point.
+    // Encryption can fail only if the player's key is a low-order point.
     let (enc, ciphertext) = sealed.map_err(|_| HandoverError::LowOrderKey)?;
     Ok([&enc.to_bytes()[..], &ciphertext].concat())
 }
@@ -124,8 +124,8 @@ pub fn hand_over(
 /// # Errors
 /// Returns [`HandoverError::LowOrderKey`] or [`HandoverError::KeyNotCanonical`] if they cannot.
 pub fn usable(key: &CardKey) -> Result<(), HandoverError> {
-    // HPKE hashes the key's bytes as given here, but the owner hashes the canonical bytes. X25519 itself accepts both
-    // forms (RFC 7748, section 5).
+    // X25519 accepts non-canonical keys (RFC 7748, section 5), but HPKE also hashes the key's bytes. The dealer would
+    // hash the bytes as given and the player the canonical ones, so decryption would fail.
     let [low, middle @ .., high] = key.bytes();
     if *high >= 0x80 || *high == 0x7f && middle.iter().all(|&byte| byte == 0xff) && *low >= 0xed {
         return Err(HandoverError::KeyNotCanonical);

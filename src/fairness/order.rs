@@ -11,8 +11,8 @@ use crate::engine::{Card, Deck, Rank, Suit};
 /// The length of a seed, in bytes.
 pub const SEED_BYTES: usize = 32;
 
-/// The label used to derive the key of the shuffle's byte stream. Any change that alters the resulting order must
-/// increment the version in this label.
+/// The label used to derive the key for the shuffle's random bytes. If a code change makes a seed produce a different
+/// order, the version in this label must be incremented.
 const ORDER_LABEL: &[u8] = b"razz.order.v1";
 
 /// The secret from which one hand's card order is derived. It is wiped on drop and never printed.
@@ -53,8 +53,8 @@ pub fn order(seed: &Seed) -> Deck {
     deck
 }
 
-/// Returns a random number below `choices`, or 0 if `choices` is 0. It uses rejection sampling to avoid modulo bias: a
-/// byte in the last, incomplete run of `choices` values is discarded and redrawn.
+/// Returns a random number below `choices`, or 0 if `choices` is 0. To avoid modulo bias, a byte is discarded and
+/// redrawn unless it is below the largest multiple of `choices` that is at most 256.
 pub fn bounded(choices: u8, mut next: impl FnMut() -> u8) -> u8 {
     if choices <= 1 {
         return 0;

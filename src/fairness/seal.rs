@@ -22,15 +22,15 @@ const TAG_BYTES: usize = 16;
 
 /// The format version, which is the first byte of a sealed deck and determines the layout of the rest.
 const VERSION: u8 = 2;
-/// The length of the plaintext, which holds the kind of deck, its seed or salts key, and the order of a scripted deck.
-/// The length is the same for every deck, so it reveals nothing.
+/// The length of the plaintext. The plaintext holds the kind of deck, the seed or `SaltsKey`, and the card order if the
+/// deck is scripted. Its length is the same for every deck, and so reveals nothing.
 const PLAIN_BYTES: usize = 1 + SEED_BYTES + Card::COUNT;
 const SEEDED: u8 = 1;
 const SCRIPTED: u8 = 2;
 const SEALED_BYTES: usize = 1 + KEY_ID_BYTES + NONCE_BYTES + PLAIN_BYTES + TAG_BYTES;
 
-/// The public ID of a sealing key, which is a truncated hash of the key. Deriving the ID from the key prevents two keys
-/// from accidentally sharing one.
+/// The public ID of a sealing key. It is a truncated hash of the key, so two keys cannot be given the same ID by
+/// mistake.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct KeyId(pub [u8; KEY_ID_BYTES]);
 
@@ -151,7 +151,7 @@ pub enum SealError {
     WrongKey {
         /// The ID of the required key.
         id: KeyId,
-        /// The ID of the available key, or of the current key if there are several.
+        /// The ID of the key that was provided. If a set of keys was provided, this is its current key.
         given: KeyId,
     },
     /// The deck has a format version that this release does not support.

@@ -1,10 +1,11 @@
-//! The stored secret behind a hand's cards, and the deck that is derived from it.
+//! The secret that is stored for each hand, and the deck that is derived from that secret.
 
 use super::commit::{Commitment, HandRef, Revealed, Salt, SaltsKey};
 use super::order::{Seed, order};
 use crate::engine::Deck;
 
-/// The secret from which a hand's deck and salts are derived. It is stored for as long as it is needed.
+/// The secret from which a hand's deck and salts are derived. It is stored, encrypted, for as long as the cards may be
+/// needed.
 #[derive(Clone, Debug)]
 pub enum DeckSecret {
     /// The house's seed, from which the order and the salts are derived.
@@ -19,7 +20,7 @@ pub enum DeckSecret {
 }
 
 impl DeckSecret {
-    /// Derives the deck and the key of its salts.
+    /// Derives the deck, and the key from which its salts are derived.
     pub fn dealt(&self) -> SaltedDeck {
         match self {
             DeckSecret::Seed(seed) => SaltedDeck { deck: order(seed), salts: SaltsKey::of(seed) },
@@ -28,7 +29,7 @@ impl DeckSecret {
     }
 }
 
-/// A deck and the key of its salts, which is the minimum that a hand in play needs to keep in memory.
+/// A deck, and the key from which its salts are derived. A hand in play needs to keep only these in memory.
 #[derive(Clone, Debug)]
 pub struct SaltedDeck {
     /// The order of the cards.

@@ -29,8 +29,8 @@ impl KeyStream {
 
     pub(super) fn next_byte(&mut self) -> u8 {
         if self.used == self.word.len() {
-            // Always draw a whole word. After a partial draw, the generator decides what happens to the remaining
-            // bytes, and that could change between versions.
+            // Always read a whole four-byte word. If fewer bytes were read, the generator would decide whether to keep
+            // the rest, and its behaviour could change between versions.
             self.cipher.fill_bytes(&mut *self.word);
             self.used = 0;
         }

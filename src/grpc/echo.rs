@@ -1,5 +1,6 @@
-//! A stub service that responds to every `Act` with the same hand. `load --echo` uses it to measure the cost of a call.
-//! Given a store, it also commits one record per call, which is the minimum cost of a durable action.
+//! A stub service that responds to every `Act` with the same hand. `load --echo` uses it to measure the overhead of a
+//! call. If the stub has a store, it also commits one record per call, which is the least that a durable action can
+//! cost.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -94,8 +95,8 @@ pub async fn serve(
         Some(store) => {
             let house = PlayerId::new(HOUSE).ok_or_else(unimplemented_method)?;
             let (epoch, _) = store.wallet(&house).await?;
-            // A hand ID begins with a timestamp: milliseconds, followed by 16 more bits. Start the counter at the
-            // current time, so that each ID is slightly later than the previous one.
+            // A hand ID begins with a timestamp in milliseconds, followed by 16 more bits. Start the counter at the
+            // current time, so that each generated ID looks slightly newer than the previous one.
             let now = store.now().map_or_else(|| world.now(), |now| now.0);
             let next = AtomicU64::new(u64::try_from(now / 1000)? << 16);
             Some(RecordWriter { store, epoch, next })

@@ -74,8 +74,8 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("WatchService/WatchTable", Watch, READERS),
 ];
 
-/// The standard gRPC methods. Health checks are open, because load balancers have no token. Reflection reveals nothing
-/// beyond the proto files, so it needs no particular role.
+/// The standard gRPC methods. Health checks need no authentication, because load balancers have no token. Reflection
+/// needs no particular role, because it reveals only what is in the proto files.
 const STANDARD_METHODS: &[(&str, Kind, Allowed)] = &[
     ("grpc.health.v1.Health/Check", Health, Allowed::Anybody),
     ("grpc.health.v1.Health/Watch", HealthWatch, Allowed::Anybody),

@@ -8,23 +8,24 @@ use crate::evidence::tree::TreeHash;
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 
-/// A short ID for the origin of a log.
+/// A number that stands for the name of a log, so that facts need not store the name.
 pub(super) type LogId = usize;
 
 /// A table, and the sequence number of one of its records.
 type TableRecordId = (TableId, u64);
 
-/// The subject of a claim. In an honest history, each topic has exactly one value.
+/// The question that a fact answers. If the house is honest, all files give the same value for each topic.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Topic {
     Hand(HandId),
-    /// The hand with this number at this table.
+    /// Which hand has this number at this table.
     HandNumber(TableId, u64),
     Currency(TableId),
     TableRecord(TableRecordId),
     Stakes(TableRecordId, Option<u32>),
     Player(TableRecordId, Seat),
-    /// A seat's stack after the hand with this number. Between two hands, only a table record can change it.
+    /// A seat's stack after the hand with this number. The topic includes the latest table record, because only a table
+    /// record can change a stack between two hands.
     Stack(TableRecordId, Seat, u64),
     Leaf(LogId, HandId),
     /// The root of the log at this size.
@@ -35,7 +36,7 @@ pub(super) enum Topic {
 pub(super) enum FactValue {
     LastRecord(Hash),
     Currency(Currency),
-    /// The record's hash, the table's settings without the stakes, and whether the table is part of a tournament.
+    /// The hash of the table record, the table's settings without the stakes, and whether it is a tournament table.
     TableRecord(Box<(Hash, Settings, bool)>),
     Stakes(Stakes),
     Player(Box<(PlayerId, Option<CardKey>, Option<PlayerName>)>),
@@ -45,7 +46,8 @@ pub(super) enum FactValue {
     Root(TreeHash),
 }
 
-/// Returns all facts about a hand. The most informative come first, because only the first contradiction is reported.
+/// Returns all facts about a hand. Only the first contradiction is reported, so the facts that give the clearest
+/// message come first.
 pub(super) fn extract(checked: &CheckedHand, log: LogId) -> Vec<(Topic, FactValue)> {
     let CheckedHand { id, logged, start, hand, .. } = checked;
     let table = start.table;

@@ -17,8 +17,9 @@ use crate::replay::{KnownDeck, check_play};
 pub(crate) struct CrossCheck<F> {
     logs: BTreeMap<String, LogId>,
     facts: BTreeMap<Topic, (FactValue, F)>,
-    /// Two values that must not decrease as hand numbers rise: the hand's index in each log, and (under the log `None`)
-    /// its `table_seq`.
+    /// Used to check the order of each table's hands. The key is a table, a log and a hand number. The value is the
+    /// hand's index in that log, or its `table_seq` if the log is `None`. It must not decrease as the hand number
+    /// rises.
     order: BTreeMap<(TableId, Option<LogId>, u64), (u64, F)>,
     decks: BTreeMap<(HandId, [u8; 32]), DeckClaims<F>>,
 }
@@ -28,8 +29,8 @@ struct DeckClaims<F> {
     known: KnownDeck,
     /// The files that contributed cards.
     files: Vec<F>,
-    /// The hand's records, stored only if a seat was allowed to muck. Cards from a later file may prove that the seat
-    /// had to show.
+    /// The hand's records, kept only if a player was allowed to muck. They are checked again when a later file adds
+    /// cards, which may prove that the player should have had to show.
     records: Vec<HandRecord>,
 }
 
@@ -77,7 +78,8 @@ impl<F: Copy> CrossCheck<F> {
         Ok(())
     }
 
-    /// Adds a valid proof file, unless it contradicts an earlier file. The caller must add the hand's evidence first.
+    /// Adds a valid proof file, unless it contradicts an earlier file. If there is evidence for the same hand, the
+    /// caller must add that first.
     pub(crate) fn add_proof(&mut self, file: F, proof: &ProofFile) -> Result<(), Contradiction<F>> {
         self.add_cards(file, HandId(proof.hand.0), proof.root, proof.cards().into_iter(), &[])
     }

@@ -1,4 +1,4 @@
-//! Grades how well a player's cut protected them in one proved hand.
+//! Grades how well a player's cut kept the house from choosing the deal, in a hand whose evidence has been verified.
 
 use super::Receipts;
 use crate::engine::{Outcome, Player, SeatSet};
@@ -7,7 +7,7 @@ use crate::evidence::check::CheckedHand;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Grade {
     Full,
-    /// The house could choose from up to `deals` different deals.
+    /// Another player's cut is missing, so the house could have chosen from up to `deals` different deals.
     Partial {
         deals: u32,
     },
@@ -24,7 +24,8 @@ pub(crate) enum UncutReason {
     NotRecorded,
 }
 
-/// The reason why the summary does not count a hand as "full". The variants are in the order in which it lists them.
+/// The reason why a hand does not count as fully protected by the user's cut. The summary lists the causes in the order
+/// of these variants.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Cause {
     False,
@@ -38,7 +39,7 @@ pub(crate) enum Cause {
 }
 
 impl Cause {
-    /// The name of the cause, which is the same in every verifier.
+    /// Returns the name of the cause, which all verifier implementations share.
     pub const fn name(self) -> &'static str {
         match self {
             Cause::False => "false",
@@ -60,7 +61,7 @@ impl Receipts {
         self.for_hand(checked.id).iter().map(|receipt| receipt.seat).collect()
     }
 
-    /// Grades the user's cut. The hand must have been checked with these receipts.
+    /// Grades how well the user's cut protected this hand. The same receipts must have been used to check the hand.
     pub fn grade(&self, checked: &CheckedHand) -> Grade {
         let hand = &checked.hand;
         let own = self.own_seats(checked);
@@ -80,9 +81,9 @@ impl Receipts {
         }
     }
 
-    /// Returns the reason why the hand does not count as "full", judging by this file alone. Even after the cut, the
-    /// house could undo a deal that it dislikes by voiding the hand, timing the player out, or showing the player
-    /// different down cards.
+    /// Returns the reason why the user's cut did not fully protect the hand, based on this file alone. A valid cut is
+    /// not enough, because the house can still undo a deal that it dislikes. It can void the hand, time the player out,
+    /// or show the player different down cards.
     pub fn cause(&self, checked: &CheckedHand) -> Option<Cause> {
         let hand = &checked.hand;
         let own = self.own_seats(checked);
@@ -99,7 +100,7 @@ impl Receipts {
         causes.into_iter().find(|(applies, _)| *applies).map(|(_, cause)| cause)
     }
 
-    /// Returns the user's seats whose down cards this file does not prove.
+    /// Returns those of the user's seats for which this file fails to prove all down cards.
     pub(super) fn unproved_seats(&self, checked: &CheckedHand) -> SeatSet {
         let down = |seat| checked.hand.player(seat).into_iter().flat_map(Player::down);
         self.own_seats(checked).iter().filter(|seat| down(*seat).any(|at| checked.proved.card(at).is_none())).collect()

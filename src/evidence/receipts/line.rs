@@ -7,7 +7,7 @@ use crate::evidence::fields::{Fields, FormatResult, expected};
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 
-/// A cutting program's record of one hand.
+/// What a player's cutting program saved about one hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Receipt {
     pub table: TableId,
@@ -19,16 +19,17 @@ pub(crate) struct Receipt {
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum ReceiptKind {
-    /// The hand numbers skipped this hand, so the program never saw it.
+    /// The program never saw this hand, but inferred it from a gap in the hand numbers.
     NotShown,
     /// The program saw the hand, but did not cut.
     Hand(HandId),
-    /// The program cut for this opening, with this pledge.
+    /// The program sent a cut for the hand. Holds the hand's ID, the hash of its first record, and the pledge.
     Cut(HandId, Hash, Pledge),
-    /// The house showed this second opening after the program had cut.
+    /// After the program had cut, the house showed a different hash for the hand's first record. Holds that hash.
     OtherOpening(HandId, Hash),
-    /// An inclusive range of hand numbers in which the house showed the player as not playing. The line reuses the hand
-    /// number of an earlier line, so that a verifier that ignores ranges counts no extra hand.
+    /// An inclusive range of hand numbers in which the house showed the player as not playing. The receipt's own
+    /// `number` repeats that of an earlier receipt, so that a verifier without support for ranges does not count an
+    /// extra hand.
     NotCounted(u64, u64),
 }
 
@@ -40,7 +41,7 @@ impl Receipt {
         }
     }
 
-    /// The hash that the house showed for record 1.
+    /// Returns the hash that the house showed for the hand's first record.
     pub const fn opening(&self) -> Option<Hash> {
         match self.kind {
             ReceiptKind::NotShown | ReceiptKind::Hand(_) | ReceiptKind::NotCounted(..) => None,

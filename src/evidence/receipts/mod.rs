@@ -20,10 +20,11 @@ pub(crate) const MAX_KIB: usize = 256 * 1024;
 /// The receipts from one or more files.
 #[derive(Default)]
 pub(crate) struct Receipts {
-    /// The receipts of each hand. The key `None` holds those of hands that the house never showed.
+    /// The receipts of each hand. Receipts for hands that the house never showed are stored under the key `None`.
     by_hand: BTreeMap<Option<HandId>, Vec<Receipt>>,
     ids: BTreeMap<TableHandNumber, BTreeSet<HandId>>,
-    /// The opening that each pledge was used for, or `None` if it was used for several.
+    /// For each pledge, the hash of the first record of the hand in which it was used. The value is `None` if the
+    /// pledge was used with several such hashes.
     openings: BTreeMap<Pledge, Option<Hash>>,
     /// The inclusive ranges of hand numbers in which the house showed a player as not playing.
     not_counted: BTreeMap<(TableId, PlayerId), Vec<(u64, u64)>>,
@@ -39,13 +40,14 @@ impl Receipts {
         torn_lines: 0,
     };
 
-    /// Adds the receipts in a file. Fails at the first line that is neither a receipt nor a torn write.
+    /// Adds the receipts in a file. Lines that a crash left incomplete are only counted. Any other line that is not a
+    /// receipt is an error.
     pub fn add_file(&mut self, text: &str) -> Result<(), String> {
         let lines = text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}']));
         for (number, line) in (1_u64..).zip(lines).filter(|(_, line)| !line.is_empty()) {
             match serde_json::from_str(line) {
-                // Count a line as torn only if it cannot hide a complete receipt, as it could after files were joined
-                // with `cat`.
+                // Treat an invalid line as incomplete only if it has at most one `table_id`. With two, it could hide a
+                // complete receipt, for example after files were joined with `cat`.
                 Err(_) if line.starts_with(['{', '\0']) && line.matches("\"table_id\"").count() < 2 => {
                     self.torn_lines += 1;
                 }
@@ -72,7 +74,7 @@ impl Receipts {
         self.by_hand.entry(receipt.hand()).or_insert_with(|| Vec::with_capacity(1)).push(receipt);
     }
 
-    /// Returns all receipts, except the ranges of uncounted hands.
+    /// Returns all receipts for single hands, leaving out those of kind `NotCounted`.
     pub fn all(&self) -> impl Iterator<Item = &Receipt> {
         self.by_hand.values().flatten()
     }
@@ -81,7 +83,7 @@ impl Receipts {
         self.by_hand.get(&Some(hand)).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the hands that have a receipt, but no hand ID in any receipt.
+    /// Returns the hands that the house never showed: they have receipts, but none with a hand ID.
     pub fn hands_not_shown(&self) -> impl Iterator<Item = TableHandNumber> {
         self.ids.iter().filter(|(_, ids)| ids.is_empty()).map(|(at, _)| *at)
     }
@@ -94,7 +96,7 @@ impl Receipts {
         self.all().map(|receipt| &receipt.player).chain(self.not_counted.keys().map(|(_, player)| player)).collect()
     }
 
-    /// Returns the first and last hand of each uncounted range.
+    /// Returns the first and last hand of each range in which the house showed a player as not playing.
     pub fn uncounted_range_ends(&self) -> impl Iterator<Item = TableHandNumber> {
         self.not_counted.iter().flat_map(|(&(table, _), ranges)| {
             ranges.iter().flat_map(move |&(first, last)| [(table, first), (table, last)])

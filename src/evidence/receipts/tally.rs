@@ -1,5 +1,5 @@
-//! Counts the hands in all receipts and evidence files. The house chooses which evidence to provide, so a receipt
-//! without evidence counts against the house.
+//! Counts the hands in all receipts and evidence files. The house could withhold the evidence of a rigged hand, so a
+//! hand that has a receipt but no evidence counts as unprotected.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,7 +25,7 @@ struct HandResult {
 struct ProvedHand {
     at: TableHandNumber,
     cause: Option<Cause>,
-    /// The user's seats whose down cards no file proves.
+    /// Those of the user's seats for which no file proves all down cards.
     unproved: SeatSet,
 }
 
@@ -44,8 +44,8 @@ impl Tally {
         proved.cause.take_if(|cause| *cause == Cause::DownCardsNotProved && proved.unproved.is_empty());
     }
 
-    /// Returns one entry for each hand: why it does not count as fully cut (`None` if it does), and its table and
-    /// number if known.
+    /// Returns one entry for each hand. The first value is the reason why the user's cut did not fully protect the
+    /// hand, or `None` if it did. The second is the hand's table and number, if known.
     pub fn hands(&self, receipts: &Receipts) -> Vec<(Option<Cause>, Option<TableHandNumber>)> {
         // Two proved hands never share a table and number, because the second would fail with `TWO_VERSIONS`.
         let proved: BTreeSet<TableHandNumber> =

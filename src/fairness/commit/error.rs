@@ -3,9 +3,9 @@
 use super::{PATH_NODES, Root};
 use crate::engine::Card;
 
-/// The reason why a proof failed verification. Variants are in order of precedence: malformed proofs, then proofs that
-/// do not match, and finally a valid proof that the dealer cheated. The messages never contain a card, a salt or a
-/// seed.
+/// The reason why a proof failed verification. If several variants apply, the one listed first is returned. Malformed
+/// proofs come first, then mismatches, and last a valid proof that shows cheating by the dealer. The messages never
+/// contain a card, a salt or a seed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum ProofError {
     /// A card's path does not have exactly one node for each level of the tree.
@@ -53,24 +53,24 @@ pub enum ProofError {
         /// The number of nodes in the proof.
         found: usize,
     },
-    /// The claimed order does not have 52 cards.
+    /// The claimed deck does not have 52 cards.
     #[error("the order has {found} cards instead of {}", Card::COUNT)]
     OrderLength {
-        /// The number of cards in the claimed order.
+        /// The number of cards in the claimed deck.
         found: usize,
     },
-    /// The order derived from the seed differs from the claimed order.
+    /// Shuffling with the seed does not produce the claimed order of cards.
     #[error("the seed gives another order: the first difference is at position {position}")]
     OrderMismatch {
         /// The first position at which the orders differ.
         position: u8,
     },
-    /// The root computed from the proof differs from the hand's root.
+    /// The root computed from the proof differs from the hand's deck root.
     #[error("the proof leads to root {computed}, but the root of the hand is {root}")]
     RootMismatch {
         /// The root computed from the proof.
         computed: Root,
-        /// The hand's root.
+        /// The deck root that was published for the hand.
         root: Root,
     },
     /// The proof is valid but contains the same card twice, so the dealer committed to an invalid deck.
@@ -84,7 +84,7 @@ pub enum ProofError {
 }
 
 impl ProofError {
-    /// Returns the error's name, which is the same in every verifier.
+    /// Returns the name of the error, which all verifier implementations share.
     pub const fn name(&self) -> &'static str {
         match self {
             ProofError::PathLength { .. } => "PATH_LENGTH",

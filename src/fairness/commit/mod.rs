@@ -1,7 +1,8 @@
-//! Commits to a hand's deck, and proves its cards. The root is published before the first card is dealt, and fixes all
-//! 52 cards. `docs/audit/proof-formats.md` specifies the exact format.
+//! Creates a cryptographic commitment to a hand's deck, and proofs of its cards. The deck root is published before the
+//! first card is dealt, and none of the 52 cards can be changed afterwards. `docs/audit/proof-formats.md` specifies the
+//! exact format.
 //!
-//! The root reveals nothing about unrevealed cards, because each card is hashed with an unpredictable salt.
+//! The root reveals nothing about hidden cards, because each card is hashed with an unpredictable salt.
 
 mod error;
 mod multiproof;
@@ -21,7 +22,7 @@ pub use multiproof::Multiproof;
 pub use opened::{OpenedDeck, OpenedFrom};
 pub use salts::{SALT_BYTES, Salt, SaltsKey};
 
-/// The number of nodes in the proof of one card.
+/// The number of hashes in the Merkle path of one card.
 pub const PATH_NODES: usize = 6;
 
 /// The hash of an inner node or leaf of the tree.

@@ -1,4 +1,4 @@
-//! A single proof that covers several cards. A finished hand stores one for all the cards that it revealed.
+//! A single proof that covers several cards. Each finished hand stores such a proof for the cards that it revealed.
 
 use super::error::check_no_duplicate_cards;
 use super::tree::{PADDING_LEAVES, inner_hash, leaf_hash, leaves_below, padding_hash, proof_nodes};
@@ -40,8 +40,8 @@ impl Multiproof {
     }
 }
 
-/// Validates `positions`, and returns a bitmask of the leaves that a verifier can compute: those at `positions`, and
-/// the padding.
+/// Validates `positions`, and returns a bitmask of the leaves whose hashes a verifier can compute. These are the leaves
+/// at `positions` and the padding leaves.
 pub(super) fn known_leaves(positions: &[u8]) -> Result<u64, ProofError> {
     if positions.is_empty() {
         return Err(ProofError::NoCards);

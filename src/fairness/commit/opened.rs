@@ -1,5 +1,5 @@
-//! Verifies a whole deck that was opened for an audit: that its order matches the commitment, and where that order came
-//! from.
+//! Verifies a whole deck that was opened for an audit. The cards must match the commitment and, unless the deck was
+//! scripted, must follow from the seed.
 
 use super::error::check_no_duplicate_cards;
 use super::tree::Tree;
@@ -7,13 +7,13 @@ use super::{HandRef, ProofError, Root, SaltsKey};
 use crate::engine::Card;
 use crate::fairness::order::{Seed, order};
 
-/// The full order of a hand's deck and the secret behind it. It cannot be printed, because it may be meant for a single
-/// auditor.
+/// All cards of a hand's deck, and the secret from which they or their salts were derived. The type cannot be printed,
+/// because the deck may be meant for only one auditor.
 #[derive(Clone)]
 pub struct OpenedDeck {
     /// The claimed cards, indexed by position.
     pub order: Vec<Card>,
-    /// The source of the order.
+    /// Whether the deck was shuffled or scripted, with its seed or salts key.
     pub from: OpenedFrom,
 }
 

@@ -1,4 +1,4 @@
-//! The salts that hide the cards in the commitment. Each card has 16 unpredictable bytes.
+//! The salts that hide the cards in the commitment. Each card's salt is 16 unpredictable bytes.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use crate::fairness::stream::{KeyStream, derive_key};
 /// The length of a salt, in bytes.
 pub const SALT_BYTES: usize = 16;
 
-/// The random bytes that hide a card in its leaf until both are revealed.
+/// Random bytes that are hashed with a card, so that the card cannot be guessed from its leaf.
 pub type Salt = [u8; SALT_BYTES];
 
-/// The label used to derive the salts key from a seed.
+/// The label used to derive a `SaltsKey` from a seed.
 const SALTS_LABEL: &[u8] = b"razz.salts.v1";
 
 /// The key from which all salts of one hand are derived. It is wiped on drop and never printed.
@@ -37,8 +37,8 @@ impl SaltsKey {
         &self.0
     }
 
-    /// Derives the salts of all positions as consecutive 16-byte chunks from the start of the key's `ChaCha20` stream.
-    /// Revealing some salts reveals nothing about the others.
+    /// Derives the salt of every deck position. The salts are consecutive 16-byte chunks from the start of the key's
+    /// `ChaCha20` stream. Knowing some salts reveals nothing about the others.
     pub(in crate::fairness) fn salts(&self) -> Zeroizing<[Salt; Card::COUNT]> {
         let mut salts = Zeroizing::new([Salt::default(); Card::COUNT]);
         let mut stream = KeyStream::new(&self.0);

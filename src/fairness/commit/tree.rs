@@ -47,8 +47,8 @@ pub(super) const fn leaves_below(node: usize) -> u64 {
     (u64::MAX >> (64 - width)) << first
 }
 
-/// Returns, from left to right, the fewest nodes that are needed to compute the root from the `known` leaves. These are
-/// the nodes that have no known leaf below them, but whose sibling does.
+/// Returns the smallest set of nodes with which the root can be computed from the `known` leaves, from left to right. A
+/// node is included if it has no known leaf below it but its sibling has one.
 pub(super) fn proof_nodes(known: u64) -> Vec<usize> {
     let mut found = Vec::new();
     let mut below = vec![1];

@@ -24,15 +24,16 @@ use crate::identity::{
 };
 use crate::world::World;
 
-/// The size of the cache of verified callers. Verifying a signature takes longer than many calls do.
+/// The size of the cache of verified callers, which exists because a signature check takes longer than many calls.
 const CALLER_CACHE_SIZE: NonZeroUsize = NonZeroUsize::new(10_000).unwrap();
-/// The size of the cache of forged tokens. Without it, each resend of a few bytes would cost a signature check.
+/// The size of the cache of forged tokens. Without the cache, resending a forged token would force another costly
+/// signature check.
 const FORGED_CACHE_SIZE: NonZeroUsize = NonZeroUsize::new(1_000).unwrap();
 
 /// Determines who may call the service, and how they are authenticated.
 pub struct Callers {
     mode: AuthMode,
-    /// Looks up a request path among the methods that these callers can reach.
+    /// Finds the method for a request path. A sandbox uses a function that also finds its extra method.
     pub(super) lookup_method: fn(&str) -> Method,
 }
 
@@ -48,7 +49,7 @@ struct Authenticator {
     tokens: Option<TokenConfig>,
     state: Mutex<KeyCache>,
     revocations: RwLock<Revocations>,
-    /// Wakes the calls in progress when the keys or the revocations change.
+    /// Notifies the calls in progress when the keys or the revocations change, so that they recheck their credentials.
     changes: watch::Sender<()>,
 }
 
@@ -83,7 +84,7 @@ struct TokenConfig {
 }
 
 struct KeyCache {
-    /// The result of the last read of the key set: its bytes, valid or not, or the read error.
+    /// The result of the last attempt to read the key set: the bytes read, even if invalid, or an error message.
     last_read: Result<Vec<u8>, String>,
     keys: Arc<TokenKeys>,
     /// Verified callers, keyed by the whole token or certificate, because a truncated hash could collide.
@@ -127,7 +128,7 @@ impl Callers {
         Callers { mode, lookup_method: methods::lookup }
     }
 
-    /// Enables calls to `SandboxService` as well.
+    /// Allows calls to `SandboxService` in addition to the usual services.
     pub(crate) fn in_sandbox(self) -> Callers {
         Callers { lookup_method: methods::lookup_in_sandbox, ..self }
     }
@@ -146,12 +147,12 @@ impl Callers {
         Callers::with_claims(path, rules, ClaimRules::default(), None, world)
     }
 
-    /// Returns an error if `keys` is a URL from which a key set can never be loaded.
+    /// Returns an error if `keys` is a URL that could never be used to load a key set.
     pub(crate) fn check_key_url(keys: &Path) -> anyhow::Result<()> {
         super::key_source::parse_url(keys).map(drop)
     }
 
-    /// Like `with_tokens`, but for an identity provider with custom claims, and with an optional proxy.
+    /// Like `with_tokens`, but also accepts rules for an identity provider's custom claims, and an optional proxy.
     pub(crate) fn with_claims(
         path: &Path,
         rules: TokenRules,
@@ -236,7 +237,7 @@ impl Callers {
         let Some((tokens, Authenticator { state, changes, .. })) = self.tokens() else {
             return std::future::pending().await;
         };
-        // Warn here, because the first set was read before logging started.
+        // Log the skipped keys only now, because the initial key set was read before logging was set up.
         log_skipped_keys(&tokens.source, &state.lock().keys);
         let update = |read| {
             if state.lock().update(&tokens.source, read) {
@@ -259,7 +260,7 @@ impl AuthMode {
 }
 
 impl Authenticator {
-    /// Returns the caller for this token or certificate, which is verified only if it is not in the cache.
+    /// Returns the caller for this token or certificate from the cache. On a cache miss, verifies the credential first.
     fn verify_cached(&self, credential: Credential<'_>) -> Result<Arc<ValidCredential>, NotAuthenticated> {
         const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(TokenError::Unverified(Unverified::WrongSignature));
         let bytes = match credential {

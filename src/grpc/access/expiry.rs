@@ -14,9 +14,9 @@ use crate::grpc::methods::Kind;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::status;
 
-/// How long a command may continue after its token becomes invalid, so that the caller learns the outcome. This is long
-/// enough for an operator who revokes their own tokens. Added to the polling interval, it stays below the documented
-/// limit of 3 seconds.
+/// How long a command may continue after its token becomes invalid, so that the caller learns the outcome. For example,
+/// an operator who revokes their own tokens still gets the response. This period plus the interval for polling
+/// revocations must stay below the documented limit of 3 seconds.
 const GRACE_PERIOD: Duration = Duration::from_millis(1_500);
 
 /// Resolves to the status that ends a call early, once the caller's credential is no longer valid.
@@ -27,7 +27,7 @@ pub(in crate::grpc) struct Cutoff {
 
 impl Cutoff {
     pub(super) fn new(permit: CallPermit, kind: Kind) -> Cutoff {
-        // Only streams are ended on expiry. The timer starts here, so that a slow client gains no extra time.
+        // Only streams end when the token expires. Start the timer now, so that a slow client gains no extra time.
         let left = permit.expires_in.filter(|_| kind.is_stream());
         let withdrawn = async move {
             let why = permit.wait_until_invalid().await;

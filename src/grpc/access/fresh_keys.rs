@@ -1,4 +1,5 @@
-//! Delays a call while the identity provider's keys are downloaded, so that the first token of a new key is accepted.
+//! Delays a call while the identity provider's keys are downloaded, so that even the first token signed with a new key
+//! is accepted.
 
 use std::sync::Arc;
 use std::task::{Context, Poll};

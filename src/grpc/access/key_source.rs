@@ -16,18 +16,18 @@ use crate::input;
 
 /// How often a key file is reloaded.
 const FILE_RELOAD_INTERVAL: Duration = Duration::from_secs(2);
-/// How often the keys at a URL are reloaded. A key that the provider has removed is accepted for up to this long.
+/// How often keys are reloaded from a URL. After the provider removes a key, the dealer may accept it for this long.
 const URL_RELOAD_INTERVAL: Duration = Duration::from_mins(1);
-/// The pause after a download that failed or was triggered by an unknown key. It is needed because anyone can send
-/// tokens with made-up key IDs.
+/// The minimum wait after a download that failed, or that a token with an unknown key ID triggered. Without the wait,
+/// anyone could force constant downloads by sending made-up key IDs.
 const COOLDOWN: Duration = Duration::from_secs(10);
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a call whose token has an unknown key ID waits for a download.
+/// The longest that a call waits for a key download if its token has an unknown key ID.
 const CALL_TIMEOUT: Duration = Duration::from_secs(3);
 /// The maximum size of a downloaded key set. Real key sets are a few kilobytes.
 const MAX_SET_BYTES: usize = 1024 * 1024;
 
-/// The origin of a key set.
+/// The file or identity provider from which the token keys are read.
 pub(super) enum KeySource {
     File(PathBuf),
     Provider(Box<Provider>),
@@ -43,7 +43,7 @@ pub(super) struct Provider {
     is_ready: watch::Sender<bool>,
 }
 
-/// Parses the value of the keys option as a URL. Returns `None` if the value is a file path.
+/// Parses the configured location of the key set as a URL. Returns `None` if the location is a file path.
 pub(super) fn parse_url(given: &Path) -> anyhow::Result<Option<Url>> {
     let is_url = |text: &&str| text.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('/'));
     let Some(text) = given.to_str().filter(is_url) else { return Ok(None) };
@@ -97,15 +97,15 @@ impl fmt::Display for KeySource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             KeySource::File(path) => path.display().fmt(f),
-            // Omit the query, which may contain a secret.
+            // Omit the URL's query string, which may contain a secret.
             KeySource::Provider(provider) => f.write_str(&provider.url[..Position::AfterPath]),
         }
     }
 }
 
 impl Provider {
-    /// Requests a download, and returns a future that waits for it. Returns `None` if the provider is down or during
-    /// the cooldown, so that made-up key IDs cannot delay a connection's calls for long.
+    /// Requests a download, and returns a future that waits for it. Returns `None` while the provider is down or
+    /// `COOLDOWN` applies, so that tokens with made-up key IDs cannot delay a connection's calls for long.
     pub fn refresh(&self) -> Option<BoxFuture<()>> {
         let mut is_ready = self.is_ready.subscribe();
         let waits = *is_ready.borrow_and_update();

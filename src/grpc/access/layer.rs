@@ -19,7 +19,8 @@ use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
 use crate::identity::{Caller, Role};
 
-/// Admits only the calls that the method table allows, and adds an `Arc<Caller>` to their extensions.
+/// Admits only the calls that the method table allows, and adds an `Arc<Caller>` to the extensions of each admitted
+/// request.
 #[derive(Clone)]
 pub(in crate::grpc) struct AccessLayer(pub Arc<Callers>);
 
@@ -78,7 +79,8 @@ impl<S> AccessService<S> {
         }
         let identity = self.callers.identify(request.headers(), peer.and_then(|peer| peer.certificate.as_deref()));
         let (caller, permit) = identity.map_err(|why| {
-            // Charge the connection for a bad token, because verifying one costs more than sending one.
+            // Count a bad token against the connection's read rate, because verifying a token costs more than sending
+            // it.
             if let (NotAuthenticated::Token(_), Some(peer)) = (&why, peer) {
                 peer.budget.add_wasted();
             }
@@ -92,7 +94,8 @@ impl<S> AccessService<S> {
             _ => {}
         }
         if let Some(Peer { ticket: Some(ticket), budget, .. }) = peer {
-            // Charge the connection for a rejection, because searching for room costs more than sending a call.
+            // Count a rejection against the connection's read rate, because searching for a connection to evict costs
+            // more than sending a call.
             ticket.admit(&caller).inspect_err(|_| budget.add_wasted()).map_err(AccessError::ConnectionLimit)?;
         }
         request.extensions_mut().insert(caller);
@@ -163,7 +166,8 @@ mod tests {
     use crate::identity::{SigningKey, TokenRules};
     use crate::world::World;
 
-    /// Verifying a bad token costs more than sending one, so without this charge anyone could keep the CPUs busy.
+    /// Verifying a forged token costs more than sending it. If forged tokens were not throttled, anyone could keep the
+    /// CPUs busy.
     #[tokio::test]
     async fn forged_token_counts_against_read_rate() {
         let folder = tempfile::tempdir().expect("a folder");

@@ -1,5 +1,5 @@
-//! Checks which players a request may specify. A platform may act and view as any player, a player only as themselves,
-//! and no other role may view as a player.
+//! Checks which players a request may specify. A platform may act as any player and request any player's view. A player
+//! may do so only for themselves. No other role may request a player's view.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::identity::{Caller, Role};
 use crate::ledger::HOUSE;
 use crate::{pb, telemetry};
 
-/// The sender of a request.
+/// The caller of a request, together with the request's headers.
 pub(in crate::grpc) struct Requester {
     /// The authenticated caller.
     pub caller: Arc<Caller>,
@@ -51,9 +51,9 @@ impl Requester {
     }
 }
 
-/// Checks that the caller may specify the players in `request`, and splits it into its sender and its message. If the
-/// caller is a player, empty player fields default to their own ID. This runs before any lookup, so a rejection does
-/// not reveal what exists.
+/// Checks that the caller may specify the players in `request`, and splits the request into a `Requester` and a
+/// message. If the caller is a player, empty player fields default to the caller's ID. The check runs before any
+/// lookup, so a rejection does not reveal which players or tables exist.
 pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result<(Requester, T), Status> {
     let (metadata, mut extensions, mut message) = request.into_parts();
     // `AccessLayer` inserted the caller.
@@ -121,8 +121,8 @@ pub(in crate::grpc) trait PlayerFields {
         None
     }
 
-    /// Describes what this request does that a table manager may never do, if anything. [`Rights`] covers the
-    /// restrictions that depend on the table.
+    /// If only a platform may make this request, returns a description of the action for the error that a table manager
+    /// gets. Restrictions that depend on the table are checked through [`Rights`] instead.
     fn platform_only_action(&self) -> Option<&'static str> {
         None
     }
@@ -225,7 +225,8 @@ impl PlayerFields for pb::WithdrawRequest {
         Some(&mut self.player_id)
     }
 
-    /// Requires an operator for the house's wallet, which holds the rake, and a cashier for any other.
+    /// Requires the operator role for the house's wallet, which holds the rake, and the cashier role for any other
+    /// wallet.
     fn needed_role(&self) -> Option<Role> {
         Some(if self.player_id == HOUSE { Role::Operator } else { Role::Cashier })
     }

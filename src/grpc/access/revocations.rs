@@ -1,4 +1,4 @@
-//! Polls the store for revocations and keeps them in memory, so that calls never have to read them.
+//! Polls the store for revocations and keeps them in memory, so that calls never have to query the store for them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,14 +43,15 @@ impl RevocationPoll {
         }
     }
 
-    /// Applies all revocations and restorations that were committed before this call.
+    /// Applies all staff records committed so far that revoke or restore a caller's tokens.
     pub async fn catch_up(&self) -> Result<(), DealerError> {
         if !self.callers.requires_auth() {
             return Ok(());
         }
         let mut cursor = self.cursor.lock().await;
         let mut records = self.dealer.revocations(cursor.as_ref().map_or(0, |last| last.number)).await?;
-        // A restore or a failover can lose records, whose numbers are then reused. In that case, reload everything.
+        // Reload everything if the last applied record has changed or is gone. Restoring a backup or failing over can
+        // lose records, and their numbers are then reused.
         if cursor.is_some() && records.first() != cursor.as_ref() {
             records = self.dealer.revocations(0).await?;
             tracing::error!("the database has lost revocations: redo them, or they lapse when this dealer restarts");

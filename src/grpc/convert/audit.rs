@@ -7,7 +7,7 @@ use crate::evidence::{Checkpoint, Head};
 use crate::ledger::TableId;
 use crate::pb;
 
-/// Parses the optional table to check and the heads of the supplied checkpoints.
+/// Parses a `Reconcile` request into the table to check, if any, and the size and root of each supplied checkpoint.
 pub fn parse_audit_request(request: &pb::ReconcileRequest) -> Result<(Option<TableId>, Vec<Head>), BadRequest> {
     let only = (!request.table_id.is_empty()).then(|| table_id(&request.table_id)).transpose();
     let head = |(at, note): (usize, &String)| match note.parse::<Checkpoint>() {

@@ -2,7 +2,7 @@
 
 use crate::pb;
 
-/// Stored data that no audit verifies. The limits in `docs/audit/check-the-records.md` list the columns.
+/// Descriptions of the stored data that no audit verifies. `docs/audit/check-the-records.md` lists the exact columns.
 const NEVER_CHECKED: [&str; 2] = [
     "the order of different tables in exports and in the queue of the log, and differences in time of up to 5 s",
     "the positions of webhooks, the lists of old keys and of migrations, and the signature of the stored checkpoint",
@@ -36,7 +36,7 @@ pub struct AuditInputs {
     pub has_keys: bool,
     /// Whether the audit compares the staff records with a state file.
     pub has_state: bool,
-    /// Whether the audit runs from the command line, so that its text may mention the options of `reconcile`.
+    /// Whether the audit runs from the command line. If so, its output may mention the options of `reconcile`.
     pub is_command: bool,
 }
 

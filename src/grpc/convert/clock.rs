@@ -14,7 +14,7 @@ const MIN_TIME_TO_ACT_MS: u32 = 100;
 /// A table's time settings, in milliseconds. 0 means that a setting is unset.
 pub(super) struct TimeSettings {
     pub clock: Clock,
-    /// The delay before an automatic deal. 0 deals immediately, and `None` disables automatic deals.
+    /// The delay before an automatic deal. 0 means no delay, and `None` disables automatic deals.
     pub deal_after: Option<u32>,
     pub spectator_delay: u32,
     pub cut: u32,

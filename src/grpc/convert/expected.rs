@@ -1,4 +1,4 @@
-//! Descriptions of the expected value for those field violations that also carry a machine-readable reason.
+//! The texts of the field violations that have a machine-readable reason. Each text describes the expected value.
 
 pub(super) const TOURNAMENT_STAKES: &str = "no value at a tournament table: its stakes are those of tournament.levels";
 pub(super) const TOURNAMENT_RAKE: &str = "{none: true} at a tournament table (R45)";
@@ -6,7 +6,7 @@ pub(super) const TOURNAMENT_SELF_SERVICE: &str = "false at a tournament table: i
 pub(super) const SAME_PLAYER: &str = "another player than player_id";
 pub(super) const UNKNOWN_VALUE: &str = "a value that this version knows";
 
-/// Returns the `FieldViolation` reason for a description, or an empty string if it has none.
+/// Returns the `FieldViolation` reason that belongs to the text `expected`, or an empty string if there is none.
 pub(in crate::grpc) fn violation_reason(expected: &str) -> &'static str {
     match expected {
         TOURNAMENT_STAKES => "TOURNAMENT_STAKES",

@@ -32,9 +32,9 @@ pub const fn head_of_format(format: ExportFormat) -> &'static str {
 
 /// Returns the text of each hand. The texts can be concatenated into one file.
 ///
-/// PHH and `PokerStars` text cannot represent a voided hand, so those formats omit voided hands. A history includes
-/// neither its table's seat count nor its tournament schedule, so `PokerStars` text assumes eight seats, and level
-/// numbers also count breaks.
+/// PHH and `PokerStars` text cannot represent a voided hand, so those formats omit voided hands. A `HandHistory` does
+/// not include the table's seat count or tournament schedule. `PokerStars` text therefore assumes eight seats, and
+/// counts breaks as levels.
 pub fn hands_in_format(format: ExportFormat, viewer: &Viewer, hands: Vec<HandHistory>) -> Vec<String> {
     hands.into_iter().filter_map(|history| format.format_hand(viewer, &Currencies::default(), history.into())).collect()
 }
@@ -79,8 +79,9 @@ impl ExportFormat {
         }
     }
 
-    /// Formats a hand as releases up to 0.2.0 did, if `partial` is a position in that older text. Their JSON had no
-    /// actors and no `low_cards`, and a resumed export must finish the line that such a release began.
+    /// Formats a hand in the JSON format of releases up to 0.2.0, which had no actors and no `low_cards`. This lets a
+    /// resumed export finish a line that such a release began. Returns `None` if `partial` does not refer to such a
+    /// line.
     pub(in crate::grpc) fn format_legacy_hand(
         self,
         history: &HandHistory,
@@ -129,7 +130,7 @@ fn json_line(history: &pb::GetHandHistoryResponse) -> Option<String> {
 /// The position that an export has reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ExportCursor {
-    /// The last hand that was sent completely or skipped.
+    /// The last hand that the export has either sent in full or skipped.
     pub after: HandEnd,
     /// The position within the next hand, if part of that hand was sent.
     pub partial: Option<PartialHand>,
@@ -142,7 +143,7 @@ pub struct ExportCursor {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PartialHand {
     pub sent: usize,
-    /// The length of the hand's whole text. A mismatch shows that the export was resumed with another format or viewer.
+    /// The length of the hand's whole text. If the length differs on resuming, the format or the viewer has changed.
     pub length: usize,
 }
 
@@ -153,8 +154,8 @@ pub struct SkippedHands {
     pub count: u64,
 }
 
-/// Encodes the resume token of an export. The token begins with a hash of the filter, because the cursor is only valid
-/// for that filter. Without a partly sent hand or skipped hands, it uses a short form that dealers of all versions
+/// Encodes the resume token of an export. The token begins with a hash of the filter, because the cursor is valid only
+/// for that filter. If no hand was partly sent or skipped, the token has a short form that dealers of all versions
 /// accept.
 pub fn encode_export_token(filter: Option<&pb::HandFilter>, cursor: ExportCursor) -> String {
     let ExportCursor { after, partial, skipped } = cursor;

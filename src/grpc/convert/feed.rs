@@ -25,8 +25,8 @@ pub fn feed_start(request: &pb::WatchLogRequest) -> Option<Start> {
     }
 }
 
-/// Builds a `WatchLog` response. `actors` has the same order as `entries`, or is empty if the caller may not see
-/// actors.
+/// Builds a `WatchLog` response. `actors` says who requested each of the `entries`, in the same order. It is empty if
+/// the caller may not see that.
 pub fn feed_page(
     entries: Vec<Entry>,
     actors: &[Option<Attribution>],
@@ -61,7 +61,7 @@ fn entry_kind(content: Content, actor: Option<pb::Actor>, is_auditor: bool) -> O
 
 fn public_hand_summary(played: &PlayedHand) -> pb::HandSummary {
     let mut listed = ListedHand::from_finished(played);
-    // Clear the best hands, because the result text would otherwise reveal the ranks of the winning hand.
+    // Clear each seat's `best_hand`, because the result text would otherwise reveal the ranks of the winning cards.
     for seat in &mut listed.hand.view.seats {
         seat.best_hand = None;
     }
@@ -112,8 +112,8 @@ pub(super) fn table_change(
             (change.opened_by, change.reason) = (auditor.to_string(), reason.to_string());
         }
         TableEvent::DeckOpened { quiet: true, .. } => return None,
-        // Only auditors learn who opened a deck. Hide the request ID too: the auditor chose it, so it may identify the
-        // case.
+        // Only auditors may learn who opened a deck. Hide the request ID too, because the auditor chose it and it may
+        // identify their investigation.
         TableEvent::DeckOpened { hand, .. } => {
             (change.hand_number, change.request_id, change.actor) = (saturating_i32(*hand), String::new(), None);
         }

@@ -16,7 +16,7 @@ const INITIAL_DOWN_CARDS: usize = 2;
 pub fn hand(answer: &HandAnswer) -> pb::Hand {
     let view = &answer.view;
     if view.seats.is_empty() {
-        // The spectator delay still hides the whole hand, so return only its identifiers.
+        // The view has no seats while the spectator delay hides the whole hand, so return only the hand's identifiers.
         let hand_id = answer.id.to_string();
         let table_id = answer.table.to_string();
         return pb::Hand { hand_id, table_id, hand_number: saturating_i32(view.number), ..pb::Hand::default() };

@@ -1,4 +1,4 @@
-//! Converts past hands into API messages, and parses the filters and page tokens of hand lists.
+//! Converts past hands into API messages, and parses the filters and page tokens of requests that list hands.
 
 use super::event::{actor, event};
 use super::fields::{BadRequest, ValidateAll};

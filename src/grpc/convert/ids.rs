@@ -12,7 +12,7 @@ use crate::ledger::{HOUSE, HandId, TableId};
 use crate::pb::{ActionType, Coded};
 use crate::telemetry;
 
-/// The maximum length of a reason, in characters.
+/// The maximum length of the `reason` field of a request, in characters.
 const REASON_MAX: usize = 200;
 /// The maximum length of a person's name, in characters.
 const NAME_MAX: usize = 64;
@@ -22,7 +22,7 @@ pub fn request_id(text: &str) -> Result<RequestId, BadRequest> {
     RequestId::new(text).ok_or_else(|| invalid_field("request_id", expected))
 }
 
-/// Returns the caller's span, if the request has exactly one valid `traceparent` header.
+/// Returns the caller's tracing span, if the request has exactly one valid `traceparent` header.
 pub fn trace_parent(headers: &HeaderMap) -> Option<telemetry::Caller> {
     let mut given = headers.get_all("traceparent").iter();
     let only = given.next().filter(|_| given.next().is_none())?;
@@ -61,7 +61,7 @@ pub fn parse_display_name(text: &str) -> Result<Option<PlayerName>, BadRequest> 
     PlayerName::new(text).map(Some).ok_or_else(|| invalid_field("display_name", PlayerName::EXPECTED))
 }
 
-/// Parses the ID of a player who can take a seat, which excludes the house.
+/// Parses the ID of a player who is to sit at a table. The reserved ID `house` is rejected.
 pub fn seated_player(text: &str) -> Result<PlayerId, BadRequest> {
     let player = player_id("player_id", text)?;
     if text == HOUSE {

@@ -14,13 +14,13 @@ pub fn parse_opening_filter(request: &pb::ListDeckOpeningsRequest) -> Result<Ope
     Ok(OpeningFilter { table, hand })
 }
 
-/// Returns the prefix of the page token. The cursor is an index in the signed log without a filter, and a table's
-/// sequence number with one, so the two cases use different prefixes.
+/// Returns the prefix of the page token, which depends on whether the request has a filter. With a filter, the cursor
+/// is the sequence number of a table record. Without one, it is an index in the signed log.
 fn token_prefix(request: &pb::ListDeckOpeningsRequest) -> char {
     if request.table_id.is_empty() && request.hand_id.is_empty() { 'o' } else { 'p' }
 }
 
-/// Decodes the page token into a cursor. The page contains the openings before that cursor.
+/// Decodes the page token into a cursor. The page lists the decks that were opened before that cursor.
 pub fn decode_opening_token(request: &pb::ListDeckOpeningsRequest) -> Result<Option<u64>, BadRequest> {
     parse_optional(&request.page_token, |token| decode_token(token, token_prefix(request)).map(u64::from_be_bytes))
 }
@@ -52,7 +52,7 @@ fn deck_opening(opening: DeckOpening) -> pb::DeckOpening {
     }
 }
 
-/// Decodes a page token into the number of the hand's records to skip.
+/// Decodes a page token into the number of records to skip at the start of the hand.
 pub fn decode_record_token(token: &str) -> Result<u64, BadRequest> {
     parse_optional(token, |token| decode_token(token, 'r').map(u64::from_be_bytes)).map(Option::unwrap_or_default)
 }

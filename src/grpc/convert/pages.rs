@@ -1,4 +1,4 @@
-//! Parses the filters, page sizes and page tokens of lists. A page token encodes where the next page starts.
+//! Parses the filters, page sizes and page tokens of list requests. A page token encodes where the next page starts.
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::{currency, parse_chips, player_id, table_id};
@@ -31,7 +31,7 @@ pub(super) fn parse_optional<T>(
     if text.is_empty() { Ok(None) } else { read(text).map(Some) }
 }
 
-/// Parses the `currency` and `all_currencies` fields of a list request. `prefix` is their path in the request.
+/// Parses the `currency` and `all_currencies` fields of a list request. Errors put `prefix` before the field names.
 pub(super) fn parse_currencies(prefix: &str, name: &str, all: bool) -> Result<Currencies, BadRequest> {
     let field = format!("{prefix}currency");
     match (all, name) {

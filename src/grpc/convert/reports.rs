@@ -39,8 +39,8 @@ fn parse_period([start, end]: [Option<Timestamp>; 2]) -> Result<Period, BadReque
     }
 }
 
-/// Decodes a report's page token, which has up to three dot-separated parts: the position, the generation and the last
-/// table.
+/// Decodes a report's page token, which has up to three parts separated by dots. They are the position in the report,
+/// the generation (which changes whenever the reports are rebuilt), and the last table of the previous page.
 fn decode_page_token(token: &str) -> Result<ReportPage, BadRequest> {
     let mut parts = token.splitn(3, '.');
     let bytes = decode_token::<32>(parts.next().unwrap_or_default(), 'p')?;

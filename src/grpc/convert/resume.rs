@@ -28,7 +28,7 @@ pub fn resume_hand_token(hand: HandId, after: Tip) -> String {
     encode_resume_token(&[&hand.0, &encode_tip(after)])
 }
 
-/// Encodes the token that resumes the feed after the last leaf of the tree `cursor`.
+/// Encodes the token that resumes the feed after the first `cursor.size` entries.
 pub(super) fn resume_log_token(cursor: Head) -> String {
     encode_resume_token(&[&FEED_TOKEN_PREFIX, &cursor.size.to_be_bytes(), &cursor.root.0])
 }
@@ -60,7 +60,7 @@ fn encode_resume_token(parts: &[&[u8]]) -> String {
     URL_SAFE_NO_PAD.encode(parts.concat())
 }
 
-/// Encodes a number in four bytes, which is enough for the records of any stream and the hands of any table.
+/// Encodes a sequence number or hand number in four bytes, which is enough for any stream or table.
 fn encode_number(number: u64) -> [u8; 4] {
     u32::try_from(number).unwrap_or(u32::MAX).to_be_bytes()
 }
@@ -69,7 +69,7 @@ fn encode_tip(tip: Tip) -> Vec<u8> {
     [&encode_number(tip.seq.0)[..], &tip.hash.0].concat()
 }
 
-/// Decodes a token with `parts`. The token must begin with the stream's `id` and have no trailing bytes.
+/// Decodes a token that begins with the stream's `id`. `parts` parses the rest, and must consume all of it.
 fn decode_resume_token<T, const N: usize>(
     token: &str,
     id: [u8; N],

@@ -9,9 +9,10 @@ use crate::pb;
 
 /// The number of cards dealt to a seat that stays until the end of a hand.
 const MAX_CARDS: usize = 7;
-/// The maximum number of characters of an invalid card that an error quotes.
+/// How many characters of an invalid card are quoted in an error message.
 const MAX_QUOTED: usize = 8;
-/// The maximum number of invalid fields that an error lists. Clients limit the size of an error to a few kilobytes.
+/// The maximum number of invalid fields in one error. The limit exists because clients accept only a few kilobytes of
+/// error details.
 const MAX_ERRORS: usize = 8;
 
 /// The scripted cards of each seat. `None` means any card.

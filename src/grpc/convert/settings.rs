@@ -23,7 +23,8 @@ const MAX_RAISES: i32 = 20;
 pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadRequest> {
     let given = given.ok_or_else(|| invalid_field("settings", "settings with stakes, rules and rake"))?;
     let preset = parse_preset(given.rules.as_ref());
-    // If the preset is invalid, fall back to one with default stakes, so that the other fields are still validated.
+    // If the preset is invalid, continue with a preset that has default stakes, so that the other fields are still
+    // validated.
     let fallback = preset.clone().unwrap_or(Preset::FullTilt);
     let read = (
         (parse_table_name(&given.display_name), given.guests.as_ref().map(parse_guests).transpose()).all(),
@@ -79,9 +80,9 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
     })
 }
 
-/// Returns the settings to use in the request hash of `CreateTable`. Earlier versions gave a tournament table the
-/// `heads_up_cap` of a cash table. The hash keeps that value, so that any version recognises the retry of a request
-/// that another version executed.
+/// Returns the settings to use in the request hash of `CreateTable`. Earlier versions gave tournament tables the same
+/// default `heads_up_cap` as cash tables. The hash still uses that default, so that a retry is recognised even if a
+/// different version executed the original request.
 pub fn hashed_settings(request: &pb::CreateTableRequest, resolved: &TableSettings) -> TableSettings {
     let mut hashed = resolved.clone();
     if request.settings.as_ref().and_then(|given| given.rules).is_some_and(|rules| rules.heads_up_cap == 0) {

@@ -10,7 +10,8 @@ use crate::identity::NAME_MAX;
 use crate::pb::{self, StaffRecordKind as Kind};
 use crate::store::staff::{StaffKind, StaffRecord};
 
-/// Validates the reason for a staff action. It is optional only when ending a suspension, revocation or pause.
+/// Validates the reason for a staff action. A reason is required unless the action ends a suspension, revocation or
+/// pause.
 pub fn parse_reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
     match kind {
         _ if !reason.trim().is_empty() => ids::parse_reason(reason),
@@ -19,7 +20,7 @@ pub fn parse_reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadReques
     }
 }
 
-/// Validates a case ID. An empty ID refers to the shared case.
+/// Validates a case ID. It may be empty, because all requests without a `case_id` share one case.
 pub fn parse_case_id(id: &str) -> Result<&str, BadRequest> {
     let fits = id.len() <= 64 && id.bytes().all(|byte| byte.is_ascii_graphic());
     if fits { Ok(id) } else { Err(invalid_field("case_id", "up to 64 printable ASCII characters without spaces")) }
@@ -29,7 +30,7 @@ pub fn parse_caller_name(name: &str) -> Result<Arc<str>, BadRequest> {
     parse_text("name", name, NAME_MAX)
 }
 
-/// Validates the subject filter. An empty string matches all subjects.
+/// Validates the filter on the subject of staff records, such as a player's ID. An empty string matches all subjects.
 pub fn parse_subject(subject: &str) -> Result<Arc<str>, BadRequest> {
     parse_optional(subject, |subject| parse_text("subject", subject, NAME_MAX)).map(Option::unwrap_or_default)
 }

@@ -17,7 +17,8 @@ pub(super) fn seat_number(seat: Seat) -> i32 {
     i32::from(seat.number())
 }
 
-/// Converts a count or sequence number to the API's `i32`, saturating. No stream ever has two billion records.
+/// Converts a count or sequence number to the API's `i32`, saturating at `i32::MAX`. No real stream reaches that limit
+/// of two billion records.
 pub(super) fn saturating_i32(number: u64) -> i32 {
     i32::try_from(number).unwrap_or(i32::MAX)
 }

@@ -21,7 +21,8 @@ pub(super) fn parse_stakes_and_schedule(
     };
     let (tournament, ()) = (parse_schedule(schedule, preset), check_tournament_settings(given)).all()?;
     let first = tournament.first_stakes();
-    // Accept the first level's stakes, which responses include, so that a table's settings can be reused for another.
+    // Allow `stakes` if it equals the stakes of the first level. Responses include that value, and callers may copy a
+    // table's settings from a response to create another table.
     if given.stakes.is_some() && parse_stakes("settings.stakes", given.stakes.as_ref(), preset).ok() != Some(first) {
         return Err(stakes_not_allowed());
     }
@@ -39,7 +40,7 @@ fn check_tournament_settings(given: &pb::TableSettings) -> Result<(), BadRequest
         ("currency", given.currency.is_empty(), "a currency for the chips of this tournament, such as \"cup-17\""),
         ("time_to_act", !is_set(given.time_to_act), "a duration: a tournament table cannot wait indefinitely"),
         ("rake", given.rake.as_ref().is_some_and(|rake| !rake.none), super::expected::TOURNAMENT_RAKE),
-        // Allow 1, because responses report that value when there is no minimum.
+        // Allow a `min_buy_in` of 1, because responses report that value when there is no minimum.
         ("min_buy_in", given.min_buy_in > 1, must_be_unset),
         ("max_buy_in", given.max_buy_in > 0, must_be_unset),
         ("return_window", is_set(given.return_window), must_be_unset),

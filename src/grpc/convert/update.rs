@@ -1,4 +1,5 @@
-//! Parses an `UpdateTable` request, which replaces the settings in its mask and leaves the others unchanged.
+//! Parses an `UpdateTable` request, which replaces the settings listed in its field mask and leaves the others
+//! unchanged.
 
 use std::sync::Arc;
 
@@ -70,8 +71,8 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
     Ok(SettingsUpdate { bytes, apply: Arc::new(apply) })
 }
 
-/// Preserves a tournament table's heads-up cap if an update specifies the same preset again. Earlier versions gave
-/// tournament tables with the WSOP preset no cap, and such an update must not add one.
+/// Keeps a tournament table's `heads_up_cap` if an update specifies the table's current preset again. Earlier versions
+/// created WSOP tournament tables without a heads-up cap, and such an update must not add the cap.
 fn preserve_heads_up_cap(new: Option<&mut pb::HouseRules>, current: &HouseRules) {
     if let Some(new) = new.filter(|new| new.preset == current.preset.code() && new.heads_up_cap == 0)
         && current.heads_up_cap == current.preset.rules().heads_up_cap
@@ -106,7 +107,7 @@ fn replace_setting(current: &mut pb::TableSettings, new: &pb::TableSettings, pat
                 _ => return false,
             }
         }
-        // An empty list keeps the table private. Only "guests" can make it public.
+        // An empty `player_ids` keeps the table private. Only the path "guests" can make the table public.
         Some(("guests", "player_ids")) => current.guests = Some(new.guests.clone().unwrap_or_default()),
         Some(_) => return false,
         None => match path {

@@ -54,7 +54,8 @@ pub fn parse_wallet_filter(request: &pb::ListWalletsRequest) -> Result<WalletFil
 
 /// A query for a list of transfers, with the position at which the page starts.
 pub enum TransferList {
-    /// Transfers in one currency. The query specifies the owner, because the wallet's key can depend on the table.
+    /// Transfers in one currency. The query specifies a player rather than a wallet key, because the key can depend on
+    /// the table's currency.
     InCurrency { query: TransferQuery, currency: Currency, after: Option<Seq> },
     /// One player's transfers in all currencies.
     OfOwner { query: OwnerTransfers, after: Option<TransferCursor> },

@@ -32,7 +32,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The length of the prefix that gRPC puts before each message.
 pub(super) const MESSAGE_HEADER_BYTES: usize = 5;
 
-/// Wraps a service in a [`BudgetService`]. Without [`CallerLimits`], a caller can make any number of calls.
+/// Wraps a service in a [`BudgetService`]. If the [`CallerLimits`] are `None`, a caller can make any number of calls.
 #[derive(Clone, Default)]
 pub(in crate::grpc) struct BudgetLayer(pub Option<Arc<CallerLimits>>);
 
@@ -97,7 +97,7 @@ where
                 Err(TooManyStreams(limit)) => return Ok(status::too_many_streams(limit).into_http()),
             };
             let final_status = move |()| {
-                // A health stream has already reported the shutdown, so it ends with `OK`.
+                // A health stream has already reported the shutdown in a message, so it ends with `OK`.
                 if kind.is_health() {
                     Status::ok("")
                 } else {
@@ -105,12 +105,13 @@ where
                 }
             };
             let end = kind.is_endless().then(|| Box::pin(closing.wait().map(final_status)) as BoxFuture<Status>);
-            // Reflection's request stream may stay open, so it has no timeout. The size limit covers all its messages.
+            // A reflection call may keep its request stream open, so it has no timeout. The size limit applies to the
+            // total of its messages.
             let request = request.map(|body| RequestBody::limit(body, &budget, kind != Kind::Reflection));
             let response = match (kind, &counted) {
                 (Kind::Lobby | Kind::List | Kind::SlowReport, Some(counted)) => {
-                    // Read the request before taking a permit, so that a slow client cannot block others with the same
-                    // name or address.
+                    // Read the request before taking a permit. Otherwise a slow client could block other clients that
+                    // share its caller name or address.
                     let request = match buffer_request(request).await {
                         Ok(request) => request,
                         Err(status) => return Ok(status::with_reason(status.into_http())),
@@ -138,8 +139,8 @@ where
 }
 
 /// Runs a call, and returns `None` if its task panics. `Read` and `Lobby` calls run in their own task, so that they
-/// hold their permits until the database is done, even if the client cancels. Slower reads are dropped with the call,
-/// and the store cancels their statements.
+/// hold their permits until the database is done, even if the client cancels. Slower kinds of read are dropped when the
+/// client cancels, and the store then cancels their SQL statements.
 async fn run_call<T: Send + 'static>(kind: Kind, call: impl Future<Output = T> + Send + 'static) -> Option<T> {
     match kind {
         Kind::Read | Kind::Lobby => to_the_end(async move { Ok(call.await) }).await.ok(),
@@ -156,7 +157,8 @@ async fn buffer_request(request: Request<Body>) -> Result<Request<Body>, Status>
 /// Reads a request body into one buffer. The frames are copied, because even a tiny frame keeps a whole transport
 /// buffer alive.
 pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
-    // Reject by the declared length first, so that a client waiting for `100 Continue` never sends the body.
+    // Check the declared length before reading, so that a client that waits for `100 Continue` never sends an oversized
+    // body.
     if body.size_hint().lower() > (MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES) as u64 {
         return Err(request_too_long());
     }
@@ -167,7 +169,7 @@ pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
     Ok(bytes)
 }
 
-/// Returns the error for an oversized request. [`status::with_reason`] adds the limit to it later.
+/// Returns the error for an oversized request. [`status::with_reason`] later adds the size limit to the error.
 fn request_too_long() -> Status {
     Status::out_of_range("the request is too long")
 }
@@ -178,7 +180,7 @@ struct RequestBody {
     budget: Arc<Budget>,
     bytes: usize,
     has_timeout: bool,
-    /// The timer starts when the service first waits for the client.
+    /// The timeout, which starts the first time that the service has to wait for the client's data.
     timeout: Option<Pin<Box<Sleep>>>,
 }
 
@@ -193,7 +195,8 @@ impl RequestBody {
         if self.bytes > MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES {
             return Err(request_too_long());
         }
-        // Always accept short requests, because other clients may share this connection, for example behind a proxy.
+        // Accept short requests even if the budget is used up, because other clients may share this connection, for
+        // example through a proxy.
         if has_room || self.bytes <= SHORT_REQUEST_BYTES { Ok(()) } else { Err(status::too_many_partial_requests()) }
     }
 }
@@ -236,7 +239,7 @@ struct ResponseBody {
     body: Body,
     budget: Arc<Budget>,
     permit: Permit,
-    /// For an endless stream, resolves to the final status when the connection begins to close.
+    /// Set only for endless streams. Resolves to the stream's final status when the connection begins to close.
     end: Option<BoxFuture<Status>>,
     _counted: Option<CallGuard>,
 }
@@ -286,7 +289,7 @@ mod tests {
         request
     }
 
-    /// Without this charge, a client could start and cancel calls indefinitely.
+    /// If cancelled calls were not throttled, a client could start and cancel calls without limit.
     #[tokio::test]
     async fn cancelled_call_counts_against_read_rate() {
         let peer = Peer::default();
@@ -299,7 +302,7 @@ mod tests {
         assert_eq!(peer.budget.take_wasted(), 0);
     }
 
-    /// With a limit of three lists, three start although none finishes, and the fourth waits.
+    /// With a limit of three, the first three list calls start and never finish, so the fourth has to wait.
     #[tokio::test(start_paused = true)]
     async fn concurrent_lists_are_limited_per_caller() {
         let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
@@ -310,14 +313,14 @@ mod tests {
             pending::<Result<Response<Body>, Infallible>>()
         });
         let service = BudgetLayer(Some(callers)).layer(slow);
-        // Use a separate connection for each call, because connections have their own limit on lists.
+        // Use a separate connection for each call, because each connection also limits its list calls.
         let call = || tokio::spawn(service.clone().oneshot(request(LIST, &Peer::default())));
         let calls: Vec<_> = (0..4).map(|_| call()).collect();
         for _ in 0..3 {
             timeout(REQUEST_TIMEOUT, lists.recv()).await.expect("the list begins");
         }
         assert!(timeout(WAIT, lists.recv()).await.is_err(), "one list too many");
-        // The database keeps working on a cancelled list for a moment, so the list holds its permit until then.
+        // The database keeps working for a moment after a list call is cancelled, so the call keeps its permit.
         calls.iter().for_each(tokio::task::JoinHandle::abort);
         let _next = call();
         assert!(timeout(WAIT, lists.recv()).await.is_err(), "cancelled lists still count");

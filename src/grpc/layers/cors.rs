@@ -39,8 +39,8 @@ pub(in crate::grpc) fn layer(origins: &[HeaderValue]) -> CorsLayer {
         .max_age(MAX_AGE)
 }
 
-/// Rejects calls from pages of other origins. CORS alone is not enough, because a browser skips the preflight if the
-/// page's own host name resolves to this service.
+/// Rejects calls from web pages whose origin is not in the list. CORS alone is not enough, because a browser skips the
+/// preflight request if the page's own host name resolves to this service.
 #[derive(Clone)]
 pub(in crate::grpc) struct OriginLayer(pub Arc<[HeaderValue]>);
 

@@ -1,10 +1,11 @@
-//! Enforces callers' deadlines on the server. The client has its own timer, but its error carries no reason.
+//! Enforces callers' deadlines on the server. Clients enforce them too, but only the server's error includes a
+//! machine-readable reason.
 
 use std::time::Duration;
 
 use tonic::codegen::http::HeaderMap;
 
-/// The most by which a call ends before its deadline, so that the server's timer fires before the client's.
+/// The server ends a call up to this long before its deadline, so that the server's timer fires before the client's.
 const MARGIN: Duration = Duration::from_millis(5);
 
 /// Parses the caller's `grpc-timeout` header, which has up to eight digits and a unit.

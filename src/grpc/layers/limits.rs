@@ -14,7 +14,7 @@ use crate::grpc::net::admission::Owner;
 use crate::identity::Caller;
 use crate::world::Stopwatch;
 
-/// An idle caller may make this period's worth of calls in one burst.
+/// The burst allowance. An idle caller may make at once as many calls as its rate allows in this period.
 const BURST: Duration = Duration::from_secs(2);
 /// The suggested retry delay for a call that was rejected because too many others were in progress.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
@@ -35,10 +35,11 @@ pub struct Allowance {
 pub struct Allowances {
     /// The limits for each player.
     pub player: Allowance,
-    /// The limits for each other caller, such as a platform. Anonymous callers are distinguished by address.
+    /// The limits for each caller that is not a player, such as a platform. Anonymous callers are distinguished by
+    /// address.
     pub platform: Allowance,
-    /// The maximum number of concurrent list calls per caller, which leaves the dealer capacity to read for others. For
-    /// a player, the limit is always one.
+    /// The maximum number of concurrent list calls per caller, so that one caller cannot use all of the dealer's
+    /// capacity for reads. For a player, the limit is always one.
     pub lists: u32,
 }
 
@@ -46,9 +47,10 @@ pub struct Allowances {
 struct Usage {
     calls: AtomicU32,
     streams: AtomicU32,
-    /// Separate permits for the lobby, reports and other lists, so that one kind never waits for another.
+    /// One semaphore each for lobby calls, reports and other list calls, so that one kind never waits for another.
     lists: [Arc<Semaphore>; 3],
-    /// When the calls so far would have been used up at the maximum rate, in microseconds on the limiter's clock.
+    /// The time until which the caller's calls so far have used up its rate, in microseconds on the limiter's clock.
+    /// Each call moves this time forward.
     spent_until: AtomicU64,
 }
 
@@ -73,7 +75,7 @@ pub(in crate::grpc) struct CallerLimits {
 #[derive(Default)]
 struct UsageMap {
     by_caller: HashMap<Owner, Arc<Usage>>,
-    /// The map size at which idle callers are next removed.
+    /// The number of tracked callers at which the idle ones are next removed.
     next_sweep: usize,
 }
 
@@ -83,15 +85,15 @@ pub(super) struct CallGuard {
     is_stream: bool,
 }
 
-/// A permit that is held while a list is being read.
+/// A permit that is held while a list call is in progress.
 pub(super) struct ListPermit {
     _permit: Option<OwnedSemaphorePermit>,
-    /// Keeps the caller in the map, even after the call is cancelled.
+    /// Keeps the caller's entry in `CallerLimits` from being removed, even after the call is cancelled.
     _usage: Arc<Usage>,
 }
 
 impl CallGuard {
-    /// Waits until the caller may start another list of this kind.
+    /// Waits until the caller may start another list call of this kind.
     pub async fn begin_list(&self, kind: Kind) -> ListPermit {
         let [lobby, reports, others] = &self.usage.lists;
         let limit = match kind {
@@ -125,7 +127,8 @@ impl Usage {
         if is_stream { &self.streams } else { &self.calls }
     }
 
-    /// Counts a call if `allowance` permits it. The map is locked, so the only concurrent change is a call ending.
+    /// Counts a call if `allowance` permits it. This runs with the map of callers locked, so no other call can begin
+    /// concurrently, although one can end.
     fn begin(self: &Arc<Usage>, allowance: &Allowance, now: u64, is_stream: bool) -> Result<CallGuard, LimitExceeded> {
         let (what, limit) =
             if is_stream { ("open streams", allowance.streams) } else { ("concurrent calls", allowance.calls) };
@@ -146,7 +149,7 @@ impl Usage {
         Ok(CallGuard { usage: Arc::clone(self), is_stream })
     }
 
-    /// Whether this entry is equivalent to a fresh one, and can therefore be removed.
+    /// Whether the caller has no calls in progress and its full burst allowance, so that its entry can be removed.
     fn is_idle(self: &Arc<Usage>, now: u64) -> bool {
         // Each call in progress holds a reference.
         Arc::strong_count(self) == 1 && self.spent_until.load(Ordering::Relaxed) <= now
@@ -167,7 +170,7 @@ impl CallerLimits {
     ) -> Result<CallGuard, LimitExceeded> {
         let owner = Owner::identify(caller, address);
         let Allowances { player, platform, lists } = &self.allowances;
-        // A player needs only one list at a time.
+        // A player never needs more than one list call at a time.
         let (allowance, lists) = if owner.is_player() { (player, 1) } else { (platform, *lists) };
         let now = to_micros(self.clock.elapsed());
         let mut usages = self.usages.lock();

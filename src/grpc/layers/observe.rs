@@ -96,7 +96,7 @@ where
 }
 
 pin_project! {
-    /// A response body that records the end of the call when the body ends.
+    /// A response body that records the call's status when the trailers are sent, or when the body ends or fails.
     pub(in crate::grpc) struct ObservedBody<B> {
         call: Option<Call>,
         #[pin]
@@ -113,7 +113,7 @@ impl<B: Body> Body for ObservedBody<B> {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<http_body::Frame<B::Data>, B::Error>>> {
         let this = self.project();
-        // Poll within the call's context, so that a stream that fails can record the reason.
+        // Poll within the call's telemetry context, so that a failing stream can record the reason for its error.
         let polled = match this.call {
             Some(call) => call.enter(|| this.inner.poll_frame(context)),
             None => this.inner.poll_frame(context),

@@ -1,7 +1,7 @@
 //! Distinguishes gRPC, gRPC-Web and Connect by content type, and rejects everything else.
 //!
-//! tonic ignores the content type. A page from any origin may post `text/plain`, a form or a body without a type, so
-//! such requests must never reach a service.
+//! The check is needed because tonic ignores the content type. Browsers let a page from any origin post `text/plain`, a
+//! form or a body without a type, so such requests must never reach a service.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -46,7 +46,7 @@ impl Protocols {
     fn route(self, request: &Request<Body>) -> Route {
         let unsupported = |why| Route::Rejected(StatusCode::UNSUPPORTED_MEDIA_TYPE, why);
         let header = request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
-        // Reject a list of types, because a browser might use a type other than the first.
+        // Reject a header that lists several content types, because a browser might go by a type other than the first.
         let media_type =
             header.filter(|list| !list.contains(',')).and_then(|text| text.split(';').next()).unwrap_or("");
         let is_grpc =

@@ -1,12 +1,13 @@
 //! Decides which connections may stay open. This module uses no clock or sockets, and returns its decisions as values.
 //!
 //! The caller behind a new connection is unknown, so the connection is accepted even if the dealer is full. It waits in
-//! a spare slot, where it can make health checks. Its first authorised call identifies its owner, and only then does it
-//! count against the limits. If a limit is reached, it either replaces another connection or its call is rejected.
+//! a spare slot, where it can make health checks. The caller of its first authorised call becomes its `Owner`, and only
+//! then does the connection count against the limits. If a limit has been reached, either another connection is evicted
+//! or the call is rejected.
 //!
 //! The total limit and the per-address limit follow the same rules:
-//! - Players and non-players are each entitled to half. Either side may use what the other leaves free.
-//! - Beyond that, the caller with the most connections loses one to a caller with at least two fewer.
+//! - Players and non-players are each entitled to half of the limit. Either side may use what the other leaves free.
+//! - Otherwise, the caller with the most connections must give one up to a caller that has at least two fewer.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -16,11 +17,11 @@ use super::peer::client_network;
 use crate::engine::PlayerId;
 use crate::identity::Caller;
 
-/// Each limit has this many spare slots, plus a tenth of the limit.
+/// The base number of spare slots for connections whose caller is not yet known. A tenth of the limit is added to it.
 const SPARE_SLOTS: usize = 16;
 /// How many extra loopback connections a full dealer admits, so that an operator can still connect.
 const LOOPBACK_SLOTS: usize = 8;
-/// How many ticks a connection may stay open beyond a limit without making a call.
+/// How many calls of `tick` a connection in excess of a limit survives without making a call of its own.
 const FIRST_CALL_TIMEOUT_TICKS: u64 = 3;
 
 /// Returns the highest connection limit that needs at most this many sockets, including spare slots.
@@ -31,7 +32,7 @@ pub(crate) fn max_connections_for(sockets: u64) -> u64 {
 /// The ID of a connection. Later connections have higher IDs.
 pub(super) type Id = u64;
 
-/// The identity under which calls and connections are counted.
+/// The caller against whose limits a call or connection is counted.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(in crate::grpc) enum Owner {
     Player(PlayerId),
@@ -40,7 +41,8 @@ pub(in crate::grpc) enum Owner {
 }
 
 impl Owner {
-    /// Returns the owner of a call. If authentication is off, callers have no names and are distinguished by address.
+    /// Returns the `Owner` against which a call is counted. If authentication is off, callers have no names and are
+    /// distinguished by address.
     pub fn identify(caller: Option<&Caller>, address: Option<IpAddr>) -> Owner {
         match caller {
             Some(Caller { player: Some(player), .. }) => Owner::Player(player.clone()),
@@ -89,7 +91,7 @@ enum State {
     Closing,
 }
 
-/// A set of connections that share a limit: all of the dealer's, or those from one address.
+/// A set of connections that share a limit: either all connections of the dealer, or those from one address.
 #[derive(Default)]
 struct Group {
     unowned: BTreeSet<Id>,
@@ -129,7 +131,8 @@ impl Group {
         self.player_owned -= usize::from(owner.is_player());
     }
 
-    /// Picks the connection to evict so that `newcomer` can have one more. It is always its owner's newest connection.
+    /// Picks a connection to evict so that `newcomer` can have one more. The result is always the newest connection of
+    /// the caller that loses it.
     fn pick_victim(&self, newcomer: &Owner) -> Option<Id> {
         let own = self.by_owner.get(newcomer).map_or(0, BTreeSet::len);
         let players = self.player_owned;
@@ -161,8 +164,8 @@ impl Admission {
         Admission { limits, connections, all, by_network, next: 0, ticks: 0 }
     }
 
-    /// Adds a new connection. If the spare slots are full, the address that occupies the most of them loses its oldest
-    /// spare connection, so idle connections evict only each other.
+    /// Adds a new connection. If all spare slots are taken, evicts the oldest spare connection of the address that has
+    /// the most. Unidentified connections therefore evict only each other.
     pub fn accept(&mut self, address: IpAddr) -> (Id, Option<Eviction>) {
         let Limits { total, per_address, .. } = self.limits;
         let own = self.by_network.get(&client_network(address)).filter(|own| own.has_no_spare_room(per_address));
@@ -185,11 +188,12 @@ impl Admission {
         }
     }
 
-    /// Assigns the connection to `owner` after an authorised call. A connection belongs to its first caller, although a
-    /// proxy may send the calls of many. The only exception is that a non-player takes it over from a player.
+    /// Assigns the connection to `owner` after an authorised call. A connection stays assigned to its first caller,
+    /// even if a proxy sends it the calls of many callers. The only exception is that a player's connection is
+    /// reassigned when a non-player calls on it.
     ///
     /// # Errors
-    /// If there is no room. The connection keeps its spare slot, and its next call can try again.
+    /// Fails if there is no room. The connection keeps its spare slot, and its next call can try again.
     pub fn admit(&mut self, id: Id, owner: Owner) -> Result<Option<Eviction>, Limit> {
         let victim = match self.connections.get(&id) {
             Some((address, State::New(_) | State::Probe)) => self.find_room(*address, &owner)?,
@@ -211,7 +215,8 @@ impl Admission {
         let extra = if is_local && !owner.is_player() { LOOPBACK_SLOTS } else { 0 };
         let group = self.by_network.get(&client_network(address)).unwrap_or(&self.all);
         let is_address_full = group.owned >= per_address as usize;
-        // Evict the player's oldest connection, which may be dead: a phone that switches networks does not close it.
+        // A player at their limit loses their oldest connection. That one may be dead anyway, because a phone does not
+        // close its connections when it switches networks.
         let own = self.all.by_owner.get(owner).filter(|ids| owner.is_player() && ids.len() >= per_player as usize);
         if let Some(own) = own {
             let candidates = if is_address_full { group.by_owner.get(owner) } else { Some(own) };
@@ -230,7 +235,8 @@ impl Admission {
         Ok(None)
     }
 
-    /// Evicts connections beyond a limit that have not made a call in time, oldest first. Call this every second.
+    /// Evicts the connections that exceed a limit and have not made their first call in time, oldest first. Call this
+    /// every second.
     pub fn tick(&mut self) -> Vec<Eviction> {
         self.ticks += 1;
         let Limits { total, per_address, .. } = self.limits;
@@ -285,8 +291,8 @@ mod tests {
 
     const LIMITS: Limits = Limits { total: 6, per_address: 4, per_player: 3 };
 
-    /// Connects and admits a client written like `a1`: the letter is the owner, and the digit is the address.
-    /// Lower-case letters are players.
+    /// Connects and admits the client that `word` describes, such as `a1`. The letter is the caller, and the digit is
+    /// the address. Lower-case letters are players.
     fn connect(admission: &mut Admission, word: &str) -> (Id, Result<Option<Eviction>, Limit>) {
         let (name, address) = word.split_at(1);
         let (id, _) = admission.accept(IpAddr::from([10, 0, 0, address.parse().expect("a digit")]));

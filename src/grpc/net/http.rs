@@ -28,7 +28,8 @@ const PING_TIMEOUT: Duration = Duration::from_secs(10);
 const DRAIN_TIMEOUT: Duration = Duration::from_hours(1);
 /// The maximum size of a request's headers, as HTTP/2 counts it. Other gRPC implementations use the same limit.
 const MAX_HEADER_BYTES: u32 = 8 * 1024;
-/// The maximum header size for pages and for HTTP/1.1. A browser sends the cookies of every application on a host.
+/// The maximum header size for web pages and for HTTP/1.1. It is larger because a browser sends the cookies of every
+/// application on the same host.
 const MAX_PAGE_HEADER_BYTES: u16 = 32 * 1024;
 /// The number of calls that a client may cancel before the service has seen them. A client that exceeds this is
 /// disconnected.

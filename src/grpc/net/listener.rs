@@ -24,12 +24,13 @@ use super::tls::Tls;
 use crate::telemetry::{Fault, count_closed};
 use crate::world::panics::contain;
 
-/// How long calls in progress may continue after the stop signal, or after their connection is evicted. This is longer
-/// than a command can wait for the database, but bounded so that an unresponsive client cannot delay shutdown.
+/// How long calls in progress may continue after the stop signal, or after their connection is evicted. The period is
+/// longer than a command's longest wait for the database. It is limited so that an unresponsive client cannot block
+/// shutdown.
 const GRACE_PERIOD: Duration = Duration::from_secs(8);
-/// How often connection problems are logged, with a count.
+/// How often the numbers of failed and closed connections are logged.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
-/// How long to wait after an accept error such as too many open files, which would recur on an immediate retry.
+/// How long to wait after `accept` fails. An error such as "too many open files" would recur on an immediate retry.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// The limits on the number and age of connections.
@@ -55,7 +56,7 @@ pub(in crate::grpc) async fn serve(
         () = acceptor.run(&listener) => {}
         () = shared.reload_tls() => {}
     }
-    // Accept the backlog, because these clients are already connected and may have sent calls.
+    // Accept the connections that the OS has queued, because those clients may already have sent calls.
     while let Some(Ok((socket, address))) = listener.accept().now_or_never() {
         acceptor.accept(socket, address.ip());
     }
@@ -85,8 +86,9 @@ impl Shared {
 
     /// Serves a connection until the client closes it, or until `end` completes and the calls in progress finish.
     async fn serve(&self, socket: TcpStream, address: IpAddr, ticket: Arc<Ticket>, end: impl Future<Output = ()>) {
-        // A response is a few small frames. With Nagle's algorithm, the last frame would wait for the client's
-        // acknowledgement. This call fails only if the connection is lost, and then the next read fails too.
+        // Disable Nagle's algorithm, because it would delay the last of a response's small frames until the client
+        // acknowledges the others. An error can be ignored: it means that the connection is lost, so the next read
+        // fails.
         let _ = socket.set_nodelay(true);
         let mut end = pin!(end);
         let (socket, certificate): (Socket, _) = match &self.tls {
@@ -111,11 +113,11 @@ struct Acceptor {
     tickets: TicketIssuer,
     max_age: Option<Duration>,
     connections: JoinSet<()>,
-    /// Closes when the service stops.
+    /// A channel that closes when the service stops.
     stopped: watch::Receiver<()>,
     /// A counter that staggers the maximum ages of connections.
     spread: u32,
-    /// Connections that could not be accepted.
+    /// Counts the connections that could not be accepted, and keeps the latest error.
     failed: Failures,
 }
 
@@ -193,10 +195,10 @@ impl Acceptor {
         });
     }
 
-    /// Returns the age at which the next connection closes, between 80% and 100% of the maximum. This keeps clients
-    /// that connected together from reconnecting together.
+    /// Returns the maximum age of the next connection, between 80% and 100% of the configured maximum. The variation
+    /// keeps clients that connected together from reconnecting together.
     fn next_max_age(&mut self) -> Option<Duration> {
-        // Multiples of the golden ratio are evenly distributed for any number of connections.
+        // Step by the golden ratio, which spreads the ages evenly for any number of connections.
         self.spread = self.spread.wrapping_add(0x9e37_79b9);
         let part = 1.0 - f64::from(self.spread) / f64::from(u32::MAX) / 5.0;
         self.max_age.map(|age| age.mul_f64(part))

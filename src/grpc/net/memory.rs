@@ -15,18 +15,20 @@ use crate::grpc::methods::Kind;
 pub(super) const MAX_CALLS: u32 = 128;
 /// The maximum number of concurrent list calls per connection. Further calls wait in the service.
 const MAX_LISTS: usize = 4;
-/// How many of the concurrent lists may be non-lobby lists, and how many of those may be reports. A slower kind thus
-/// always leaves room for a faster one.
+/// Two limits within `MAX_LISTS`. The first applies to all list calls except lobby calls, and the second to reports
+/// alone. Slower kinds of call therefore always leave room for faster ones.
 const MAX_SLOW_LISTS: (usize, usize) = (3, 2);
 
-/// The maximum number of streams per connection. Streams may last for hours, so they must leave room for other calls.
+/// The maximum number of streams per connection. It is below `MAX_CALLS`, because streams may last for hours and must
+/// leave room for other calls.
 const MAX_STREAMS: usize = 100;
 /// The maximum number of streams with large messages per connection.
 const MAX_LONG_STREAMS: usize = 4;
 
-/// The maximum buffer size of a large response. A page is cut off before it reaches this size.
+/// The maximum buffer size of a large response. A page of results ends early rather than exceed this size.
 pub(in crate::grpc) const LARGE_RESPONSE_BYTES: usize = 2 * 1024 * 1024;
-/// The maximum buffer size of any other response. The largest is the proof of a whole deck.
+/// The maximum buffer size of a response that does not count as large. The biggest such response is the proof of a
+/// whole deck.
 const SMALL_RESPONSE_BYTES: usize = 32 * 1024;
 /// The maximum memory used by a request's parsed headers.
 const HEADERS_BYTES: usize = 64 * 1024;
@@ -37,14 +39,14 @@ pub(in crate::grpc) const MAX_REQUEST_BYTES: usize = 64 * 1024;
 /// The size up to which a request counts as short. Typical requests are smaller, and arrive all at once.
 pub(in crate::grpc) const SHORT_REQUEST_BYTES: usize = 8 * 1024;
 
-/// The number of bytes that a wasted call is charged against the client's read rate. Without this charge, a client
-/// could start and cancel calls indefinitely and never reach the limit on calls in progress. The charge is small enough
-/// that cancelling all calls of a connection at once is not throttled.
+/// The number of bytes that a cancelled or rejected call counts for when the client's sending rate is limited. Without
+/// this charge, a client could start and cancel calls endlessly, and never reach the limit on calls in progress. The
+/// charge is small enough that a client can cancel all calls of a connection at once without being throttled.
 const WASTED_CALL_BYTES: usize = 6 * 1024;
 
 /// The maximum memory that the calls of one connection can hold, in bytes (30 MiB). It covers unread responses and
-/// requests in progress. JSON responses are larger, and count with their real size towards the total of all
-/// connections.
+/// requests in progress. JSON responses are larger than assumed here, but the total over all connections counts their
+/// real size.
 pub const MAX_CONNECTION_BYTES: usize = (MAX_LISTS + MAX_LONG_STREAMS) * LARGE_RESPONSE_BYTES
     + MAX_CALLS as usize * (SMALL_RESPONSE_BYTES + HEADERS_BYTES + SHORT_REQUEST_BYTES)
     + PARTIAL_REQUESTS_BYTES;
@@ -56,14 +58,16 @@ const HIGH_TOTAL_BYTES: usize = 256 * 1024 * 1024;
 #[derive(Debug)]
 pub(in crate::grpc) struct Budget {
     partial_requests: AtomicUsize,
-    /// The cost of wasted calls, expressed as bytes sent by the client.
+    /// The bytes charged for cancelled or rejected calls. They are throttled as if the client had sent them.
     wasted: AtomicUsize,
-    /// The bytes of unread responses from the current period and the previous one. The two entries alternate.
+    /// The bytes of unread responses, counted separately for the current read period and the previous one. The two
+    /// entries swap roles with each period.
     unread: [AtomicUsize; 2],
     period: AtomicUsize,
     /// The bytes of unread responses on all connections.
     total_unread: Arc<AtomicUsize>,
-    /// A report needs a permit from all three, another list from the last two, and the lobby from only the last.
+    /// The semaphores that limit list calls. A report needs a permit from all three. A lobby call needs only the last,
+    /// and any other list call needs the last two.
     lists: [Arc<Semaphore>; 3],
     streams: Arc<Semaphore>,
     long_streams: Arc<Semaphore>,
@@ -75,7 +79,7 @@ impl Default for Budget {
     }
 }
 
-/// The permits that a list or a stream holds until its whole response has been read.
+/// The permits that a list call or a stream holds until the client has read its whole response.
 pub(in crate::grpc) type Permit = Option<Arc<[OwnedSemaphorePermit]>>;
 
 async fn acquire_all(limits: &[Arc<Semaphore>]) -> Permit {
@@ -87,7 +91,8 @@ async fn acquire_all(limits: &[Arc<Semaphore>]) -> Permit {
     Some(permits.into())
 }
 
-/// A guard for a call in progress. Dropping it before [`CancelGuard::mark_completed`] means that the client cancelled.
+/// A guard for a call in progress. If it is dropped before [`CancelGuard::mark_completed`] is called, the call counts
+/// as cancelled by the client.
 pub(in crate::grpc) struct CancelGuard(Option<Arc<Budget>>);
 
 impl CancelGuard {
@@ -127,7 +132,7 @@ impl Budget {
         }
     }
 
-    /// Waits until a call of this kind may begin. A stream never waits.
+    /// Waits until a call of this kind may begin. A stream does not wait, but either begins or fails immediately.
     ///
     /// # Errors
     /// If the call is a stream, and the connection has reached its limit on streams.
@@ -144,7 +149,8 @@ impl Budget {
         Ok(Some(Arc::from([permit])))
     }
 
-    /// Adds bytes of an incomplete request. Returns `false` if the connection's total exceeds the limit.
+    /// Counts `bytes` more bytes of an incomplete request. Returns `false` if the connection's incomplete requests then
+    /// exceed their limit.
     pub fn add_partial_request(&self, bytes: usize) -> bool {
         self.partial_requests.fetch_add(bytes, Ordering::Relaxed) + bytes <= PARTIAL_REQUESTS_BYTES
     }
@@ -159,7 +165,7 @@ impl Budget {
         self.wasted.fetch_add(WASTED_CALL_BYTES, Ordering::Relaxed);
     }
 
-    /// Returns the bytes charged for wasted calls, and resets the count.
+    /// Returns the bytes charged for cancelled or rejected calls, and resets the count.
     pub fn take_wasted(&self) -> usize {
         self.wasted.swap(0, Ordering::Relaxed)
     }
@@ -172,7 +178,8 @@ impl Budget {
         Bytes::from_owner(UnreadBytes { bytes, budget: Arc::clone(self), period, _permit: permit })
     }
 
-    /// Starts a new period. Returns `false` if a response has stayed unread for the whole previous period.
+    /// Starts a new read period. Returns `false` if the client left a response unread for the whole period that just
+    /// ended.
     pub fn next_period(&self) -> bool {
         let period = self.period.fetch_add(1, Ordering::Relaxed) + 1;
         self.unread[period % 2].load(Ordering::Relaxed) == 0

@@ -20,10 +20,10 @@ pub(in crate::grpc) struct Peer {
     pub address: Option<IpAddr>,
     /// Signals that the connection is closing.
     pub closing: CloseSignal,
-    /// Whether the client has sent nothing since the connection began to close, at which point HTTP/2 pings it. `None`
-    /// for HTTP/1.1.
+    /// Whether the client has sent nothing since the connection began to close. HTTP/2 sends a ping at that moment, so
+    /// silence means that the client is unresponsive. `None` for HTTP/1.1.
     pub is_silent: Option<Arc<AtomicBool>>,
-    /// The connection's admission ticket.
+    /// The handle through which the connection is counted against the connection limits.
     pub ticket: Option<Arc<Ticket>>,
 }
 
@@ -34,7 +34,8 @@ impl Peer {
     }
 }
 
-/// Returns the host or home network of an address. IPv6 is truncated to /64, since one client has 2^64 addresses.
+/// Returns the address under which a client is counted. An IPv6 address is truncated to its /64 network, because one
+/// client can use all 2^64 addresses in it.
 pub(in crate::grpc) fn client_network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
@@ -42,7 +43,7 @@ pub(in crate::grpc) fn client_network(address: IpAddr) -> IpAddr {
     }
 }
 
-/// Notifies a connection's endless streams that it is closing. They would otherwise keep it open.
+/// Signals that a connection is closing, so that its endless streams end instead of keeping it open.
 #[derive(Clone, Debug)]
 pub(in crate::grpc) struct CloseSignal(watch::Receiver<bool>);
 

@@ -18,23 +18,25 @@ use crate::world::Stopwatch;
 const PREFACE_BYTES: usize = 24;
 /// How long the client may take to send the preface, in seconds.
 const PREFACE_TIMEOUT: u32 = 10;
-/// How long a client has to read a response, in seconds. Closing the connection can take up to twice as long.
+/// How long a client has to read a response, in seconds. This is checked only once per period, so a stalled client may
+/// stay connected for up to twice as long.
 const READ_PERIOD: u32 = 15;
 /// Replaces `READ_PERIOD` while the unread responses of all connections use too much memory.
 const SHORT_READ_PERIOD: u32 = 1;
 /// How long to wait for the client to close its side of the connection after we close ours, in seconds.
 const CLOSE_TIMEOUT: u32 = 2;
 
-/// How many bytes a client may send per second. Ten thousand actions need less than half of this. Without the limit, a
-/// client could keep the CPUs busy with useless data.
+/// How many bytes a client may send per second. Ten thousand actions per second need less than half of this rate.
+/// Without the limit, a client could keep the CPUs busy with useless data.
 const READ_RATE: u64 = 8 * 1024 * 1024;
-/// The burst allowance: a client that has been idle can send this much time's worth of data without a pause.
+/// The burst allowance. An idle client may send at once as much data as `READ_RATE` allows in this period.
 const READ_BURST: Duration = Duration::from_millis(50);
 
 /// Limits how fast a client can send.
 struct ReadThrottle {
     clock: Stopwatch,
-    /// When all bytes received so far would have arrived at the maximum rate, measured on `clock`.
+    /// The time on `clock` until which the bytes received so far have used up the client's rate. Each read moves this
+    /// time forward.
     until: Duration,
     /// If set, reading is paused until this timer fires.
     pause: Option<Pin<Box<Sleep>>>,
@@ -103,9 +105,9 @@ pub(super) struct Connection {
     /// The number of preface bytes that have not arrived yet.
     missing_preface: usize,
     every_second: Interval,
-    /// Seconds since the current period began.
+    /// The seconds since the current read period (see `READ_PERIOD`) began.
     seconds: u32,
-    /// The number of periods in which the client has read nothing, or 0 if the last write succeeded.
+    /// The number of read periods for which writes to the client have been blocked, or 0 if the last write succeeded.
     blocked: u32,
     /// Whether the write side has been shut down.
     is_shut_down: bool,
@@ -133,7 +135,8 @@ impl Connection {
         }
     }
 
-    /// Returns an error if the client has stalled. The timer wakes the transport, whose next read or write calls this.
+    /// Returns an error if the client has stalled. Every read and write calls this, and `every_second` wakes the
+    /// transport so that the check also runs on an idle connection.
     fn check_stalled(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         while self.every_second.poll_tick(cx).is_ready() {
             self.seconds += 1;
@@ -216,7 +219,8 @@ impl AsyncWrite for Connection {
             ready!(Pin::new(&mut self.stream).poll_shutdown(cx))?;
             (self.is_shut_down, self.seconds) = (true, 0);
         }
-        // Poll the timer first. A client that keeps sending exhausts Tokio's task budget, after which no timer fires.
+        // Poll the timer before reading. A client that keeps sending would exhaust Tokio's cooperative task budget, and
+        // the timer would then never fire.
         while self.every_second.poll_tick(cx).is_ready() {
             self.seconds += 1;
             if self.seconds > CLOSE_TIMEOUT {

@@ -49,7 +49,7 @@ pub(super) fn response(error: &Status, budget: &Arc<Budget>) -> Response<Body> {
     response
 }
 
-/// Sets the HTTP status, and adds any header that HTTP requires with it.
+/// Sets the HTTP status code, and adds any header that HTTP requires for that code.
 pub(super) fn set_status(response: &mut Response<Body>, status: StatusCode) {
     *response.status_mut() = status;
     let (name, value) = match status {

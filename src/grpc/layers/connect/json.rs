@@ -1,7 +1,8 @@
 //! Protobuf's JSON mapping, with strict validation of requests.
 //!
-//! `prost-reflect` does the mapping, but it keeps the last of two duplicate fields, rounds a number before checking for
-//! a fraction, and does not say which field is wrong. Each field is therefore validated first.
+//! `prost-reflect` does the mapping, but is too lenient. It accepts duplicate fields and keeps the last one. It rounds
+//! a number before checking for a fraction. Its errors do not say which field is wrong. This module therefore validates
+//! each field first.
 
 use std::fmt;
 use std::iter::once;
@@ -20,7 +21,7 @@ use crate::grpc::convert::BadRequest;
 use crate::grpc::status;
 use crate::pb;
 
-/// The descriptors of the messages of all unary calls, and of error details.
+/// The protobuf descriptors of all unary requests and responses, and of the error details.
 pub(super) static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
     let mut pool = DescriptorPool::global();
     for files in [
@@ -39,9 +40,9 @@ pub(super) static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
 /// Serialises default values too, so that a client without a schema can see a balance of 0.
 pub(super) const WITH_ZERO_VALUES: SerializeOptions = SerializeOptions::new().skip_default_fields(false);
 
-/// The maximum number of characters of an unknown field name that an error quotes.
+/// How many characters of an unknown field's name are quoted in an error message.
 const MAX_NAME_CHARS: usize = 64;
-/// Below this value, a parser's rounding errors cannot turn one integer into another.
+/// The bound below which rounding in a floating-point parser cannot turn one integer into another.
 const MAX_EXACT_FLOAT: f64 = 1e15;
 
 pub(super) fn from_proto(descriptor: MessageDescriptor, message: Bytes) -> anyhow::Result<Bytes> {
@@ -60,7 +61,8 @@ pub(super) fn to_proto(descriptor: &MessageDescriptor, text: &[u8]) -> Result<Ve
     if text.is_empty() {
         return Err(unreadable(&"the body is empty; for a request without fields, send {}"));
     }
-    // Parsing to `RawValue` checks the syntax without recursion. Later steps go only as deep as the message type.
+    // Parsing to `RawValue` checks the syntax without recursion, so deep nesting cannot overflow the stack. Later steps
+    // recurse only as deep as the message type is nested.
     let object: &RawValue = serde_json::from_slice(text).map_err(|error| unreadable(&error))?;
     let members =
         object.deserialize_map(MembersVisitor).map_err(|_| unreadable(&"the body is valid JSON, but not an object"))?;
@@ -129,7 +131,7 @@ fn check_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<
     if is_valid { Ok(()) } else { Err(wrong()) }
 }
 
-/// Whether a JSON value is a number with a fraction, however small, or one that a parser could round.
+/// Whether a JSON value is a number that either has a fraction, however small, or could be rounded by a parser.
 fn is_inexact(value: &str) -> bool {
     let Some(number) = value.parse::<f64>().ok().filter(|_| value.parse::<i64>().is_err()) else { return false };
     let unsigned = value.trim_start_matches('-');

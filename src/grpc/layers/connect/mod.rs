@@ -1,8 +1,9 @@
 //! Translates unary calls of the Connect protocol to gRPC and back.
 //!
 //! The translation has two halves. [`call`] runs outside the other layers, and translates headers and errors.
-//! [`Transcode`] runs inside them, and translates messages. A body is therefore buffered only after its caller is
-//! admitted, and the limits on size, time and unread responses apply to the actual bytes on the wire.
+//! [`Transcode`] runs inside them, and translates messages. Because of this split, a body is buffered only after its
+//! caller has been admitted. The split also makes the limits on size, time and unread responses apply to the actual
+//! bytes on the wire.
 
 mod error;
 mod json;
@@ -34,8 +35,8 @@ pub(super) const GRPC: &str = "application/grpc";
 
 /// How long to wait for the rest of the request before sending an error.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
-/// How long an undrained HTTP/2 stream stays open after an error. curl 7 drops a response that is immediately followed
-/// by a reset.
+/// How long an HTTP/2 stream stays open after an error if its request has not been read in full. The delay is needed
+/// because curl 7 drops a response that is immediately followed by a stream reset.
 const LINGER: Duration = Duration::from_secs(2);
 
 /// The encoding of a call's messages. As a request extension, it marks the request for [`Transcode`].
@@ -119,8 +120,8 @@ fn translate_headers(headers: &mut HeaderMap) -> Result<(), Status> {
     Ok(())
 }
 
-/// Returns the body of a gRPC response if its status is `OK`. A single frame is not copied, so it still counts against
-/// the budget.
+/// Returns the body of a gRPC response if its status is `OK`. A body that consists of one frame is not copied, so it
+/// still counts against the connection's memory budget.
 async fn read_response(response: Response<Body>) -> Result<Bytes, Status> {
     let (head, body) = response.into_parts();
     let body = body.collect().await?;
@@ -145,8 +146,9 @@ impl ErrorResponder {
         ErrorResponder { body, budget }
     }
 
-    /// Builds the error response, after draining the rest of a normal-sized request. Otherwise HTTP/1.1 would close the
-    /// connection and HTTP/2 would reset the stream, and some clients report that instead of the error.
+    /// Reads the rest of the request, up to the size limit, and then builds the error response. If the request were
+    /// left unread, HTTP/1.1 would close the connection and HTTP/2 would reset the stream. Some clients would report
+    /// that instead of the error.
     async fn respond(mut self, error: &Status) -> Response<Body> {
         let is_drained = tokio::time::timeout(DRAIN_TIMEOUT, self.body.drain()).await.unwrap_or(false);
         let mut response = error::response(error, &self.budget);
@@ -188,8 +190,8 @@ impl HttpBody for SharedBody {
         let is_complete = match ready!(Pin::new(&mut *body).poll_frame(cx)) {
             Some(Ok(frame)) => return Poll::Ready(Some(Ok(frame))),
             Some(Err(_)) => false,
-            // Check for truncation: hyper can report a reset stream as a normal end, and a prefix of a protobuf message
-            // can still be decoded.
+            // Check that the body is complete. hyper can report a stream reset as a normal end, and a truncated
+            // protobuf message may still decode without an error.
             None => !self.is_http2 || body.is_end_stream(),
         };
         *body = Body::empty();

@@ -1,7 +1,9 @@
-//! The text mode of gRPC-Web, which sends the same frames in base64. The official browser client uses it by default.
+//! The text mode of gRPC-Web, which sends the binary frames encoded as base64. The official browser client uses this
+//! mode by default.
 //!
-//! `tonic_web` supports this mode too, but it copies each response and drops the original, so the connection's budget
-//! would not count unread responses. It also rejects requests with padding in the middle, which the protocol allows.
+//! `tonic_web` supports the mode too, but has two problems. It copies each response and drops the original, so the
+//! connection's budget would not count unread responses. It also rejects requests with base64 padding in the middle,
+//! although the protocol allows that.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -21,7 +23,8 @@ use crate::grpc::net::BoxFuture;
 const BINARY: &str = "application/grpc-web+proto";
 const TEXT: &str = "application/grpc-web-text+proto";
 
-/// How many bytes of a response are encoded at a time. A multiple of 3, so that only a message's end has padding.
+/// How many bytes of a response are encoded at a time. This is a multiple of 3, so that base64 padding appears only at
+/// the end of a message.
 const CHUNK_BYTES: usize = 12 * 1024;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -41,7 +44,8 @@ impl Mode {
         }
     }
 
-    /// Returns the modes of the request and the response. They differ only if `Accept` lists just the other mode.
+    /// Returns the modes of the request and the response. The response uses the request's mode, unless the `Accept`
+    /// header lists only the other mode.
     fn negotiate(headers: &HeaderMap) -> Option<(Mode, Mode)> {
         let request = Mode::from_media_type(headers.get(CONTENT_TYPE)?.to_str().ok()?)?;
         let lists = headers.get_all(ACCEPT).iter().filter_map(|list| list.to_str().ok());
@@ -133,7 +137,7 @@ struct EncodingBody {
     binary: Body,
     /// The part of the current frame that has not been encoded yet.
     rest: Bytes,
-    /// Closes when the transport has dropped the previous chunk.
+    /// A channel that closes once the transport has dropped the previous chunk.
     in_flight: Option<oneshot::Receiver<()>>,
 }
 
@@ -165,7 +169,8 @@ impl HttpBody for EncodingBody {
             // gRPC-Web sends trailers as data, so there are no other kinds of frame.
             self.rest = frame?.into_data().unwrap_or_default();
         }
-        // Move the last chunk out, because an empty `rest` would keep the frame in the budget while a stream is idle.
+        // Use `take` for the last chunk. After `split_to`, the empty `rest` would keep the frame alive, so the frame
+        // would count against the budget while the stream is idle.
         let binary = if self.rest.len() > CHUNK_BYTES {
             self.rest.split_to(CHUNK_BYTES)
         } else {
