@@ -49,7 +49,7 @@ pub(crate) fn fit_to_column(name: &str, width: usize) -> String {
     pad(&isolate_rtl(truncate(name, width, display_width)), width)
 }
 
-/// Pads `text` with spaces until it is `width` [`display_width`] wide.
+/// Pads `text` with spaces until its [`display_width`] is `width`.
 pub(crate) fn pad(text: &str, width: usize) -> String {
     format!("{text}{}", " ".repeat(width.saturating_sub(display_width(text))))
 }
@@ -78,9 +78,9 @@ pub(crate) fn for_history(text: &str, is_syntax: impl Fn(&str) -> bool) -> Cow<'
 
 /// Escapes a CSV field, and quotes it if necessary.
 ///
-/// A spreadsheet may split at semicolons, and then ignores the quotes. Every segment that could be a formula is
-/// therefore prefixed with an apostrophe, not only the first. Tabs and line breaks are escaped, so they cannot split
-/// the field.
+/// A spreadsheet that splits at semicolons ignores the quotes, so any segment of the field could become a cell. Each
+/// segment that looks like a formula is therefore prefixed with an apostrophe. Tabs and line breaks are escaped, so
+/// they cannot split the field.
 pub(crate) fn for_csv(text: &str) -> String {
     let mut field = String::new();
     for piece in for_terminal(text).split_inclusive([',', ';']) {
@@ -94,7 +94,7 @@ pub(crate) fn for_csv(text: &str) -> String {
     if field.contains([',', ';', '"']) { format!("\"{}\"", field.replace('"', "\"\"")) } else { field }
 }
 
-/// Escapes the unsafe characters that JSON allows in strings, without changing the document's value.
+/// Escapes unsafe characters inside the strings of a JSON document. The document still parses to the same value.
 pub(crate) fn for_json(json: &str) -> Cow<'_, str> {
     // Skip characters below U+0020: inside strings they are already escaped, and outside they are whitespace.
     escape_chars(json, |_, letter| letter > ' ' && is_unsafe(letter), push_json_escape)

@@ -56,7 +56,7 @@ pub struct StaffRequest {
     /// The request ID, which is unique per subject.
     pub id: String,
     pub hash: Vec<u8>,
-    /// The ID of the case. Empty for a player's shared case, and for revocations and pauses.
+    /// The ID of the suspension case. Empty if the request specified no case, and for revocations and pauses.
     pub case_id: String,
 }
 
@@ -66,7 +66,8 @@ pub struct StaffRecord {
     pub number: i64,
     pub at: Micros,
     pub request: StaffRequest,
-    /// The kind in effect for the subject after this record: that of the request, or of a stricter open case.
+    /// The kind that is in effect for the subject after this record. It is the request's kind, unless another open case
+    /// is stricter.
     pub effective_kind: StaffKind,
 }
 
@@ -98,13 +99,13 @@ pub enum StaffQuery<'a> {
     /// All records from this number onwards, oldest first. This query also works on an SQLite file with an older
     /// schema.
     From(i64),
-    /// The newest record of each of a player's cases, open or ended, newest first.
+    /// The newest record of each of a player's cases, including ended cases, newest first.
     Cases(&'a str),
     /// The record with the same subject and ID as this request.
     Request(&'a StaffRequest),
 }
 
-/// A suspended player who may still have to leave a seat or sit out.
+/// A suspension that the dealer has not fully enforced yet: the player may still have to leave a seat or sit out.
 pub struct PendingSuspension {
     /// A random ID for this row.
     pub id: String,
@@ -113,8 +114,8 @@ pub struct PendingSuspension {
 
 #[async_trait]
 pub trait StaffStore: Send + Sync {
-    /// Adds a record, plus a [`PendingSuspension`] row if it is a suspension. From then on, commits that the suspension
-    /// forbids fail. Returns `DuplicateRequest` if the request ID has already been used.
+    /// Adds a staff record. For a suspension, also adds a [`PendingSuspension`] row, and the store then rejects any
+    /// commit that the suspension forbids. Returns `DuplicateRequest` if the request ID has already been used.
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError>;
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError>;
@@ -140,13 +141,14 @@ pub(super) const CASE_COLUMNS: &str = "case_id, case_kind";
 const NEWEST_PER_CASE: &str = "number IN (SELECT max(number) FROM staff_records \
     WHERE subject = $2 AND kind IN ('suspend', 'freeze', 'reinstate') GROUP BY case_id)";
 
-/// A row with the time stored, followed by [`COLUMNS`] and [`CASE_COLUMNS`].
+/// A staff record's row: `stored_at` in microseconds, followed by [`COLUMNS`] and [`CASE_COLUMNS`].
 pub(super) type StaffRow = (i64, i64, String, String, String, String, String, Vec<u8>, String, Option<String>);
 
 /// Builds the statement that inserts a staff record. Its parameters are the fields of `StaffRequest`, in order. `time`
 /// is the store's expression for `stored_at` in microseconds.
 ///
-/// Inserts run one at a time, so each sees all of the player's other cases. `min` picks `freeze` over `suspend`.
+/// Inserts run one at a time, so each sees all of the player's other cases. `min` picks the strictest of those cases,
+/// because `freeze` sorts before `suspend`.
 pub(super) fn insert_sql(time: &str) -> AssertSqlSafe<String> {
     AssertSqlSafe(format!(
         "INSERT INTO staff_records ({COLUMNS}, {CASE_COLUMNS}) \
@@ -162,8 +164,8 @@ pub(super) fn insert_sql(time: &str) -> AssertSqlSafe<String> {
 }
 
 impl<'a> StaffQuery<'a> {
-    /// Returns the statement and its first three parameters. The fourth is the limit. `cases` is the SQL that selects
-    /// the [`CASE_COLUMNS`].
+    /// Returns the statement and its first three parameters. The caller binds the limit as the fourth. `cases` is the
+    /// SQL that selects the [`CASE_COLUMNS`].
     pub(super) fn select_sql(self, time: &str, cases: &str) -> (AssertSqlSafe<String>, i64, &'a str, &'a str) {
         let newest_of_cases = format!("{NEWEST_PER_CASE} ORDER BY number DESC");
         let (clause, number, subject, id) = match self {

@@ -17,8 +17,8 @@ pub(super) const SELECT_SUSPENSION_STATE: &str = "\
     FROM staff_records WHERE subject = $1 AND kind IN ('suspend', 'freeze', 'reinstate') \
     ORDER BY number DESC LIMIT 1";
 
-/// The `kind` of the player's newest staff record, and the table record (if any) of the wallet's latest transfer other
-/// than a deposit.
+/// The `kind` of the player's newest staff record, and an encoded table record. That record belongs to the wallet's
+/// latest transfer, ignoring deposits. It is `None` if there is no such transfer or it involved no table.
 pub type SuspensionState = (String, Option<Vec<u8>>);
 
 /// A commit that may be forbidden if its player is suspended.
@@ -37,7 +37,8 @@ enum Purpose {
 #[derive(PartialEq, Eq)]
 pub enum SuspensionVerdict {
     Allowed,
-    /// The commit moves a suspended player within a tournament. It is allowed, but the player must be sat out again.
+    /// The commit moves a suspended player to another seat in a tournament. It is allowed, but the dealer must make the
+    /// player sit out again.
     TournamentMove,
     Forbidden,
 }
@@ -72,7 +73,8 @@ impl SuspensionCheck {
             (Some(StaffKind::Reinstate), _) | (Some(StaffKind::Suspend), Purpose::Withdrawal) => {
                 SuspensionVerdict::Allowed
             }
-            // A move brings no new chips into play, and rejecting it would stall the whole tournament.
+            // Allow a move between tournament seats. It brings no new chips into play, and rejecting it would stall the
+            // whole tournament.
             (_, Purpose::TournamentSeat(chips)) if last.as_deref().and_then(tournament_exit_chips) >= Some(*chips) => {
                 SuspensionVerdict::TournamentMove
             }

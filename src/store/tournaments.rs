@@ -13,12 +13,13 @@ pub struct StoredClock {
     pub clock: TournamentClock,
     /// Whether every table has copied this version of the clock.
     pub is_copied: bool,
-    /// A shared database's time when the row was read. After the database's clock is adjusted, dealers' estimates of it
-    /// differ for a while, so using those could make another dealer's heartbeat look like an outage.
+    /// The database's time when the row was read, if the database is shared. Compare heartbeats with this time, not
+    /// with a dealer's estimate. After the database's clock is adjusted, the estimates differ for a while, which could
+    /// look like an outage.
     pub read_at: Option<Micros>,
 }
 
-/// A compare-and-swap of a clock.
+/// A change to a tournament clock, which is applied only if the stored clock still matches `old`.
 #[derive(Clone, Copy)]
 pub struct ClockChange<'a> {
     pub key: &'a TournamentKey,
@@ -28,8 +29,8 @@ pub struct ClockChange<'a> {
 
 #[async_trait]
 pub trait ClockStore: Send + Sync {
-    /// Loads the clock with this key. Without a key, loads every clock that has heartbeats or that a table may still
-    /// have to copy.
+    /// Loads the clock with this key. If `key` is `None`, loads every clock that has a heartbeat or that some table may
+    /// not have copied yet.
     async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError>;
 
     /// Applies `change`, or returns `false` if the clock has changed since it was read.
@@ -42,14 +43,15 @@ pub trait ClockStore: Send + Sync {
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError>;
 
-    /// Records a heartbeat on every running clock that has had no outage, in a single write.
+    /// Records a heartbeat on all running clocks in a single write. Skips a clock whose last heartbeat is old enough to
+    /// indicate an outage.
     async fn record_heartbeats(&self, now: Micros) -> Result<(), StoreError>;
 
     async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError>;
 }
 
-/// Records a heartbeat. The parameters are the time and [`TournamentClock::MAX_GAP`]. The first condition matches that
-/// of the partial index.
+/// Records a heartbeat. The parameters are the time and [`TournamentClock::MAX_GAP`]. The first condition repeats the
+/// partial index's condition, so that the index is used.
 pub(super) const RECORD_HEARTBEAT: &str = "UPDATE tournament_clocks SET alive_at = $1 \
     WHERE (alive_at IS NOT NULL OR copied < version) AND pause_time IS NULL AND alive_at BETWEEN $1 - $2 AND $1";
 pub(super) const MARK_COPIED: &str = "UPDATE tournament_clocks SET copied = $3 \
@@ -90,8 +92,8 @@ pub(super) fn select_clocks_sql(has_key: bool, now: &str) -> AssertSqlSafe<Strin
     ))
 }
 
-/// Decodes clock rows. A list omits a damaged clock, so that other tournaments keep running. Each deal in the affected
-/// tournament reports the damage.
+/// Decodes clock rows. When all clocks are listed, a damaged clock is skipped, so that other tournaments keep running.
+/// The damage is still reported whenever a hand is dealt in the affected tournament.
 pub(super) fn decode_clocks(rows: Vec<ClockRow>, has_key: bool) -> Result<Vec<StoredClock>, StoreError> {
     rows.into_iter().map(decode_clock).filter(|clock| has_key || clock.is_ok()).collect()
 }

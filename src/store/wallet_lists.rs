@@ -32,7 +32,8 @@ pub struct OwnerTransfers {
     pub oldest_first: bool,
 }
 
-/// A transfer's position in a list that spans wallets. Wallets share no counter, so the list is sorted by time first.
+/// A transfer's position in a list that spans several wallets. The list is sorted by time first, because each wallet
+/// has its own sequence numbers.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TransferCursor {
     /// When the database stored the transfer.

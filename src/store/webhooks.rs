@@ -20,19 +20,20 @@ pub struct LeaseHolder {
 /// A snapshot of a webhook's state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct StoredWebhook {
-    /// The head of the log up to which the receiver has accepted entries.
+    /// The size and root hash of the part of the log that the receiver has accepted.
     pub cursor: Head,
-    /// The exclusive end index of a delivery that was attempted but has not been accepted yet.
+    /// The log index at which the pending delivery ends (exclusive). Set from the first attempt until the receiver
+    /// accepts the delivery.
     pub post_end: Option<u64>,
     /// The number of times that the current delivery has failed.
     pub failures: u64,
-    /// The time left in the backoff, or in another holder's lease.
+    /// The time until the caller may deliver, which is the rest of the backoff or of another dealer's lease.
     pub wait: Duration,
     /// How long the webhook has continuously had undelivered entries.
     pub behind_for: Option<Duration>,
-    /// How far in the future the start of `behind_for` is. Zero unless the clock was set back.
+    /// How far in the future the timestamp is from which `behind_for` is measured. Zero unless the clock was set back.
     pub ahead_by: Duration,
-    /// Whether the lease has a holder, even if it has expired.
+    /// Whether a dealer is recorded as holding the lease, even if the lease has expired.
     pub has_holder: bool,
 }
 
@@ -45,7 +46,8 @@ pub struct TimeCorrection {
     pub behind_for: Option<Duration>,
 }
 
-/// Storage for webhook cursors and leases. Writes by a holder that has lost the lease to another have no effect.
+/// Storage for webhook cursors and leases. Once another dealer has taken over a lease, writes by its former holder have
+/// no effect.
 #[async_trait]
 pub trait WebhookStore: Send + Sync {
     /// Loads a webhook's state, or returns `None` if it is not registered.
@@ -54,8 +56,8 @@ pub trait WebhookStore: Send + Sync {
     /// Adds a webhook, unless it already exists.
     async fn register(&self, name: &str, cursor: Head) -> Result<(), StoreError>;
 
-    /// Acquires or renews the lease, and pins the end of the next delivery. Returns `false` if the holder must wait,
-    /// the cursor is not `from`, or a different end is already pinned.
+    /// Acquires or renews the lease, and stores `end` as the log index at which the next delivery ends. Returns `false`
+    /// if the holder must wait, the cursor is not `from`, or a different end is already stored.
     async fn claim(&self, holder: &LeaseHolder, from: Head, end: u64, lease: Duration) -> Result<bool, StoreError>;
 
     /// Advances the cursor to the end of the claimed delivery. The holder keeps the lease.
@@ -67,15 +69,15 @@ pub trait WebhookStore: Send + Sync {
     /// Releases the lease.
     async fn release(&self, holder: &LeaseHolder) -> Result<(), StoreError>;
 
-    /// Changes the end of the pending delivery from `old` to `new`, or clears it. Does nothing during another holder's
-    /// lease.
+    /// Changes `post_end` from `old` to `new`. Does nothing while another dealer holds the lease.
     async fn set_post_end(&self, holder: &LeaseHolder, old: u64, new: Option<u64>) -> Result<(), StoreError>;
 
     /// Corrects the webhook's times, unless a delivery attempt has finished since `seen` was read.
     async fn correct_times(&self, name: &str, seen: &StoredWebhook, to: TimeCorrection) -> Result<(), StoreError>;
 }
 
-/// The cap on stored durations, about thirty years. A damaged timestamp can be infinite.
+/// The cap on durations read from the database, about thirty years. A cap is needed because a damaged timestamp can be
+/// infinite.
 const MAX_SECONDS: f64 = 1e9;
 
 /// The fields of [`StoredWebhook`], with durations in seconds.

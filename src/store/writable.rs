@@ -1,4 +1,5 @@
-//! Checks that a store accepts writes. Reads cannot show this, because they still succeed on a full or read-only disk.
+//! Checks that a store accepts writes. A read is not a sufficient check, because it succeeds even on a full or
+//! read-only disk.
 
 use async_trait::async_trait;
 
@@ -11,6 +12,6 @@ pub(super) const TRIAL_WRITE_BYTES: i32 = 256 * 1024;
 #[async_trait]
 pub(crate) trait Writable: Send + Sync {
     /// Checks cheaply that the database is not read-only. After a failed commit, each call also attempts a trial write,
-    /// until one succeeds. A trial write changes no data.
+    /// until a trial write succeeds. A trial write changes no data.
     async fn check_writable(&self) -> Result<(), StoreError>;
 }

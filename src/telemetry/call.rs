@@ -64,7 +64,7 @@ pub struct Method {
 }
 
 impl Method {
-    /// The placeholder for all methods that do not exist.
+    /// The placeholder for any unknown method that a client calls.
     pub const OTHER: Method = Method { name: names::OTHER_METHOD, is_traced: false };
 }
 
@@ -87,7 +87,8 @@ struct Shared {
     details: Mutex<CallDetails>,
 }
 
-/// Adds details to the current call. Does nothing if there is no call, or if calls are not observed.
+/// Adds details to the current call. Does nothing outside a call, or if traces, metrics and logging of calls are all
+/// switched off.
 pub fn describe_call(about: impl FnOnce(&mut CallDetails)) {
     // `try_with` fails outside a call, where there is nothing to describe.
     let _ = CURRENT.try_with(|call| about(&mut call.details.lock()));

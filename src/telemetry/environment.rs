@@ -1,4 +1,5 @@
-//! Reads the standard OpenTelemetry variables, which select where each signal is sent and which traces are sampled.
+//! Reads the standard OpenTelemetry variables, which select where each signal (traces, metrics or logs) is sent and
+//! which traces are sampled.
 //!
 //! As the specification requires, an empty variable counts as unset, keywords are case-insensitive, and an unknown
 //! keyword is ignored with a warning.
@@ -68,7 +69,8 @@ impl Signal {
     }
 }
 
-/// Interprets the variables. Warnings are collected, because logging has not started yet.
+/// Interprets the OpenTelemetry environment variables. Warnings are saved for later, because logging has not started
+/// yet.
 #[derive(Default)]
 pub(super) struct Environment {
     pub warnings: Vec<String>,

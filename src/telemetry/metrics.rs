@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use super::names::{self, attribute, metric};
 use super::{signed_log, webhooks};
 
-/// Histogram bounds for durations, in seconds. A call takes 0.1 to 10 ms.
+/// Histogram bounds for durations, in seconds. A typical call takes 0.1 to 10 ms.
 const DURATION_BUCKETS: [f64; 17] = [
     0.000_1, 0.000_25, 0.000_5, 0.000_75, 0.001, 0.001_5, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5,
     10.0,
@@ -20,8 +20,9 @@ const DURATION_BUCKETS: [f64; 17] = [
 /// Histogram bounds for batch sizes.
 const BATCH_SIZE_BUCKETS: [f64; 9] = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0];
 
-/// The rejection reasons that need an operator's attention. Their counters start at zero, so that a rate includes the
-/// first rejection. Other counters are created on first use, because most of those hundreds of series would stay zero.
+/// The rejection reasons that need an operator's attention. Their counters are created at startup with the value zero,
+/// so that a rate query sees the first rejection. Counters for other reasons are created on first use, because there
+/// are hundreds and most would stay zero.
 const ALERT_REASONS: [&str; 2] = ["OVERLOADED", "NOT_CASHIER"];
 const ALERT_METHODS: [&str; 2] = ["razz.dealer.v1.DealerService/Deal", "razz.dealer.v1.DealerService/Act"];
 
@@ -47,8 +48,8 @@ struct Metrics {
 /// Values that are sampled periodically.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Gauges {
-    /// The number of open hands in the whole database, and the players' chips at their tables, in the default currency
-    /// only. `None` while the database is not responding.
+    /// The number of open hands in the whole database, and the players' chips at those tables. The chip count includes
+    /// only the default currency. `None` while the database is not responding.
     pub in_play: Option<(u64, u64)>,
     /// The memory used by cached tables, in bytes.
     pub cache_bytes: u64,
@@ -243,14 +244,14 @@ pub fn count_hand(ending: Ending, rake: u64) {
     }
 }
 
-/// Counts a player's clock running out.
+/// Counts one expiry of a player's time to act.
 pub fn count_expired_clock(expiry: Expiry) {
     if let Some(metrics) = METRICS.get() {
         metrics.expired_clocks.add(1, &[KeyValue::new(attribute::OUTCOME, expiry.name())]);
     }
 }
 
-/// Counts a command that must be decided again because another dealer committed first.
+/// Counts a command that must be re-evaluated because another dealer committed first.
 pub fn count_conflict() {
     if let Some(metrics) = METRICS.get() {
         metrics.conflicts.add(1, &[]);

@@ -1,7 +1,8 @@
 //! Log lines, traces and metrics. They never contain a card, a key or a seed.
 //!
-//! Traces, metrics and logs can be sent to a collector over OTLP, and Prometheus can scrape the metrics. Both are off
-//! by default. Other modules report events through the functions here, which do nothing while telemetry is off.
+//! Traces, metrics and logs can be sent to a collector over OTLP, and Prometheus can scrape the metrics. OTLP and
+//! Prometheus are both off by default. Other modules report events through the functions here, which do nothing while
+//! telemetry is off.
 
 mod call;
 mod environment;
@@ -53,8 +54,8 @@ pub enum TelemetryError {
         /// The parse error.
         source: ParseError,
     },
-    /// The filter contains a bare word that is not a log level. It would be read as a module name, and nothing else
-    /// would be logged.
+    /// The filter contains a bare word that is not a log level. The word would be treated as a module name, which would
+    /// silence all other modules.
     #[error("the log filter {filter:?} is invalid: {word:?} is not a level; expected one such as `info` or `debug`")]
     NoLevel {
         /// The filter as it was given.

@@ -8,7 +8,7 @@ pub(super) const SERVICE: &str = "razz-dealer";
 
 /// Span names. A call's span is named after its method.
 pub(super) mod span {
-    /// The span that covers deciding a command, from the cached table to the new record.
+    /// The span in which a command is evaluated against the cached table to produce a new record.
     pub const DECIDE: &str = "decide";
     /// The span that covers committing a record, including the wait for the previous batch.
     pub const COMMIT: &str = "commit";
@@ -75,7 +75,7 @@ pub(super) mod attribute {
 /// The value of `rpc.system.name`.
 pub(super) const GRPC: &str = "grpc";
 
-/// The placeholder for all methods that do not exist. If their real names were used, any caller could create an
+/// The placeholder for the name of any unknown method. If the requested name were recorded, any caller could create an
 /// unlimited number of time series.
 pub(super) const OTHER_METHOD: &str = "_OTHER";
 

@@ -91,7 +91,7 @@ fn tls_config(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
         Some(file) => ClientTlsConfig::new().ca_certificate(Certificate::from_pem(read(&file)?)),
         None => match trust::anchors() {
             Ok(anchors) => ClientTlsConfig::new().trust_anchors(anchors),
-            // The exporter will not find any root certificates either, and will report the error.
+            // Ignore the error here. The exporter will also fail to find root certificates, and will report that.
             Err(_) => ClientTlsConfig::new().with_enabled_roots(),
         },
     };
@@ -103,8 +103,8 @@ fn tls_config(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
     }
 }
 
-/// Parses the export headers for `signal`. The exporter reads them too, and its values override these. But it treats an
-/// empty per-signal variable as an empty list, when the common headers should apply.
+/// Parses the export headers for `signal`. The exporter also reads the headers, and its values take precedence. They
+/// are parsed here because the exporter does not fall back to the common headers if the per-signal variable is empty.
 fn parse_headers(signal: Signal) -> MetadataMap {
     let list = signal.setting("HEADERS").map(|list| list.value).unwrap_or_default();
     let header = |pair: &str| {

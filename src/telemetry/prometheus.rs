@@ -31,7 +31,7 @@ pub(super) async fn start(address: SocketAddr) -> Result<(PrometheusExporter, So
     let listener = TcpListener::bind(address).await.map_err(listen_error)?;
     let address = listener.local_addr().map_err(listen_error)?;
     let registry = Registry::new();
-    // `target_info` identifies the program once. Scope labels would repeat this in every time series.
+    // Omit the scope labels, which would repeat in every time series what `target_info` already says about the program.
     let exporter = opentelemetry_prometheus::exporter().with_registry(registry.clone()).scope_info_enabled(false);
     let exporter = exporter.build()?;
     tokio::spawn(serve(listener, registry));
@@ -40,7 +40,7 @@ pub(super) async fn start(address: SocketAddr) -> Result<(PrometheusExporter, So
 
 async fn serve(listener: TcpListener, registry: Registry) {
     let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
-    // The semaphore is never closed.
+    // The loop never ends, because the semaphore is never closed.
     while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
         let Ok((stream, _)) = listener.accept().await else {
             // The usual cause is too many open files, so retry after a pause.

@@ -1,5 +1,5 @@
-//! The gauges of the signed log. They are read at each collection and never wait for the database, because the lag must
-//! keep growing while the database is unresponsive.
+//! The gauges of the signed log. They are read from memory whenever metrics are collected. They never wait for the
+//! database, so that the reported lag keeps growing while the database is unresponsive.
 
 use std::sync::OnceLock;
 use std::time::Duration;

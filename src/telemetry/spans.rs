@@ -38,7 +38,7 @@ pub(super) fn is_sampled(context: &Context) -> bool {
 pub struct Step(Option<Box<Span>>);
 
 impl Step {
-    /// Starts the span for deciding a command, from the cached table to the new record.
+    /// Starts the span in which a command is evaluated against the cached table to produce a new record.
     pub fn decide() -> Step {
         Step::named(span::DECIDE)
     }

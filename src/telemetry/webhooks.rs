@@ -1,5 +1,5 @@
-//! The webhook metrics. They are read at each collection, so the lag keeps growing while a delivery or the database
-//! hangs.
+//! The webhook metrics. They are computed whenever metrics are collected, so the reported lag keeps growing while a
+//! delivery or the database hangs.
 
 use std::sync::OnceLock;
 use std::time::Duration;

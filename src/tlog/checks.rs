@@ -11,8 +11,8 @@ pub(super) const SEEN: &str = "this dealer has seen";
 const SIGNED: &str = "the stored checkpoint covers";
 const HASHED: &str = "its head covers";
 
-/// Loads the stored tree, and checks that it extends the dealer's own checkpoint and the head `known`, unless `known`
-/// is larger.
+/// Loads the stored tree and checks it. The tree must extend the stored checkpoint if this dealer's key signed it. The
+/// tree must also extend `known`, unless `known` is the larger of the two.
 ///
 /// The tree's right edge is read from the store every time. With a cached edge, a new leaf that reused the index of a
 /// deleted one would never be hashed. Older leaves are not read, except for the neighbours of `suspect`.
@@ -48,8 +48,8 @@ pub(super) async fn load_checked_tree(
     Ok(tree)
 }
 
-/// Recomputes the head and the stored subtrees from all leaves, and checks that they match. The first signature must
-/// not rely on stale hashes.
+/// Recomputes the root and the subtree hashes from all leaves, and checks that they match the stored ones. This runs
+/// before the first signature, which must not rely on stale hashes.
 pub(super) async fn check_all_leaves(store: &dyn LogStore, head: Head) -> Result<(), LogError> {
     let mut tree = Frontier::default();
     let mut subtrees = push_leaves(store, &mut tree, head.size).await?;

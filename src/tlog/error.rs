@@ -24,7 +24,7 @@ pub enum LogError {
     /// The stored records differ from those that were logged.
     #[error("{0} does not match the log: its records or its leaf were changed. Run `razz-dealer reconcile`")]
     Differs(Subject),
-    /// The log was signed with a different key. Only a key that has signed a log can extend it.
+    /// The log was signed with a different key. A log can be extended only with a key that has already signed it.
     #[error("the log {0} was started with another key: add that key, or start a new log with a differently named key")]
     OtherKey(String),
     /// The log does not begin with the leaves that a feed reader has already received.
@@ -33,10 +33,11 @@ pub enum LogError {
          them. Resume with an older token, skip the leaves that you already have, and review any that are not resent"
     )]
     CursorUnknown,
-    /// The next feed entry contains a record in this format, which is too new for this dealer.
+    /// The next feed entry contains a record whose format is too new for this dealer. The value is the format version.
     #[error("the next entry has record format {0}, which this dealer is too old to read: resume at a newer dealer")]
     TooNew(u32),
-    /// The key's name has already signed this log. A repaired log counts as a different log, so it needs a new name.
+    /// A key with this name has already signed the log. A repaired log counts as a different log, so it needs a key
+    /// with a new name.
     #[error("the log cannot be repaired under a key name that has already signed it: use a key with a new name")]
     NameTaken,
     /// The store failed.

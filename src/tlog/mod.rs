@@ -34,23 +34,25 @@ pub struct Log {
     store: Arc<dyn Store>,
     /// The signing keys, which all have the same name.
     keys: Vec<Signer>,
-    /// The largest durable tree that this process has verified. The log must always extend it. Locked during a turn.
+    /// The largest durable tree that this process has verified. The log must always extend this tree. The lock is held
+    /// while `Log::turn` runs.
     known: tokio::sync::Mutex<Head>,
-    /// The index of a leaf that a reader failed to prove. The next turn determines whether a fork or a failover was the
-    /// cause.
+    /// The index of a leaf that a reader failed to prove. The next call to `Log::turn` determines whether the cause was
+    /// a fork or a failover.
     suspect: Mutex<Option<u64>>,
     hashed: watch::Sender<Hashed>,
     signed_size: AtomicU64,
-    /// The start time of the last turn after which the log was fully hashed, and signed if this process has a key.
+    /// When the log was last up to date: fully hashed, and also signed if this process has a key. This is the start
+    /// time of the `Log::turn` call that found it so.
     complete_at: Mutex<Stopwatch>,
-    /// The start time of the last turn after which the log was fully hashed, whether or not it was signed.
+    /// Like `complete_at`, but requires only that the log was fully hashed, not that it was signed.
     hashed_at: Mutex<Stopwatch>,
 }
 
 /// The hashed part of the log, which limits how far the feed may read.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Hashed {
-    /// The largest head that this process has verified. A failover cannot lose its leaves.
+    /// The size and root hash of the largest tree that this process has verified. Its leaves survive a failover.
     pub head: Head,
     /// The reason why the stored log contradicts `head`, if the log has forked.
     pub fork: Option<String>,
@@ -63,7 +65,7 @@ pub struct Status {
     pub size: u64,
     /// The number of leaves that the stored checkpoint covers.
     pub signed_size: u64,
-    /// The time since the log was last fully hashed, and signed if this process has a key.
+    /// The time since the log was last up to date, which means fully hashed and, if this process has a key, signed.
     pub lag: Duration,
     /// Whether the log has forked.
     pub is_forked: bool,
@@ -72,8 +74,8 @@ pub struct Status {
 }
 
 impl Log {
-    /// Creates a handle to the store's log. Without keys, the log is hashed but not signed. Multiple keys must share
-    /// one name, and each of them signs.
+    /// Creates a handle to the store's log. Without keys, the log is hashed but not signed. If there are several keys,
+    /// they must have the same name, and each one signs every checkpoint.
     pub fn new(store: Arc<dyn Store>, keys: Vec<Signer>) -> Log {
         Log {
             store,
@@ -92,7 +94,7 @@ impl Log {
         self.keys.iter().map(Signer::verifier)
     }
 
-    /// Subscribes to changes of the hashed head, which is the empty tree until the first turn.
+    /// Subscribes to changes of the hashed part of the log. The value is the empty tree until `Log::turn` first runs.
     pub fn subscribe(&self) -> watch::Receiver<Hashed> {
         self.hashed.subscribe()
     }
@@ -109,7 +111,7 @@ impl Log {
         }
     }
 
-    /// Returns the hashed head, and the last time at which it covered everything committed.
+    /// Returns the head of the hashed tree, and the last time at which that tree included everything committed.
     pub(crate) fn head_with_time(&self) -> (Head, Stopwatch) {
         let at = *self.hashed_at.lock();
         (self.hashed.borrow().head, at)
@@ -132,14 +134,14 @@ impl Log {
         self.hashed.borrow().fork.clone().map(LogError::Forked)
     }
 
-    /// Marks a leaf for verification in the next turn, if reading it failed with `Forked`.
+    /// If reading a leaf failed with `Forked`, records its index so that the next `Log::turn` verifies the leaf.
     fn suspect_if_forked(&self, index: u64, error: &LogError) {
         if matches!(error, LogError::Forked(_)) {
             self.suspect.lock().get_or_insert(index);
         }
     }
 
-    /// Publishes a stored head that has passed all checks to subscribers.
+    /// Sends a stored head to subscribers. The head must have passed all checks.
     fn publish(&self, head: Head, checkpoint: Option<&str>) {
         let checkpoint = checkpoint.and_then(|note| note.parse::<Checkpoint>().ok());
         self.signed_size.store(checkpoint.map_or(0, |checkpoint| checkpoint.head().size), Ordering::Relaxed);

@@ -14,13 +14,14 @@ pub struct LatestCheckpoint {
     pub note: String,
     /// The parsed contents of the note.
     pub checkpoint: Checkpoint,
-    /// The proof that the checkpoint extends the tree of the requested size. Empty unless that tree is smaller.
+    /// The proof that the checkpoint extends the tree of size `old_size`. Empty unless that tree is smaller than the
+    /// checkpoint's.
     pub consistency: Vec<TreeHash>,
 }
 
 impl Log {
-    /// Returns the stored checkpoint, with a consistency proof from `old_size`. The checkpoint is not verified, because
-    /// a watcher especially needs to see one that is wrong.
+    /// Returns the stored checkpoint, with a consistency proof from `old_size`. The checkpoint is returned without
+    /// being verified, because a log watcher needs to see an invalid checkpoint in order to report it.
     ///
     /// # Errors
     /// `NotSigned` if there is no checkpoint. `Forked` if a proof is requested, but this dealer knows of a fork or
@@ -43,8 +44,8 @@ impl Log {
     pub async fn prove(&self, leaf: &Leaf) -> Result<Inclusion, LogError> {
         let store = self.log_store()?;
         let bytes = leaf.encode();
-        // Read the queue before the log. A leaf found in neither is then really missing, and has not just moved between
-        // them.
+        // Read the queue before the log, so that a leaf that moves from the queue to the log in between is not reported
+        // as missing.
         let stored = store.state().await?;
         let has_queued = stored.has_queued;
         let (note, checkpoint) = parse_checkpoint(stored)?;
@@ -78,7 +79,7 @@ impl Log {
         if size > stored.leaves {
             return Ok(None);
         }
-        // A failover can lose a head but keep its leaves, so hash any leaves beyond the stored head.
+        // Hash any leaves beyond the stored head, because a failover can lose the latest head but keep its leaves.
         let mut tree = Tiles::new(store, size.min(stored.head.size)).frontier().await?;
         push_leaves(store, &mut tree, size).await?;
         Ok(Some(tree))

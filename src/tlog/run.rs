@@ -1,4 +1,5 @@
-//! Runs the log's turns: continuously, until the log has caught up, or to sign the first checkpoint.
+//! The loops that call `Log::turn`. One runs forever, one until the log has caught up, and one until the first
+//! checkpoint is signed.
 
 use std::time::Duration;
 
@@ -11,15 +12,15 @@ use crate::evidence::{Checkpoint, Head};
 use crate::store::{Advance, StoreError};
 use crate::world::Stopwatch;
 
-/// The interval between turns. A finished hand takes about this long to appear in the feed.
+/// The interval between calls to `Log::turn`. A finished hand takes about this long to appear in the feed.
 const TURN_INTERVAL: Duration = Duration::from_millis(250);
-/// The delay after a failed turn.
+/// The delay after `Log::turn` fails.
 const BACKOFF: Duration = Duration::from_secs(1);
-/// The retry delay while waiting for another dealer to finish its turn.
+/// The retry delay while another dealer is advancing the log.
 const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 impl Log {
-    /// Runs one turn of appending, hashing and signing leaves, and updates [`Log::status`].
+    /// Advances the log by one step: appends, hashes and signs a batch of leaves, and updates [`Log::status`].
     ///
     /// # Errors
     /// If the store fails or the log has forked. In that case nothing is hashed, but play continues.
@@ -27,7 +28,8 @@ impl Log {
         Ok(self.advance_and_record(SigningPolicy::Continue).await?.progress)
     }
 
-    /// Advances the log forever. Apart from outages, a problem is logged once when it appears, and so is the recovery.
+    /// Advances the log forever. Writes one log line when a problem appears and one when it is resolved. Database
+    /// outages are reported elsewhere.
     pub async fn run(&self) {
         if self.store.log().is_none() {
             return std::future::pending().await;
@@ -44,7 +46,7 @@ impl Log {
         }
     }
 
-    /// Advances the log until everything committed so far is hashed, and signed if this dealer may sign.
+    /// Advances the log until everything committed so far is hashed and, if this dealer may sign, also signed.
     ///
     /// # Errors
     /// The same as for [`Log::turn`].
@@ -59,8 +61,8 @@ impl Log {
     }
 
     /// Signs the first checkpoint under the name of this log's keys, and returns `true`. The checkpoint covers the
-    /// hashed leaves plus one batch, and later turns cover the rest. Returns `false` if the keys have already signed
-    /// the stored checkpoint.
+    /// leaves that are already hashed, plus one more batch. Later checkpoints cover the rest. Returns `false` if the
+    /// keys have already signed the stored checkpoint.
     ///
     /// This signs whatever is in the database, so call it only if the keys are new or a person has requested it.
     ///
@@ -74,7 +76,7 @@ impl Log {
                 SigningState::NoKey => return Err(LogError::NotSigned),
                 SigningState::OtherKey(origin) => return Err(LogError::OtherKey(origin)),
                 SigningState::Own { .. } => return Ok(is_new),
-                // Loop again, so that the next turn confirms that the checkpoint was stored.
+                // Loop again to confirm that the checkpoint was stored.
                 SigningState::NotStarted => is_new = true,
             }
             if progress == Progress::Blocked {
@@ -84,7 +86,8 @@ impl Log {
     }
 
     /// Signs the empty tree, unless a leaf or a checkpoint exists. Unlike [`Log::start`], this is safe without a
-    /// person's approval, because it vouches for no history and concurrent callers cannot replace each other's log.
+    /// person's approval: the signature vouches for no entries, and concurrent callers cannot replace each other's
+    /// checkpoint.
     pub(crate) async fn start_if_empty(&self) -> Result<(), StoreError> {
         let store = self.log_store()?;
         let head = Head::default();
@@ -100,8 +103,8 @@ impl Log {
     /// current state. Requires the schema owner's privileges, and no dealer may be running.
     ///
     /// # Errors
-    /// `NameTaken` if the stored checkpoint has the name of this log's keys, because one name must never sign two
-    /// histories.
+    /// `NameTaken` if the stored checkpoint has the name of this log's keys, because two different histories must never
+    /// be signed under the same name.
     pub async fn reset(&self) -> Result<(), LogError> {
         let store = self.log_store()?;
         match SigningState::from_checkpoint(store.state().await?.checkpoint.as_deref(), &self.keys) {

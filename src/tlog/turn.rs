@@ -1,4 +1,5 @@
-//! One turn of the log, which appends the queued leaves, hashes them, and signs the new head.
+//! Advances the signed log by one step, called a *turn*: appends the queued leaves, hashes them, and signs the new
+//! head.
 //!
 //! Every dealer runs turns, and there is no leader. The database assigns each leaf its index, so all dealers compute
 //! the same tree. If two dealers store a head concurrently, one of them discards its result.
@@ -10,13 +11,13 @@ use super::{Log, LogError};
 use crate::evidence::{Checkpoint, Head};
 use crate::store::{Advance, LogStore, StoreError, StoredLog};
 
-/// The maximum number of leaves that one turn appends or hashes.
+/// The maximum number of leaves that one call to `Log::turn` appends or hashes.
 pub(super) const BATCH: u32 = 10_000;
 
-/// The progress made by one turn of the log.
+/// The progress made by one call to `Log::turn`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Progress {
-    /// Everything committed before the turn is hashed, and signed if this dealer may sign.
+    /// Everything committed before the call is hashed. It is also signed if this dealer may sign.
     Done,
     /// One batch was processed, and more leaves are waiting.
     Backlog,
@@ -26,13 +27,13 @@ pub enum Progress {
     Blocked,
 }
 
-/// The result of one turn.
+/// The result of advancing the log by one step.
 pub(super) struct StepResult {
     pub progress: Progress,
     pub signing: SigningState,
 }
 
-/// Whether a turn may sign a log that this key has not signed before.
+/// Whether the dealer may sign a log that its key has not signed before.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum SigningPolicy {
     Continue,
@@ -59,8 +60,8 @@ impl Log {
             // A failover between two reads can look like a fork, so ignore the error if the epoch has changed.
             Err(LogError::Forked(_)) if store.state().await?.epoch != stored.epoch => Progress::Blocked,
             Err(LogError::Store(StoreError::Conflict)) => Progress::Blocked,
-            // Return an error from `append` only now, so that a dealer that cannot write still follows the others'
-            // heads.
+            // Report an error from `append` only after hashing, so that a dealer that cannot write still picks up the
+            // heads that other dealers store.
             Ok(Progress::Done) => queue?,
             other => other?,
         };
@@ -107,7 +108,7 @@ impl Log {
             return Ok(Progress::Done);
         }
         // A signature or resume token must never cover a leaf that a failover could lose. Wait until the standby has
-        // everything that was read, and check that it all came from the same server.
+        // everything that was read, and check that no failover happened between the reads.
         self.store.confirm(stored.epoch).await?;
         *known = head;
         let checkpoint = if signs { Checkpoint::sign(head, &self.keys) } else { None };

@@ -2,7 +2,8 @@
 
 use crate::evidence::{Checkpoint, Malformed, SignatureError, TreeHash, Verifier};
 
-/// A dealer's response to a request for its checkpoint and for a consistency proof from the saved one.
+/// A dealer's response to a log watcher, which requests the latest checkpoint and a proof that it extends the saved
+/// checkpoint.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum CheckpointResponse {
     /// The dealer has a checkpoint.

@@ -20,8 +20,9 @@ pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256 or 
 /// The system's CA bundle on macOS, which has no certificate directory.
 const MACOS_CA_BUNDLE: &str = "/etc/ssl/cert.pem";
 
-/// Returns the system's CAs, plus those in `SSL_CERT_FILE`, `SSL_CERT_DIR` and `CURL_CA_BUNDLE`. OpenSSL finds the
-/// system's CAs in both a file and a directory, so they are replaced only if the first two variables are both set.
+/// Returns the system's CAs, plus those in `SSL_CERT_FILE`, `SSL_CERT_DIR` and `CURL_CA_BUNDLE`. The system's CAs are
+/// left out only if both `SSL_CERT_FILE` and `SSL_CERT_DIR` are set. This matches OpenSSL, which finds them in both a
+/// default file and a default directory.
 pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
     let variables = ["SSL_CERT_FILE", "SSL_CERT_DIR"];
     let path_in = |name| std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from);
@@ -50,7 +51,8 @@ pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
 /// variable counts as set.
 pub(crate) fn native_authorities() -> Vec<CertificateDer<'static>> {
     let mut all = load_native_certs().certs;
-    // `load_native_certs` misses certificates in UTF-16 or after a byte order mark, so the files are read again.
+    // Read the files again, because `load_native_certs` misses certificates that are in UTF-16 or follow a byte order
+    // mark.
     let folders = std::env::var_os("SSL_CERT_DIR").unwrap_or_default();
     let entries = std::env::split_paths(&folders).filter_map(|folder| folder.read_dir().ok()).flatten().flatten();
     let files = entries.map(|entry| entry.path()).filter(|path| path.is_file());

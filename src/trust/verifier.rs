@@ -71,8 +71,8 @@ impl Verifier {
         Ok(Verifier { roots, chain: Some(chain), rules, algorithms })
     }
 
-    /// Whether the certificate is itself a trusted root, and so needs no chain. rustls would reject it if it is marked
-    /// as a CA, or if its issuer is missing.
+    /// Whether the certificate is itself a trusted root, and so needs no chain. This check is needed because rustls
+    /// rejects a server certificate that is marked as a CA or whose issuer is missing.
     fn is_trusted_directly(&self, certificate: &CertificateDer<'_>, now: UnixTime) -> bool {
         let found = self.roots.iter().find(|root| *root == certificate);
         let Some(Ok(own)) = found.map(|root| Certificate::from_der(root)) else { return false };
@@ -86,8 +86,9 @@ impl Verifier {
         is_fit && is_valid_at(&own, now)
     }
 
-    /// Returns the common name if it may serve as the host name. That requires a certificate without `subjectAltName`,
-    /// and no possible issuer with name constraints, because rustls does not apply those to a common name.
+    /// Returns the certificate's common name if it may be used as the host name. The certificate must have no
+    /// `subjectAltName`. Also, none of its possible issuers may have name constraints, because rustls does not apply
+    /// them to a common name.
     fn common_name(&self, certificate: &CertificateDer<'_>, intermediates: &[CertificateDer<'_>]) -> Option<String> {
         let sent = std::iter::once(certificate).chain(intermediates).map(|one| Certificate::from_der(one).ok());
         let sent: Vec<Certificate> = sent.collect::<Option<_>>()?;

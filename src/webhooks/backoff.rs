@@ -10,8 +10,8 @@ const MAX_DELAY: Duration = Duration::from_mins(1);
 /// days.
 pub(super) const MAX_RETRY_AFTER: Duration = Duration::from_mins(10);
 
-/// Returns the retry delay, which doubles with each earlier failure. `jitter` subtracts up to a quarter, and the
-/// receiver's `Retry-After` can only lengthen the delay.
+/// Returns the retry delay, which doubles with each earlier failure. `jitter` shortens the delay by up to a quarter.
+/// `requested`, from the receiver's `Retry-After` header, can only lengthen it.
 pub(super) fn retry_delay(earlier_failures: u64, requested: Option<Duration>, jitter: u8) -> Duration {
     let full = (INITIAL_DELAY * (1_u32 << earlier_failures.min(16))).min(MAX_DELAY);
     (full * (1024 - u32::from(jitter)) / 1024).max(requested.unwrap_or_default().min(MAX_RETRY_AFTER))

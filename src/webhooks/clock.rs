@@ -1,16 +1,17 @@
 //! Detects jumps of the database's clock from the times in a webhook's row.
 //!
-//! A running dealer compares each reading with the previous one, using its monotonic clock. A newly started dealer can
-//! only detect impossible times. After a small backward jump, it may therefore wait for up to ten minutes, and its lag
-//! can be off by the size of the jump. A forward jump can end a backoff early, or let a second dealer post a duplicate.
+//! A running dealer compares each read of the row with the previous read, using its monotonic clock. A newly started
+//! dealer has no previous read, and can detect only impossible times. After a small backward jump, such a dealer may
+//! wait for up to ten minutes, and the lag that it reports can be off by the size of the jump. A forward jump can end a
+//! backoff early, or let a second dealer post a duplicate.
 
 use std::time::Duration;
 
 use super::backoff::{MAX_RETRY_AFTER, retry_delay};
 use crate::store::webhooks::{StoredWebhook, TimeCorrection};
 
-/// The longest possible lease, which is twice the maximum `--webhook-timeout-ms`. Another dealer may have a longer
-/// timeout than this one.
+/// The longest possible lease, which is twice the maximum `--webhook-timeout-ms`. The maximum is used because another
+/// dealer may have a longer timeout than this one.
 const MAX_LEASE: Duration = Duration::from_mins(4);
 /// Clock jumps smaller than this are harmless, and are ignored.
 const TOLERANCE: Duration = Duration::from_secs(1);
@@ -20,7 +21,7 @@ const TOLERANCE: Duration = Duration::from_secs(1);
 pub(super) struct PreviousRead {
     pub row: StoredWebhook,
     pub ago: Duration,
-    /// The combined duration of both reads, which bounds the error in `ago`.
+    /// The uncertainty of `ago`, which is the combined duration of the previous read and the current one.
     pub error: Duration,
 }
 
@@ -52,7 +53,8 @@ fn corrected_lag(row: &StoredWebhook, earlier: Option<PreviousRead>, usual_wait:
     let found = row.behind_for?;
     let is_in_future = row.ahead_by > TOLERANCE;
     let Some(PreviousRead { row: old, ago, error }) = earlier else {
-        // Both stored times predate the jump, so their difference still gives the lag at the last attempt.
+        // The row's two timestamps were both written before the jump, so their difference still gives the lag at the
+        // last attempt.
         return is_in_future.then(|| row.wait.saturating_sub(row.ahead_by + usual_wait));
     };
     let expected = old.behind_for.unwrap_or_default() + ago;

@@ -35,7 +35,8 @@ pub(crate) struct Webhooks {
 }
 
 impl Webhooks {
-    /// Starts a task for each receiver. `start` applies only to webhook names that are not yet in the database.
+    /// Starts a task for each receiver. `start` is the initial feed position for new webhooks. A webhook that is
+    /// already in the database resumes at its stored cursor.
     pub async fn start(
         receivers: Vec<Receiver>,
         start: Start,

@@ -66,8 +66,8 @@ impl Outbox {
         Some(self)
     }
 
-    /// Builds the next post, or the retry that ends at `end`. Returns `None` if this dealer does not have the entries
-    /// yet.
+    /// Builds the next post. If `end` is set, rebuilds the earlier post that ended at that log index, for a retry.
+    /// Returns `None` if this dealer does not have the entries yet.
     pub async fn next_post(&mut self, end: Option<u64>, max_bytes: usize) -> anyhow::Result<Option<Post>> {
         self.fill().await?;
         let count = match end {
@@ -89,7 +89,8 @@ impl Outbox {
         self.cursor.size + count_fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes) as u64
     }
 
-    /// Reads more entries than fit into one post, so that at least one is left over unless the feed has no more.
+    /// Buffers more entries than fit into one post, if the feed has that many. A post that uses up the buffer has then
+    /// reached the end of the feed.
     async fn fill(&mut self) -> anyhow::Result<()> {
         while self.entries.len() <= MAX_ENTRIES {
             let page = match self.feed.read().await {
@@ -126,21 +127,20 @@ static ENTRY_DESCRIPTOR: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| 
 fn entry_to_json(entry: &pb::LogEntry) -> Option<String> {
     let message = DynamicMessage::decode(ENTRY_DESCRIPTOR.clone()?, entry.encode_to_vec().as_slice()).ok()?;
     let json = serde_json::to_string(&message).ok()?;
-    // Protobuf JSON omits zero values. Add `index` explicitly, or a receiver that reads it would fail on the first
-    // entry.
+    // Add `index` explicitly for entry 0, because protobuf JSON omits zero values and a receiver may require the field.
     let json = if entry.index == 0 { json.replacen('{', r#"{"index":"0","#, 1) } else { json };
     Some(text::for_json(&json).to_string())
 }
 
 /// The maximum total size of the entries in a post. Some web frameworks reject bodies larger than 100 kB.
 const MAX_BYTES: usize = 99_000;
-/// The size limit doubles after this many full posts, in case the receiver has been fixed.
+/// The size limit doubles after this many full posts are accepted, in case the receiver's own limit has been raised.
 const POSTS_TO_GROW: u32 = 100;
 
 /// The size limit of posts, which adapts to the receiver's earlier responses.
 ///
-/// The parts of a split post get new IDs, which is harmless after a 413 response. A post that got no response may have
-/// been processed, however, so it is always retried unchanged: a receiver may detect duplicates by ID alone.
+/// A post is split only after a 413 response, because its parts get new IDs. A post that got no response is always
+/// retried unchanged: the receiver may have processed it, and may detect duplicates by ID alone.
 pub(super) struct SizeLimit {
     bytes: usize,
     full_posts: u32,
@@ -163,7 +163,7 @@ impl SizeLimit {
     }
 
     /// Lowers the limit to half the post's size if the post was rejected as too large and can be split. Returns whether
-    /// it did.
+    /// the limit was lowered.
     pub fn shrink(&mut self, post: &Post, error: &HttpsError) -> bool {
         if post.to.size - post.from.size == 1 || !is_too_large(error) {
             return false;

@@ -57,8 +57,8 @@ impl Receiver {
         self.url.origin().ascii_serialization()
     }
 
-    /// Reloads the secrets file. If the file is invalid, the old secrets stay in use, because it may be only partly
-    /// written.
+    /// Reloads the secrets file. An invalid file may be only partly written, so in that case the old secrets stay in
+    /// use.
     pub(super) async fn reload_secrets(&mut self) {
         let path = self.secret_file.clone();
         // Do not reload a pipe, which can be read only once.

@@ -1,4 +1,5 @@
-//! The delivery loop of one webhook, which reads its row, claims a post, sends it, and stores the outcome.
+//! The delivery loop of one webhook. Each iteration reads the webhook's row, acquires the lease, sends a post, and
+//! stores the outcome.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,7 +44,7 @@ pub(super) struct Sender {
     world: World,
     outbox: Option<Outbox>,
     limit: SizeLimit,
-    /// The last row that was read, the time when that read finished, and its duration.
+    /// The webhook's row as last read, the time when that read finished, and how long it took.
     reading: Option<(StoredWebhook, Stopwatch, Duration)>,
     status: Arc<Mutex<Status>>,
     /// The most recently logged problem.
@@ -113,7 +114,8 @@ impl Sender {
         if !stored.wait.is_zero() {
             return Ok(NextStep::After(stored.wait));
         }
-        // Take the outbox out, so that an error drops it and a half-read page cannot leave a gap.
+        // Move the outbox out of `self`, so that it is dropped on error. Reusing it after a partly read page could skip
+        // entries.
         let mut outbox = match self.outbox.take().and_then(|outbox| outbox.skip_to(stored.cursor)) {
             Some(outbox) => outbox,
             None => Outbox::open(Arc::clone(&self.log), stored.cursor, self.render).await?,
@@ -165,7 +167,7 @@ impl Sender {
         Ok(stored)
     }
 
-    /// Clears the stored end of a pending retry if no dealer can ever reach it. This can happen after the log is
+    /// Clears `post_end` if no dealer could ever build a post that ends at that index. This can happen after the log is
     /// damaged or repaired.
     async fn clear_unreachable_end(&self, stored: &StoredWebhook) -> anyhow::Result<()> {
         let (Some(end), first) = (stored.post_end, stored.cursor.size) else { return Ok(()) };
@@ -178,7 +180,8 @@ impl Sender {
     }
 
     /// Acquires the lease for a post. The post must finish before the lease expires, or two dealers could post
-    /// concurrently. The lease therefore lasts two timeouts: one for the claim and one for the post.
+    /// concurrently. The lease therefore lasts twice the timeout, to cover both acquiring the lease and sending the
+    /// post.
     async fn claim(&self, post: &Post) -> anyhow::Result<bool> {
         let limit = self.receiver.timeout;
         let began = Stopwatch::start();
@@ -232,8 +235,8 @@ impl Sender {
         Ok(self.store()?.back_off(&self.holder, pause).await?)
     }
 
-    /// Logs a sender-side problem once, and marks the webhook as stalled so that its lag grows until the problem is
-    /// resolved.
+    /// Logs a problem on the dealer's side, once per problem. Also marks the webhook as stalled, so that its lag grows
+    /// until the problem is resolved.
     fn report_problem(&mut self, error: Option<&anyhow::Error>) {
         let problem = error.and_then(|error| match error.downcast_ref::<LogError>() {
             Some(LogError::CursorUnknown) => Some(CURSOR_LOST.to_owned()),

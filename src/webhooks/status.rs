@@ -1,5 +1,5 @@
-//! A webhook's status, for metrics. Backlog and lag come from the shared database row, so they are the same on every
-//! dealer, whether or not it posts, and they survive a restart.
+//! A webhook's status, for metrics. Backlog and lag come from the shared database row. They therefore survive a
+//! restart, and are the same on every dealer, including those that are not posting.
 
 use crate::store::webhooks::StoredWebhook;
 use crate::telemetry::WebhookStats;
@@ -10,9 +10,11 @@ pub(super) struct Status {
     pub name: String,
     /// The webhook's row, and the time when it was read.
     pub stored: Option<(StoredWebhook, Stopwatch)>,
-    /// When the database or the feed started failing. The row cannot record this.
+    /// When the database or the feed started failing. This is kept in memory, because it cannot be stored in the
+    /// webhook's row.
     pub stalled: Option<Stopwatch>,
-    /// When the entry after the cursor was first seen. The row records this only after a claim.
+    /// When this dealer first saw the oldest undelivered entry. The webhook's row records a backlog only after a dealer
+    /// has acquired the lease.
     pub waiting: Option<Stopwatch>,
     pub accepted: u64,
     pub failed: u64,
@@ -25,7 +27,8 @@ impl Status {
         self.waiting = (stored.cursor.size < log_size).then(|| since.unwrap_or_else(Stopwatch::start));
     }
 
-    /// Applies a claim's effect to the cached row, which is not read again until the post finishes.
+    /// Marks the cached row as having a backlog, as acquiring the lease does in the database. This is needed because
+    /// the row is not read again until the post finishes.
     pub fn set_claimed(&mut self) {
         if let Some((stored, _)) = &mut self.stored {
             stored.behind_for.get_or_insert_default();

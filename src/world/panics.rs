@@ -39,7 +39,8 @@ pub(crate) fn contain<F: Future>(work: F) -> Contained<F> {
     Contained { work }
 }
 
-/// Wraps a task that the caller spawns and awaits, so that its panics are contained whenever the caller's are.
+/// Wraps a future that the caller will spawn and await. A panic in the future counts as contained if the caller runs
+/// inside `contain`.
 pub(crate) fn inherit<F: Future>(work: F) -> Inherited<F> {
     Inherited { is_contained: is_contained(), work }
 }

@@ -30,12 +30,13 @@ pub(crate) trait ReportAudit: Send + Sync {
     ) -> Result<Vec<StoredSeat>, StoreError>;
 }
 
-/// The primary key of `report_rake`. Its ordering matches the database's.
+/// The primary key of `report_rake`. The derived `Ord` matches the database's sort order.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct SumId {
     pub currency: String,
     pub kind: i64,
-    /// An integer rather than a `bool`, because SQLite can store any number here, and reports would then skip the row.
+    /// An integer rather than a `bool`, so that an audit can detect other values. SQLite can store any number here, and
+    /// reports skip a row whose value is not 0 or 1.
     pub is_day: i64,
     pub start: i64,
     pub name: String,
@@ -68,7 +69,8 @@ pub(crate) struct StoredSeat {
     rest: (Vec<u8>, i64, i64, i64),
 }
 
-/// Selects a page of sums, plus a row with a NULL currency that holds the cursor's size from the same snapshot.
+/// Selects a page of sums. An extra row, marked by a NULL currency, holds the number of log entries that the sums
+/// cover, so that both come from the same snapshot.
 pub(in crate::store) const SUMS: &str = "\
     SELECT NULL, size, 0, 0, '', 0, 0 FROM report_cursor UNION ALL SELECT * FROM ( \
         SELECT currency, kind, CAST(CAST(is_day AS integer) AS bigint) AS day, start, name, rake, hands \
@@ -96,7 +98,7 @@ pub(in crate::store) fn decode_sums(rows: Vec<SumColumns>) -> (u64, Vec<StoredSu
             None => size = kind.unsigned_abs(),
         }
     }
-    // A `UNION` need not preserve the order of its parts.
+    // Sort again, because `UNION ALL` need not preserve the subquery's order.
     sums.sort_by(|one, other| one.id.cmp(&other.id));
     (size, sums)
 }

@@ -22,9 +22,9 @@ pub struct Cursor {
     pub version: i64,
     /// The number of times that the reports have been discarded.
     pub generation: i64,
-    /// The head of the log up to which entries have been counted.
+    /// The size and root hash of the part of the log that the reports include.
     pub head: Head,
-    /// The number of counted entries that could not be read.
+    /// The number of processed log entries whose records could not be read.
     pub unreadable: u64,
 }
 
@@ -37,11 +37,12 @@ pub struct Stamp {
     pub at: Micros,
     /// The ID of the table.
     pub table: TableId,
-    /// The sequence number of the table record. For a hand, this is the table's latest record when it was dealt.
+    /// The sequence number of the table record. For a hand, it identifies the record that was the table's latest when
+    /// the hand was dealt.
     pub table_seq: Seq,
 }
 
-/// A settled hand.
+/// The stored report row of a settled hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HandRow {
     /// When and where the hand was settled.
@@ -50,7 +51,7 @@ pub struct HandRow {
     pub hand: HandId,
     /// The hand's number at its table.
     pub number: u64,
-    /// The hand's encoded facts, which are opaque to the store.
+    /// The encoded summary of the hand from which reports are computed. The store does not interpret it.
     pub facts: Vec<u8>,
 }
 
@@ -136,7 +137,7 @@ pub struct Sums {
     pub by_name: BTreeMap<String, Sum>,
 }
 
-/// The rows and sums that a run of log entries adds to the reports.
+/// The rows and sums that a range of consecutive log entries adds to the reports.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Batch {
     /// The new hand rows.
@@ -149,7 +150,8 @@ pub struct Batch {
     pub unreadable: u64,
 }
 
-/// A table and a range of its records. It selects the hands dealt while one of those records was the latest.
+/// A table and a range of sequence numbers. Selects the hands that were dealt while the table's latest record was in
+/// that range.
 pub type TableRange = (TableId, Range<Seq>);
 
 /// A snapshot of the chip totals of one currency.
@@ -170,7 +172,8 @@ pub struct Books {
 }
 
 impl Books {
-    /// Returns the number of missing chips, which is 0 unless the database is damaged (promise 2).
+    /// Returns the number of missing chips. This is 0 unless the database is damaged (promise 2 in
+    /// `docs/guarantees.md`).
     pub const fn difference(&self) -> i128 {
         let held = self.in_wallets + self.in_house_wallet + self.at_seats + self.uncollected_rake;
         self.deposits - self.withdrawals - held
@@ -183,15 +186,15 @@ pub trait ReportStore: Send + Sync {
     /// Reads the stored cursor.
     async fn report_cursor(&self) -> Result<Cursor, StoreError>;
 
-    /// Adds a batch and advances the cursor in one transaction, and returns `true`. If the cursor is not at `from`,
-    /// returns `false` instead, so each entry counts once however many dealers try.
+    /// Adds a batch and advances the cursor in one transaction, and returns `true`. Does nothing and returns `false` if
+    /// the cursor is not at `from`. This ensures that each entry is counted only once, even if several dealers try.
     async fn add_batch(&self, from: &Cursor, to: Head, batch: &Batch) -> Result<bool, StoreError>;
 
-    /// Discards all reports, unless `generation` has already been discarded.
+    /// Discards all reports. Does nothing if they have already been discarded since the caller read `generation`.
     async fn clear_reports(&self, generation: i64, version: i64) -> Result<(), StoreError>;
 
-    /// Reads the sums for the room and for `scope`. Uses quarter-hour sums between the first two bounds, daily sums up
-    /// to the third, and quarter-hour sums again up to the last.
+    /// Reads the sums for the room and for `scope`. The four `bounds` divide the period into three parts. The middle
+    /// part uses daily sums, and the first and last parts use quarter-hour sums.
     async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError>;
 
     /// Lists the hands from `first` up to but excluding `end`, ordered by time and log index.
@@ -220,7 +223,8 @@ pub trait ReportStore: Send + Sync {
     /// `next`.
     async fn read_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError>;
 
-    /// Loads, for each player, the table record in which they last took a seat before the end of the selection.
+    /// Loads, for each player, the table record of the last time that they took a seat before the selected period
+    /// ended.
     async fn seat_taken_records(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError>;
 
     /// Lists the tables that have uncollected rake, with the amounts.

@@ -9,8 +9,8 @@ use crate::store::StoreError;
 pub const CURSOR: &str = "SELECT version, generation, size, root, unreadable FROM report_cursor";
 pub const SUMS: &str = include_str!("sums.sql");
 pub const UNCOLLECTED: &str = "SELECT id, rake FROM tables WHERE currency = $1 AND rake > 0";
-/// Selects a page of hands by time. The subquery hides the limit from Postgres, which without statistics would expect
-/// fewer rows than the limit, and sort the whole period on each read.
+/// Selects a page of hands by time. The limit is in a subquery to hide it from the Postgres planner. Without
+/// statistics, the planner would expect fewer rows than the limit, and would sort the whole period for each page.
 pub const HANDS_BY_TIME: &str = "SELECT n, at, table_id, table_seq, hand, number, facts FROM report_hands \
                                  WHERE currency = $1 AND (at, n) >= ($2, $3) AND at < $4 \
                                  ORDER BY at, n LIMIT (SELECT $5)";
@@ -27,7 +27,8 @@ type SeatColumns = (i64, i64, Vec<u8>, i64, i64, i64);
 pub fn decode_cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
     let missing = || StoreError::Corrupt("the row of report_cursor is missing".to_owned());
     let (version, generation, size, root, unreadable) = rows.pop().ok_or_else(missing)?;
-    // The empty log has no stored root. A damaged root matches no log, which causes the reports to be rebuilt.
+    // Fall back to the empty tree's root, because none is stored for an empty log. If the root is damaged instead, the
+    // cursor matches no log, and the reports are rebuilt.
     let root = root.try_into().map_or(Head::default().root, TreeHash);
     let head = Head { size: size.unsigned_abs(), root };
     Ok(Cursor { version, generation, head, unreadable: unreadable.unsigned_abs() })

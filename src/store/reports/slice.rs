@@ -1,8 +1,8 @@
 //! Reads all hands and seat changes of a period or a table, in slices.
 //!
-//! A row costs more in the driver than in the database, so each slice arrives as one row of concatenated columns. A
-//! slice covers a key range. The key is the time or, for a single table, the sequence number of the table record. Rows
-//! with the same key are always in the same slice.
+//! Each slice is returned as a single row of concatenated values, because the driver spends more time per row than the
+//! database does. A slice covers a range of keys. The key is the row's time, or the table record's sequence number if
+//! only one table is selected. Rows with the same key are always in the same slice.
 
 use std::ops::Range;
 
@@ -43,8 +43,8 @@ impl Selection {
         self.table.map(|table| table.0.to_vec())
     }
 
-    /// Returns the key column and the range condition. The parameters are the currency, the table, the first key and
-    /// the end.
+    /// Returns the key column and the SQL condition for a key range. The parameters are the currency, the table, the
+    /// range's start and its exclusive end.
     const fn key_range_sql(&self) -> (&'static str, &'static str) {
         match self.table {
             Some(_) => ("table_seq", "table_id = $2 AND table_seq >= $3 AND table_seq < $4"),
@@ -52,8 +52,8 @@ impl Selection {
         }
     }
 
-    /// Builds the query for the next slice's first key, which is NULL if there is none. The subquery hides the offset
-    /// from the planner, as in `rows::HANDS_BY_TIME`.
+    /// Builds the query for the next slice's first key, which is NULL if there is no next slice. The offset is in a
+    /// subquery to hide it from the planner, as in `rows::HANDS_BY_TIME`.
     pub(in crate::store) fn next_key_sql(&self) -> AssertSqlSafe<String> {
         let (key, range) = self.key_range_sql();
         let [hands, seats] = ["report_hands", "report_seats"].map(|rows| {

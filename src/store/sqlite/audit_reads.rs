@@ -51,8 +51,8 @@ impl AuditReads for SqliteStore {
     }
 }
 
-/// Reads a page of hands in one transaction. Otherwise a hand that another process ends between the queries would have
-/// results but no final record.
+/// Reads a page of hands in one transaction. Otherwise, if another process ended a hand between the queries, that hand
+/// would have results but no final record.
 async fn hands_of(
     conn: &mut SqliteConnection,
     table: TableId,

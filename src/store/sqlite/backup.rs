@@ -1,5 +1,5 @@
-//! Backs up a database while a dealer writes to it. The copy is not migrated, so this module reads only what every
-//! schema version has.
+//! Backs up a database, even while a dealer writes to it. The copy is not migrated, so this module reads only tables
+//! and columns that exist in every schema version.
 
 use std::path::Path;
 
@@ -44,13 +44,13 @@ async fn write_copy(source: &mut Connection, to: &Path) -> Result<(), StoreError
     }
 }
 
-/// Writes the copy in one read transaction. It is a consistent snapshot, and commits neither wait for it nor restart
-/// it.
+/// Writes the copy in one read transaction, so that it is a consistent snapshot. Concurrent commits are not blocked,
+/// and do not restart the copy.
 async fn try_write_copy(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
     let to = file::absolute_path(to)?;
     let to = to.to_str().ok_or_else(|| StoreError::Unusable("the backup path is not valid UTF-8".to_owned()))?;
     let conn = source.get().await?;
-    // `query_only` would also forbid writing the copy.
+    // Turn off `query_only`, because it also forbids writing to the copy.
     query("PRAGMA query_only = OFF").execute(&mut *conn).await.map_err(store_error)?;
     query("VACUUM INTO ?").bind(to).execute(conn).await.map(drop).map_err(store_error)
 }

@@ -1,4 +1,4 @@
-//! Opens, reopens and closes the writing and read-only connections to the database file.
+//! Opens, reopens and closes connections to the database file, for both the writer and the readers.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -20,14 +20,14 @@ const WRITER_BUSY_TIMEOUT: Duration = Duration::from_millis(250);
 /// How long a reader waits for an SQLite lock. It has to wait only while another process recovers or closes the file.
 const READER_BUSY_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Twice the size at which the write-ahead log normally restarts.
+/// The size above which the write-ahead log is truncated. It is twice the size at which the log normally restarts.
 const WAL_LIMIT_BYTES: u64 = 128 << 20;
 
-// These pragmas read the file, so they can fail. If they were connect options, sqlx would then close the connection in
-// the background, and a command could exit before its `-wal` and `-shm` files are deleted.
+// These pragmas run after connecting, because they read the file and can fail. If a connect option fails, sqlx closes
+// the connection in the background, and the process could exit before the `-wal` and `-shm` files are deleted.
 //
-// With `FULL`, a commit is on disk before it is acknowledged. Readers need it too, because the last connection to close
-// the file runs a checkpoint.
+// With `synchronous = FULL`, a commit is on disk before it is acknowledged. Readers need this setting too, because the
+// last connection to close runs a WAL checkpoint.
 const WRITER_SETTINGS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -65536";
 const READER_SETTINGS: &str = "PRAGMA synchronous = FULL; PRAGMA cache_size = -16384";
 
@@ -68,9 +68,9 @@ fn reader_options(path: &Path) -> SqliteConnectOptions {
     base_options(path).pragma("query_only", "ON").busy_timeout(READER_BUSY_TIMEOUT)
 }
 
-/// Rejects a file that is open under another name, such as a hard link, a single-file mount or its name before a move.
-/// That name has a separate lock and write-ahead log. A process that uses the same name would have created the `-shm`
-/// file.
+/// Rejects a file that another process has open under a different name: through a hard link, a single-file mount, or
+/// the name that the file had before a move. Each name has a separate lock and write-ahead log. The check is skipped if
+/// the `-shm` file exists, which shows that the file was opened under this name.
 async fn check_no_alias(path: &Path) -> Result<(), StoreError> {
     if file::may_be_open(path) {
         return Ok(());
@@ -89,8 +89,8 @@ async fn check_no_alias(path: &Path) -> Result<(), StoreError> {
     }
 }
 
-/// Begins a write transaction with `BEGIN IMMEDIATE`. A transaction that reads first would fail instead of waiting for
-/// the write lock, which even readers occasionally hold for a moment.
+/// Begins a write transaction with `BEGIN IMMEDIATE`, which waits for the write lock. A deferred transaction that has
+/// already read fails at once if the lock is held, and even readers occasionally hold it for a moment.
 pub(super) async fn begin_write(conn: &mut SqliteConnection) -> Result<Transaction<'_, Sqlite>, sqlx::Error> {
     conn.begin_with("BEGIN IMMEDIATE").await
 }
@@ -115,8 +115,9 @@ impl Connection {
     /// Opens the database as its only writer, and migrates its schema. A missing file is created with owner-only
     /// permissions.
     ///
-    /// The first release does not use [`WriterLock`], but needs SQLite's exclusive lock. Every open connection holds
-    /// the shared lock, so whichever process starts second is rejected.
+    /// The first release does not use [`WriterLock`], but still cannot run alongside this version. It needs SQLite's
+    /// exclusive lock, while every connection here holds the shared lock, so whichever process starts second is
+    /// rejected.
     pub async fn open_writer(path: &Path) -> Result<Connection, StoreError> {
         let path = file::create(path)?;
         file::check_not_read_only(&path)?;
@@ -124,11 +125,12 @@ impl Connection {
         check_no_alias(&path).await?;
         let options = base_options(&path)
             .foreign_keys(true)
-            // A batch changes hundreds of pages, most of them repeatedly, so checkpoint every 64 MiB instead of the
-            // default 4.
+            // Run a WAL checkpoint every 64 MiB instead of the default 4 MiB. A batch changes hundreds of pages, and
+            // most of the same pages change repeatedly.
             .pragma("wal_autocheckpoint", "16384")
             .pragma("journal_size_limit", WAL_LIMIT_BYTES.to_string())
-            // Each batch size needs a different statement, and preparing one takes longer than running it.
+            // Use a large cache, because each batch size needs its own statement, and preparing a statement takes
+            // longer than running it.
             .statement_cache_capacity(512);
         let mut connection = Connection::new(options, Some(lock));
         if let Err(error) = file::migrate(connection.get().await?).await {
@@ -138,8 +140,8 @@ impl Connection {
         Ok(connection)
     }
 
-    /// Opens an existing database for reading, with or without a running writer. If it cannot be read in place, opens a
-    /// temporary copy. Keep the returned copy until all connections are open.
+    /// Opens an existing database for reading, with or without a running writer. If the file cannot be read in place,
+    /// opens a temporary copy. The caller must not drop the returned `PrivateCopy` until all connections are open.
     pub async fn open_reader(path: &Path) -> Result<(Connection, Schema, Option<PrivateCopy>), StoreError> {
         let path = file::absolute_path(path)?;
         loop {
@@ -227,8 +229,8 @@ impl Connection {
         Ok(self.open.insert(open))
     }
 
-    /// Whether a dealer has touched the file since it was opened without locks. If so, the last read must be retried,
-    /// whatever its result.
+    /// Whether the files have changed since this connection opened them without locks. If so, the last read must be
+    /// retried, even if it succeeded.
     pub fn is_outdated(&self) -> bool {
         self.files_at_open.as_deref().is_some_and(FileStats::has_changed)
     }
@@ -258,14 +260,14 @@ impl Connection {
             let _ = open.close().await;
             return Err(refused(error));
         }
-        // Read the identity only after connecting, because an overlay file system copies a file when it is first opened
-        // for writing.
+        // Read the file's device and inode numbers only after connecting. They can change when the file is first opened
+        // for writing, because an overlay file system then copies it.
         self.identity = self.identity.or_else(|| file::identity(self.path()));
         Ok(open)
     }
 
-    /// Fails if the file has been deleted or replaced since it was opened, because commits would then go to a file that
-    /// cannot be found again. Reacquires the writer's lock if the lock file was deleted.
+    /// Fails if the file has been deleted or replaced since it was opened, because further commits would go to the
+    /// unlinked file and be lost. Reacquires the writer's lock if the lock file was deleted.
     pub async fn check_file(&mut self) -> Result<(), StoreError> {
         if self.identity.is_some() && file::identity(self.path()) != self.identity {
             let path = self.path().display();
@@ -279,19 +281,19 @@ impl Connection {
         Ok(())
     }
 
-    /// Whether it is time to call [`Connection::truncate_wal`]. The log restarts only when no reader is active, which
-    /// busy readers can prevent. Returns `true` once per [`WAL_LIMIT_BYTES`] of growth, so a long-running reader causes
-    /// few waits.
+    /// Whether it is time to call [`Connection::truncate_wal`]. Busy readers can make the write-ahead log grow, because
+    /// it restarts only when no reader is active. Returns `true` only once per [`WAL_LIMIT_BYTES`] of growth, so that
+    /// the writer rarely waits for a long-running reader.
     pub fn wal_has_grown(&mut self) -> bool {
         let units = std::fs::metadata(&self.wal).map_or(0, |wal| wal.len().saturating_sub(1) / WAL_LIMIT_BYTES);
         std::mem::replace(&mut self.wal_units, units) < units
     }
 
-    /// Checkpoints and truncates the write-ahead log, provided that this is the writer and running reads finish in
-    /// time.
+    /// Checkpoints and truncates the write-ahead log. Does nothing if this connection is a reader, and gives up if
+    /// running reads do not finish in time.
     pub async fn truncate_wal(&mut self) {
         let (Some(open), Some(_)) = (&mut self.open, &self.lock) else { return };
-        // A failed checkpoint loses nothing, because the write-ahead log is part of the database.
+        // A failure is only logged. It loses no data, because the commits remain in the write-ahead log.
         match sqlx::query_scalar::<_, bool>("PRAGMA wal_checkpoint(TRUNCATE)").fetch_one(open).await {
             Ok(false) => {}
             Ok(true) => tracing::warn!("the write-ahead log cannot be emptied while a long read is in progress"),
@@ -336,7 +338,7 @@ impl Connection {
     pub async fn disconnect(&mut self) {
         let Some(mut open) = self.open.take() else { return };
         if self.is_writer() {
-            // On a full disk, a checkpoint may let the next commit reuse the write-ahead log's space.
+            // Try a WAL checkpoint, which on a full disk may let the next commit reuse the write-ahead log's space.
             let _ = sqlx::query("PRAGMA wal_checkpoint(PASSIVE)").execute(&mut open).await;
         }
         if let Err(error) = open.close().await {

@@ -10,7 +10,7 @@ mod code {
     pub const FULL: i64 = 13;
     pub const CONSTRAINT: i64 = 19;
     pub const NOT_A_DATABASE: i64 = 26;
-    /// This code and those below it are extended codes.
+    /// This constant and the following ones are extended result codes.
     pub const WRITE_FAILED: i64 = 778;
     pub const LOCK_FAILED: i64 = 3850;
     pub const SHM_WRITE_FAILED: i64 = 4874;
@@ -45,8 +45,8 @@ pub(super) fn store_error(error: sqlx::Error) -> StoreError {
     }
 }
 
-/// Returns the cause if the disk rejected a write. A commit that fails this way has not happened, because its last
-/// frame is not in the write-ahead log. The same is not true of a failed sync.
+/// Returns the cause if the disk rejected a write. Such a commit has definitely failed, because its last frame never
+/// reached the write-ahead log. A failed sync does not count, because that commit may have succeeded.
 pub(super) fn write_failure_cause(error: &sqlx::Error) -> Option<&'static str> {
     match (primary_code(error)?, extended_code(error)?) {
         (code::FULL, _) => Some("the disk is full"),

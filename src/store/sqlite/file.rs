@@ -38,10 +38,10 @@ pub(crate) const JOURNAL: &str = "-journal";
 /// The suffixes of all auxiliary files that can appear next to a database.
 pub(crate) const SUFFIXES: [&str; 4] = [WAL, SHM, LOCK, JOURNAL];
 
-/// The oldest schema that readers can use without migrating. Later schemas add nothing that they need.
+/// The oldest schema that a read-only store can use without migrating. Later schemas add nothing that readers need.
 const MIN_READABLE_SCHEMA: i64 = 11;
 
-/// The age of a supported schema.
+/// Whether a supported schema must be migrated before it can be read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Schema {
     /// The schema can be read without a migration.
@@ -76,7 +76,7 @@ fn has_wal(path: &Path) -> bool {
     std::fs::metadata(auxiliary_path(path, WAL)).is_ok_and(|log| log.len() > 0)
 }
 
-/// Whether a process has the file open under this name, or crashed while it did.
+/// Whether a process has the file open under this name, or crashed without closing it.
 pub(super) fn may_be_open(path: &Path) -> bool {
     auxiliary_path(path, SHM).exists()
 }
@@ -110,19 +110,20 @@ pub(super) fn check_existing(path: &Path) -> Result<(), StoreError> {
     check_not_truncated(path)
 }
 
-/// Whether the file exists but is too small to hold any table. A new database consists of one page and its write-ahead
-/// log, so a copy without the log can also look blank.
+/// Whether the file exists but is too small to hold any table. A new database has one page in this file and the rest in
+/// its write-ahead log, so a copy made without the write-ahead log can also look blank.
 pub(crate) fn is_blank(path: &Path) -> bool {
     let is_blank = |bytes| bytes < PAGE_BYTES || (bytes == PAGE_BYTES && !has_wal(path));
     std::fs::metadata(path).is_ok_and(|file| file.is_file() && is_blank(file.len()))
 }
 
-/// Rejects truncation that SQLite would hide by deleting an empty file's write-ahead log or padding a partial page with
-/// zeros.
+/// Rejects a truncated file in the two cases that SQLite would hide. SQLite deletes the write-ahead log of an empty
+/// file, and pads a partial page with zeros.
 fn check_not_truncated(path: &Path) -> Result<(), StoreError> {
     let bytes = std::fs::metadata(path).map_or(0, |file| file.len());
     let what = if has_wal(path) {
-        // A checkpoint on a full disk can leave a partial page, but the write-ahead log then has the complete page.
+        // Allow a partial last page. A WAL checkpoint on a full disk can leave one, but the write-ahead log then has
+        // the complete page.
         (bytes < PAGE_BYTES).then_some("the file is missing or empty, but its -wal file is not")
     } else {
         (!bytes.is_multiple_of(MIN_PAGE_BYTES) && may_be_razz_database(path)?)
@@ -138,8 +139,8 @@ pub(super) fn identity(path: &Path) -> Option<(u64, u64)> {
 
 /// Whether the file could be a database of this service. [`detect_schema`] does the definitive check.
 fn may_be_razz_database(path: &Path) -> Result<bool, StoreError> {
-    // The header may exist only in the write-ahead log. Also, never read a file that may be open, because closing any
-    // descriptor releases all of this process's SQLite locks on it.
+    // Skip reading the header in two cases. If there is a write-ahead log, the header may exist only there. If the file
+    // may be open, closing our descriptor would release all of this process's SQLite locks on it.
     if path.exists() && (has_wal(path) || may_be_open(path)) {
         return Ok(true);
     }

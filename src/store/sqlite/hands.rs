@@ -1,5 +1,5 @@
-//! Writes actions, deals and hand ends. A whole batch shares a few statements, because a statement costs more than its
-//! rows.
+//! Writes actions, deals and the ends of hands. A whole batch is written with a few multi-row statements, because the
+//! overhead per statement is higher than the cost per row.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +36,8 @@ pub(super) async fn write_hand_commits(
 
     records.extend(deals.iter().map(|deal| (deal.hand, &deal.record)));
     records.extend(ends.iter().map(|end| (end.hand, &end.record)));
-    // A hash identifies a stored record, because it covers the record's hand and sequence number.
+    // The hashes show which records were stored. Each is unique, because the hand ID and sequence number are hashed
+    // too.
     let stored = insert_records(conn, &records, at).await?;
     let is_stored = |record: &Sealed| stored.contains(&record.hash.0);
 
@@ -106,7 +107,8 @@ async fn insert_records(
     Ok(hashes.into_iter().map(|hash| hash.0).collect())
 }
 
-/// Ends hands whose last records are already stored. Fails with `Conflict` if any of them was not open.
+/// Marks hands as ended. Their last records must already be stored. Fails with `Conflict` if any of the hands was not
+/// open.
 async fn end_hands(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), StoreError> {
     if ends.is_empty() {
         return Ok(());

@@ -23,8 +23,9 @@ pub(super) fn lobby_query(
     limit: u32,
 ) -> Rows<Row<(Micros, TableId), ListedTable>> {
     let open = if filter.closed { "" } else { "AND NOT tables.closed" };
-    // A seated player has bought in, so their transfers narrow the search. The range covers all their wallet keys. This
-    // helps only if closed tables are included: open tables are few, and a player may have visited many more.
+    // Narrow the search to the tables in the player's transfers, because a seated player must have bought in. The key
+    // range covers all of the player's wallets. Do this only if closed tables are included: otherwise it is cheaper to
+    // scan the few open tables.
     let bought_in = "AND tables.id IN (SELECT table_id FROM wallet_records \
                      WHERE player >= ?6 AND player < ?6 || '!' AND table_id IS NOT NULL)";
     let bought_in = if filter.player.is_some() && filter.closed { bought_in } else { "" };
@@ -59,7 +60,8 @@ pub(super) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: 
     };
     let (follows, order, start) = if query.oldest_first { (">", "ASC", 0) } else { ("<", "DESC", u64::MAX) };
     let time_filter = if query.from.is_some() || query.until.is_some() {
-        // Use the time index to bound the positions. Otherwise all earlier and later transfers would be read too.
+        // Use the time index to find the first and last sequence numbers in the period. Without these bounds, all
+        // earlier and later transfers would be read too.
         let times = "stored_at >= ?4 AND stored_at < ?5";
         let of_times = format!("FROM wallet_records WHERE {owner_filter} AND {times}");
         let (first, last) =

@@ -1,5 +1,5 @@
-//! The lock that allows only one process to write. SQLite's locks last only for a transaction, but a dealer trusts its
-//! caches for as long as it runs.
+//! The lock that allows only one process to write. SQLite's own locks are not enough, because they last for only one
+//! transaction. A dealer's caches are valid only if no other process writes for as long as the dealer runs.
 //!
 //! The lock is a `flock`, so it is released when its process exits. It uses a separate file, because on macOS and NFS a
 //! `flock` on the database would conflict with SQLite's `fcntl` locks.
@@ -13,7 +13,8 @@ use std::time::Duration;
 use super::file;
 use crate::store::StoreError;
 
-/// The number of attempts to acquire the lock. They give an exiting process a quarter of a second to release it.
+/// The number of attempts to acquire the lock. Retrying gives an exiting process a quarter of a second to release the
+/// lock.
 const ATTEMPTS: u32 = 10;
 const RETRY_INTERVAL: Duration = Duration::from_millis(25);
 
@@ -47,8 +48,8 @@ impl WriterLock {
         let file =
             match OpenOptions::new().write(true).create_new(true).mode(database_metadata.mode() & 0o660).open(path) {
                 Ok(file) => {
-                    // Give the file to the database's owner, so that a lock file left by a killed root process does not
-                    // lock them out. This may fail for users other than root.
+                    // Give the lock file the same owner as the database file. Otherwise a lock file left by a killed
+                    // root process would lock that user out. This call may fail unless we run as root.
                     let _ = fchown(&file, Some(database_metadata.uid()), Some(database_metadata.gid()));
                     file
                 }

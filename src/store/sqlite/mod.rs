@@ -1,9 +1,9 @@
-//! A store in a single SQLite file, which needs no other software. One process writes to it, and any number may read
-//! it.
+//! A store in a single SQLite file, which needs no other software. One process writes to the file, and any number may
+//! read it.
 //!
-//! One connection does all writes, and the short reads that commands need. It is used exclusively, so a read never sees
-//! an uncommitted batch. Lists and slow reads have separate connections. A commit is on disk before it is acknowledged,
-//! and before any other connection sees it.
+//! One connection does all writes, and the short reads that commands need. Only one task uses that connection at a
+//! time, so a read never sees an uncommitted batch. Lists and slow reads have separate connections. A commit is on disk
+//! before it is acknowledged, and before any other connection sees it.
 
 mod audit_reads;
 mod backup;
@@ -56,14 +56,14 @@ pub(crate) use lock::has_writer;
 use rows::{EPOCH, idle_duration};
 use types::to_integer;
 
-/// The number of SQLite virtual machine steps between checks for whether a slow read has been cancelled.
+/// How often a slow read checks whether it has been cancelled, in steps of SQLite's virtual machine.
 const STEPS_PER_CANCEL_CHECK: i32 = 100_000;
 
 /// A store in an `SQLite` file.
 pub struct SqliteStore {
     connection: Arc<Mutex<Connection>>,
-    /// The connection for lists and the feed. It is opened at startup, so that it keeps the `-shm` file and the shared
-    /// lock while the writer reconnects. On a full disk, that file could not be recreated.
+    /// The connection for lists and the feed. It is opened at startup, so that the `-shm` file and the shared lock
+    /// survive while the writer reconnects. On a full disk, the `-shm` file could not be recreated.
     lists: Mutex<Connection>,
     /// The connection for slow reads, such as reports and audits.
     slow_reads: Mutex<Connection>,
@@ -139,7 +139,7 @@ impl SqliteStore {
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
         let mut slow_reads = self.slow_reads.lock().await;
-        // Empty the write-ahead log between slow reads, because the writer would time out waiting for one to finish.
+        // Empty the write-ahead log now, while no slow read is running. During a slow read, the attempt would time out.
         if slow_reads.wal_has_grown() {
             self.connection.lock().await.truncate_wal().await;
         }
@@ -161,7 +161,7 @@ impl Store for SqliteStore {
         !self.is_writer
     }
 
-    /// Returns `i64::MAX`, because a file is upgraded all at once, and older dealers then refuse to open it.
+    /// Returns `i64::MAX`, because SQLite has no rolling upgrades: older dealers refuse to open a migrated file.
     async fn oldest_dealer(&self) -> Result<i64, StoreError> {
         Ok(i64::MAX)
     }

@@ -7,8 +7,8 @@ use super::SqliteStore;
 use crate::ledger::{HandId, TableId};
 use crate::store::{StoreError, Stray};
 
-/// Selects the hand at which the next step ends. Hands are searched 20,000 records at a time, so that other callers can
-/// use the connection in between.
+/// Selects the last hand of the next chunk to search. A chunk has 20,000 records, and other callers can use the
+/// connection between chunks.
 const SELECT_STEP_END: &str =
     "SELECT hand FROM hand_records WHERE hand > coalesce(?1, x'') ORDER BY hand LIMIT 1 OFFSET 20000";
 
@@ -52,7 +52,8 @@ const TABLE_SEARCHES: [(&str, &str); 2] = [
     ),
 ];
 
-/// The searches for wallet keys with transfers that no wallet's chain reaches. Each query returns at most `?1` keys.
+/// The searches for transfers whose wallet is missing, or whose sequence number is below 1. Each query returns at most
+/// `?1` wallet keys.
 const WALLET_SEARCHES: [(&str, &str, &str); 2] = [
     (
         "transfers",

@@ -23,7 +23,7 @@ const WAL_HEADER_BYTES: u64 = 32;
 /// The offset of the header byte that is 2 if the database uses a write-ahead log.
 const WRITE_VERSION_OFFSET: usize = 18;
 
-/// The number of attempts, which give a starting or stopping dealer two seconds to finish.
+/// The number of attempts. Retrying gives a dealer two seconds to finish starting or stopping.
 const ATTEMPTS: u32 = 80;
 const RETRY_INTERVAL: Duration = Duration::from_millis(25);
 
@@ -43,8 +43,8 @@ impl FileStats {
         }))
     }
 
-    /// Whether any of the files has changed. The main file is checked last, because a stopping dealer modifies it
-    /// before deleting the others.
+    /// Whether any of the files has changed. The main file is checked last, because a dealer that is shutting down
+    /// modifies the main file before deleting the others.
     pub fn has_changed(&self) -> bool {
         self.0.iter().rev().any(|(path, found)| size_and_time(path) != *found)
     }
@@ -80,8 +80,8 @@ pub(super) fn connect_options(usual: &SqliteConnectOptions) -> (SqliteConnectOpt
     let options = usual.clone();
     match (detect_state(path), path.to_str()) {
         (DatabaseState::Stopped(stats), _) => (options.read_only(true).immutable(true), Some(stats)),
-        // With `readonly_shm`, SQLite builds the log's index in memory. It still takes locks, and notices if a dealer
-        // starts.
+        // With `readonly_shm`, SQLite builds the write-ahead log's index in memory. SQLite still takes locks, and
+        // notices if a dealer starts.
         (DatabaseState::Killed, Some(path)) => {
             let path = path.replace('%', "%25").replace('?', "%3f").replace('#', "%23");
             (options.read_only(true).filename(format!("file://{path}?readonly_shm=1")), None)
@@ -95,9 +95,10 @@ pub(super) fn needs_copy(path: &Path) -> bool {
     matches!(detect_state(path), DatabaseState::NeedsRecovery)
 }
 
-/// Rejects a file whose latest commits a reader would miss. That happens if the writer is the first release, which does
-/// not share its log index, or if it uses a separate log through a hard link, a single-file mount or the file's name
-/// before a move.
+/// Rejects a file whose latest commits a reader would miss. This happens in two cases:
+/// - The writer is the first release, which does not share the index of its write-ahead log.
+/// - The writer has a separate write-ahead log, because it opened the file under another name (a hard link, a
+///   single-file mount or the name before a move).
 pub(super) async fn check_no_hidden_writer(path: &Path) -> Result<(), StoreError> {
     for _ in 0..ATTEMPTS {
         // Ignore errors: either the file system has no locks, or connecting will report the problem.
@@ -122,7 +123,8 @@ fn is_locked(path: &Path) -> io::Result<bool> {
 pub(super) struct PrivateCopy(TempDir);
 
 impl PrivateCopy {
-    /// Copies the database, or returns `None` if it changed during the copy. This process must not have it open.
+    /// Copies the database, or returns `None` if it changed during the copy. This process must not have the database
+    /// open.
     pub async fn create(path: &Path) -> Result<Option<PrivateCopy>, StoreError> {
         let failed = |error: io::Error| {
             StoreError::Unreachable(format!(

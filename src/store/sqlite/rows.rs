@@ -58,7 +58,7 @@ impl FromRow<'_, SqliteRow> for StoredTransfer {
         let kind = match (table.zip(seq), seat.map(Seat::new)) {
             (None, None) if amount > 0 => TransferKind::Deposit,
             (None, None) => TransferKind::Withdrawal,
-            // Seat 0 is the rake.
+            // A transfer with seat number 0 is a collection of rake.
             (Some((table, seq)), Some(None)) => TransferKind::Rake { table, seq },
             (Some((table, seq)), Some(Some(seat))) if amount > 0 => TransferKind::CashOut { table, seq, seat },
             (Some((table, seq)), Some(Some(seat))) => TransferKind::BuyIn { table, seq, seat },
@@ -100,7 +100,7 @@ impl FromRow<'_, SqliteRow> for Position {
     }
 }
 
-/// Decodes a table's last record, and the tip before it.
+/// Decodes a table's last record, and the sequence number and hash of the previous record.
 fn decode_last_record(row: &SqliteRow) -> DecodeResult<(Tip, Sealed)> {
     // Check for NULL explicitly, because sqlx would decode it as an empty record.
     let bytes: Option<Vec<u8>> = row.try_get("bytes")?;

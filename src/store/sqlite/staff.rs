@@ -32,8 +32,8 @@ pub(super) async fn check_suspension(conn: &mut SqliteConnection, commit: &Commi
 }
 
 impl SqliteStore {
-    /// Runs the statements in `first` and then adds a staff record, in one transaction. A duplicate request rolls them
-    /// back. Fails with `Conflict` if any of them affects no row.
+    /// Runs the statements in `first` and then adds a staff record, in one transaction. If the request is a duplicate,
+    /// everything is rolled back. Fails with `Conflict` if one of the statements affects no row.
     pub(super) async fn add_staff_record_after(
         &self,
         first: Vec<Query<'static, Sqlite, SqliteArguments>>,
@@ -75,7 +75,7 @@ impl StaffStore for SqliteStore {
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
         let mut cases = staff::CASE_COLUMNS;
-        // An audit reads an older file in place, without migrating it.
+        // An audit may run this query on an unmigrated file, which can lack the staff table or the case columns.
         if let StaffQuery::From(_) = query {
             let schema = query_as::<_, (i64,)>("SELECT max(version) FROM _sqlx_migrations");
             match self.connection.lock().await.fetch_rows(schema).await?.pop() {

@@ -21,8 +21,8 @@ pub(super) async fn write_table_change(
     let query = query.bind(&change.request.actor).bind(&change.request.id);
     let query = query.bind(change.record.hash).bind(&change.record.bytes[..]).bind(at);
     query.execute(&mut *conn).await.map_err(store_error)?;
-    // A transfer requires its player to be in the seat, so write a cash-out before updating the table, and a buy-in
-    // after.
+    // The database moves chips only for a seated player, so write a cash-out before updating the table, and a buy-in
+    // afterwards.
     let (outgoing, incoming) = match &change.transfer {
         Some(transfer) if transfer.transfer.kind.is_gain() => (Some(transfer), None),
         other => (None, other.as_ref()),
@@ -90,7 +90,7 @@ pub(super) async fn write_transfer(
                    (player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes, stored_at) \
                VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";
     let query = sqlx::query(sql).bind(player).bind(new.record.seq).bind(&new.request.actor).bind(&new.request.id);
-    // Seat 0 is the rake.
+    // A collection of rake is stored with seat number 0.
     let seat = table.map(|_| kind.seat().map_or(0, Seat::number));
     let query = query.bind(new.transfer.gain()).bind(table).bind(table_seq).bind(seat);
     query.bind(new.record.hash).bind(&new.record.bytes[..]).bind(at).execute(conn).await.map_err(store_error)?;

@@ -49,8 +49,8 @@ stored! {
     Seq as i64: |seq| to_integer(seq.0), |seq| u64::try_from(seq).ok().map(Seq);
 }
 
-/// Converts a number to an SQLite integer, saturating at `i64::MAX`. No stored number is larger, so a search above it
-/// finds nothing.
+/// Converts a number to an SQLite integer, saturating at `i64::MAX`. Saturating is safe in a search, because no stored
+/// number is larger.
 pub(super) fn to_integer(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }

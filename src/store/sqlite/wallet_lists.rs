@@ -10,8 +10,8 @@ use crate::store::{
     OwnerTransfers, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
 };
 
-/// Matches the wallet keys of player `?1`. A space sorts just before `!`, which is the lowest character allowed in an
-/// ID.
+/// Matches the wallet keys of player `?1`. A key is the player's ID, optionally followed by a space and a currency. The
+/// range excludes other players, because a space sorts just before `!`, the lowest character allowed in an ID.
 const OWNER_FILTER: &str = "player >= ?1 AND player < ?1 || '!'";
 
 #[async_trait]

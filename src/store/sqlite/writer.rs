@@ -1,5 +1,5 @@
-//! The task that writes commits to SQLite. Commands that arrive while a transaction is being written share the next
-//! one.
+//! The task that writes commits to SQLite. Commands that arrive while a transaction is being written are all committed
+//! in the next transaction.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -46,7 +46,8 @@ pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Rec
     }
 }
 
-/// Whether a commit belongs to a hand. Such commits are frequent, so they share statements.
+/// Whether a commit starts, continues or ends a hand. Such commits are frequent, so they are written with multi-row
+/// statements.
 const fn is_hand_commit(commit: &Commit) -> bool {
     matches!(commit, Commit::Act(_) | Commit::Deal(_) | Commit::End(_))
 }

@@ -1,7 +1,7 @@
 //! Checks records against their leaf, and decodes them. Hashes are recomputed from the bytes, because anyone who can
 //! change a record can also change its stored hash.
 //!
-//! The hash is checked before the format. Otherwise a changed record could stop the feed by claiming a newer format.
+//! The hash is checked before the format. Otherwise a tampered record could stop the feed by claiming a newer format.
 
 use crate::engine::Event;
 use crate::evidence::Subject;
@@ -49,7 +49,7 @@ pub(crate) enum Fault {
 /// The reason why a leaf's content could not be decoded.
 pub(super) enum DecodeFailure {
     Fault(Fault),
-    /// The records use this format, which is too new for this dealer.
+    /// The records use a format that is too new for this dealer. The value is the format version.
     TooNew(u32),
 }
 
@@ -125,8 +125,8 @@ pub(super) fn decode_record(stream: &Stream, record: &Sealed, stored_at: Micros)
     Ok(Content::Transfer { seq, record, stored_at })
 }
 
-/// Checks that timestamps are in range. This must cover every timestamp in an entry, because an out-of-range value
-/// would stop the readers that convert it.
+/// Checks that timestamps are in range. Every timestamp in an entry must pass this check, because a feed reader would
+/// get stuck on a value that it cannot convert.
 fn check_times(times: impl IntoIterator<Item = Micros>, fault: Fault) -> Result<(), Fault> {
     if times.into_iter().all(Micros::is_in_range) { Ok(()) } else { Err(fault) }
 }

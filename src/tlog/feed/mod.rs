@@ -1,8 +1,8 @@
 //! The feed: the log's entries in order, each with the decoded contents of its records.
 //!
-//! A cursor is the [`Head`] of the tree up to that position. It is valid at any dealer for as long as the log has those
-//! leaves. Every entry is verified before it is returned: its leaf must be covered by the hashed head, and its records
-//! must match the leaf.
+//! A cursor is the [`Head`] (size and root hash) of the tree up to a position in the log. Any dealer accepts the cursor
+//! for as long as the log has those leaves. Every entry is verified before it is returned: its leaf must be in the
+//! hashed tree, and its records must match the leaf.
 
 mod check;
 mod records;
@@ -20,16 +20,17 @@ use super::{Hashed, Log, LogError};
 use crate::evidence::tree::TILE_HEIGHT;
 use crate::evidence::{Frontier, Head};
 
-/// The maximum number of entries per page. Their records are read together, which blocks commands on SQLite.
+/// The maximum number of entries per page. It is small because a page's records are read together, and on SQLite that
+/// read blocks commands.
 pub(crate) const PAGE: usize = 32;
 
-/// Leaves are read and proved up to the end of a tile, because the proof is cheapest there.
+/// The number of leaves in a tile. Reads of leaves stop at a tile boundary, where a consistency proof is cheapest.
 const TILE: u64 = 1 << TILE_HEIGHT;
 
 /// The position at which a feed starts.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Start {
-    /// Starts after the leaves of this tree. The empty tree starts at the first entry.
+    /// Starts after the leaves that this `Head` covers. With the empty tree, the feed starts at the first entry.
     After(Head),
     /// Starts after everything that is currently committed.
     Now,
@@ -37,7 +38,7 @@ pub(crate) enum Start {
 
 /// One entry of the log.
 pub(crate) struct Entry {
-    /// The bytes that the tree hashes.
+    /// The encoded leaf, as hashed into the Merkle tree.
     pub leaf: Vec<u8>,
     /// The cursor that resumes after this entry.
     pub cursor: Head,
@@ -57,13 +58,13 @@ pub(crate) struct Feed {
     hashed: watch::Receiver<Hashed>,
     /// The tree of the leaves returned so far.
     tree: Frontier,
-    /// The next leaves to return, already proved to be covered by the hashed head.
+    /// The next leaves to return. They have already been proved to be in the hashed tree.
     proved: VecDeque<Vec<u8>>,
 }
 
 impl Feed {
-    /// Opens the feed at `start`. A cursor from another dealer can be ahead of this dealer's head. Such a cursor is
-    /// valid, and the feed waits for the head to catch up.
+    /// Opens the feed at `start`. A cursor from another dealer can be ahead of what this dealer has hashed. Such a
+    /// cursor is valid, and the feed waits for this dealer to catch up.
     ///
     /// # Errors
     /// `CursorUnknown` if the log does not have the cursor's leaves.
@@ -80,7 +81,7 @@ impl Feed {
     /// because a damaged record does not stop a reader.
     ///
     /// # Errors
-    /// `Forked` if a leaf cannot be proved, including an old leaf that no turn would read again.
+    /// `Forked` if a leaf cannot be proved, including an old leaf that `Log::turn` would never read again.
     pub async fn check(log: &Arc<Log>) -> Result<(), LogError> {
         log.catch_up().await?;
         let end = log.status().size;
@@ -107,7 +108,7 @@ impl Feed {
         let _ = self.hashed.wait_for(|hashed| hashed.head.size > size || hashed.fork.is_some()).await;
     }
 
-    /// Reads the next page, which is empty once the feed has reached the hashed head. An error leaves the cursor
+    /// Reads the next page, which is empty once all hashed entries have been returned. An error leaves the cursor
     /// unchanged.
     ///
     /// # Errors
@@ -130,8 +131,8 @@ impl Feed {
         Ok(entries.collect())
     }
 
-    /// Reads and proves more leaves if none are buffered. A turn checks only the stored subtrees, so this is where a
-    /// changed leaf is detected.
+    /// Reads and proves more leaves if none are buffered. This is where a modified leaf is detected, because
+    /// `Log::turn` checks only the stored subtree hashes.
     async fn prove_leaves(&mut self) -> Result<(), LogError> {
         let Hashed { head, fork } = self.hashed.borrow().clone();
         if let Some(why) = fork {

@@ -94,7 +94,7 @@ async fn read_content(
         return Ok(Err(Fault::Missing.into()));
     };
     let follows = |previous: Hash| chain(previous, &stream, record.seq, &record.bytes) == leaf.hash;
-    // If the previous record was deleted or rehashed, fall back to the original hash in its leaf.
+    // If the previous record was deleted or rehashed, use the hash that the log recorded for it instead.
     let matches = follows(*previous) || previous_logged_hashes(store, &leaf.subject).await?.into_iter().any(follows);
     Ok(if matches { check::decode_record(&stream, record, *stored_at) } else { Err(Fault::Changed.into()) })
 }

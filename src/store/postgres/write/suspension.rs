@@ -1,6 +1,6 @@
-//! Serialises a player's commits with their suspension, across all dealers. A commit takes a shared lock on the player,
-//! and a suspension takes an exclusive one. So either the commit sees the suspension, or the suspension sees the
-//! player's new seat.
+//! Keeps a player's commits from racing with that player's suspension, across all dealers. A commit takes a shared lock
+//! on the player, and a suspension takes an exclusive lock. As a result, either the commit sees the suspension, or the
+//! suspension sees the player's new seat.
 
 use sqlx::{PgConnection, query, query_as};
 
@@ -11,7 +11,8 @@ use crate::store::suspension::{SELECT_SUSPENSION_STATE, SuspensionCheck, Suspens
 const LOCK_PLAYER_SHARED: &str = "SELECT pg_advisory_xact_lock_shared(hashtext('razz_player'), hashtext($1))";
 pub(crate) const LOCK_PLAYER: &str = "SELECT pg_advisory_xact_lock(hashtext('razz_player'), hashtext($1))";
 
-/// Returns whether the player's suspension status allows this commit, which must follow in the same transaction.
+/// Returns whether the player's suspension status allows `commit`. The caller must then write `commit` in the same
+/// transaction.
 pub(super) async fn is_commit_allowed(
     conn: &mut PgConnection,
     commit: &Commit,
@@ -20,7 +21,8 @@ pub(super) async fn is_commit_allowed(
     let Some(guarded) = SuspensionCheck::for_commit(commit) else { return Ok(true) };
     let player = guarded.player.as_str();
     query(LOCK_PLAYER_SHARED).bind(player).persistent(prepared).execute(&mut *conn).await?;
-    // This must be a separate statement, because the one above took its snapshot before it waited for the lock.
+    // Read the suspension in a separate statement. The locking statement took its snapshot before it waited for the
+    // lock, so it could miss a new suspension.
     let standing = query_as(SELECT_SUSPENSION_STATE).bind(player).bind(guarded.wallet.as_str()).persistent(prepared);
     let verdict = guarded.verdict(standing.fetch_all(&mut *conn).await?.pop());
     if verdict == SuspensionVerdict::TournamentMove {

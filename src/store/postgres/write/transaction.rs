@@ -33,7 +33,7 @@ pub(super) async fn commit_in_transaction(pool: &Pool, epoch: Epoch, commit: &Co
     Err(StoreError::Conflict)
 }
 
-/// Makes one attempt to commit. `Conflict` means that the stored state has changed since the command was decided.
+/// Makes one attempt to commit. `Conflict` means that the command was based on state that has since changed.
 async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<CommitResult, Failure> {
     let servers = &pool.servers;
     let settings = &pool.servers.settings;
@@ -71,7 +71,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
     done
 }
 
-/// Writes a deal, and also the hand's end if no player can act in it.
+/// Writes a deal. If no player can act in the new hand, also writes its settlement.
 async fn write_deal_and_end(
     conn: &mut PgConnection,
     epoch: Epoch,
@@ -87,8 +87,8 @@ async fn write_deal_and_end(
     Ok(!statements::write_hand_ends(conn, &[(epoch, &end_commit)], prepared).await?.is_empty())
 }
 
-/// Creates or changes a table. Chips move only while the player holds the seat, so a buy-in is written after the change
-/// and a cash-out before it.
+/// Creates or changes a table. The database moves chips only for a seated player, so a buy-in is written after the
+/// table change, and a cash-out before it.
 async fn write_table_change(
     conn: &mut PgConnection,
     epoch: Epoch,

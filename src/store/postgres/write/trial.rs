@@ -10,7 +10,7 @@ use crate::store::postgres::link::options::begin;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::writable::TRIAL_WRITE_BYTES;
 
-/// The size of a trial row. Postgres would compress a larger one.
+/// The size of each row of a trial write. Larger rows would be compressed by Postgres.
 const ROW_BYTES: i32 = 1_900;
 
 /// Fails if the server is read-only or does not confirm commits. The check takes no locks.
@@ -18,19 +18,20 @@ pub(super) async fn check_server_state(pool: &Arc<Pool>) -> Result<(), StoreErro
     pool.servers.wait_until_ready_to_commit().await.map_err(Failure::into_read_error)?;
     let sql = "SELECT current_setting('transaction_read_only')::boolean";
     if pool.read(|| sqlx::query_as::<_, (bool,)>(sql)).await? == [(true,)] {
-        // A session keeps this setting from when it started, so try a write. If that fails, the session is replaced by
-        // a new one that sees the current setting.
+        // The setting may be stale, because a session keeps the value that it started with. Try a write: if it fails,
+        // the session is replaced by a new one that sees the current value.
         return try_write(pool).await;
     }
     Ok(())
 }
 
-/// Inserts trial records and rolls them back, which still needs disk space. The session is closed if this fails.
+/// Inserts trial records and rolls them back. Despite the rollback, the insert needs disk space. The session is closed
+/// if the write fails.
 pub(super) async fn try_write(pool: &Pool) -> Result<(), StoreError> {
     let mut borrowed = pool.borrow_checked().await.map_err(Failure::into_read_error)?;
     let settings = &pool.servers.settings;
     let session = &mut borrowed.session;
-    // A rollback does not wait for a standby, so the session cannot be left waiting.
+    // Do not count this as a commit: it ends in a rollback, which never waits for a standby.
     session.permit.is_committing = false;
     let written = pool.servers.with_timeout(session.server, settings.statement_timeout, async {
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;

@@ -1,4 +1,4 @@
-//! Group commit: commands that arrive while a batch is being written share the next statement.
+//! Group commit. Commands that arrive while a batch is being written are all written by the next statement.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -16,11 +16,11 @@ use crate::store::postgres::warnings::with_warning;
 use crate::store::{Commit, Epoch, StoreError};
 use crate::telemetry::Batch;
 
-/// How long a connection may be idle before it is pinged. Finding a broken connection while it is idle avoids a commit
-/// with an unknown outcome.
+/// How long a connection may be idle before it is pinged. The ping detects a broken connection early, so that the next
+/// commit does not fail with an unknown outcome.
 const PING_AFTER_IDLE: Duration = Duration::from_secs(1);
 
-/// The delay before a retry, when other sessions have locked the tables of all commands in a batch.
+/// The delay before retrying a batch in which every command found its table locked by another session.
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The kind of command that a writer handles. Actions have their own writers, because they are frequent and cheap.
@@ -30,7 +30,7 @@ pub(super) enum WriterKind {
     Acts,
     /// Deals, which start new hands.
     Deals,
-    /// The ends of hands.
+    /// Settlements and voids, which end hands.
     Ends,
 }
 
@@ -102,8 +102,8 @@ async fn write_batch(kind: WriterKind, connection: &mut WriterConnection, batch:
     outcomes
 }
 
-/// Converts a batch's failure to the outcome of each of its commands, and drops the connection if it is suspect. `None`
-/// means that the commands should be retried.
+/// Converts a batch's failure to the outcome that all of its commands get, and drops the connection if it may be
+/// broken. `None` means that the commands should be retried.
 fn handle_failure(connection: &mut WriterConnection, failure: Failure) -> Option<CommitResult> {
     match &failure {
         Failure::Rejected(_) => {}
@@ -115,8 +115,8 @@ fn handle_failure(connection: &mut WriterConnection, failure: Failure) -> Option
     Some(Err(failure.into_commit_error()))
 }
 
-/// Writes the commands with one statement. A second query finds out why any were skipped, because another session may
-/// merely have locked their table.
+/// Writes the commands with one statement. If any are skipped, a second query finds out why, because a command whose
+/// table was merely locked can be retried.
 async fn try_write(
     kind: WriterKind,
     connection: &mut WriterConnection,
