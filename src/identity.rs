@@ -88,7 +88,7 @@ pub enum NotACaller {
     #[error("the caller has none of the roles platform, player, auditor, operator, cashier and table-manager")]
     NoRole,
     /// The role `player` is combined with another role, which could let the player see other players' cards.
-    #[error("a player cannot have another role")]
+    #[error("a caller with the role player cannot have another role")]
     PlayerAndMore,
     /// The caller is a player, but their name is not a valid player ID.
     #[error("a player's name must be the player_id: 1 to 64 printable ASCII characters without spaces")]

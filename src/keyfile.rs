@@ -50,7 +50,7 @@ pub enum KeyFileError {
         mode: u32,
     },
     /// The file was written by a newer version of `razz-dealer`.
-    #[error("key file {path} has version {found:?}, but this version of razz-dealer reads only {VERSION}")]
+    #[error("key file {path} has format version {found:?}, but this program reads only version {VERSION}")]
     UnknownVersion {
         /// The path of the key file.
         path: PathBuf,

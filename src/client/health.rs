@@ -37,7 +37,7 @@ pub async fn check_health(address: &Address, tls: Option<&Tls>, health: Health) 
     let mut client = HealthClient::new(endpoint.connect().await?);
     let response = client.check(HealthCheckRequest { service: service.to_owned() }).await?;
     let status = response.get_ref().status();
-    ensure!(status == ServingStatus::Serving, "the service says {}", status.as_str_name());
+    ensure!(status == ServingStatus::Serving, "the service reports the status {}", status.as_str_name());
     Ok(())
 }
 

@@ -15,7 +15,7 @@ const MAX_KIB: usize = 256;
 pub(crate) fn load_file(path: &Path) -> io::Result<String> {
     let bytes = input::read_up_to(path, MAX_KIB)?;
     input::decode_text(bytes)
-        .map_err(|_| io::Error::other("the file is not UTF-8 or UTF-16; expected a TOML file with options"))
+        .map_err(|_| io::Error::other("the file is not UTF-8 or UTF-16 text; specify a TOML file with options"))
 }
 
 /// An option set in the configuration file.

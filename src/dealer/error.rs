@@ -78,10 +78,10 @@ pub enum DealerError {
     #[error("this resume_token does not match any position in the history: start again without a resume_token")]
     PlaceUnknown,
     /// The watcher read its stream too slowly, and fell too far behind.
-    #[error("the stream was read too slowly: watch again with its last resume_token")]
+    #[error("the stream was read too slowly: watch again with the last resume_token that you received")]
     TooSlow,
     /// The dealer closed the stream early.
-    #[error("the stream was closed by the dealer: watch again with its last resume_token")]
+    #[error("the stream was closed by the dealer: watch again with the last resume_token that you received")]
     Closed,
     /// Other callers kept changing the table or wallet. The request can be retried.
     #[error("other callers are changing this table or wallet: try again")]

@@ -17,7 +17,9 @@ pub(crate) struct VerifiedCaller {
 pub(crate) enum Revoked {
     #[error("the token was revoked: get a new one")]
     Dated,
-    #[error("certificates and tokens without `iat` are revoked for this caller, until an operator restores them")]
+    #[error(
+        "this caller's certificates, and any of their tokens without `iat`, are revoked until an operator restores them"
+    )]
     Undated,
 }
 

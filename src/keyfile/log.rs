@@ -58,7 +58,7 @@ fn parse(bytes: &[u8]) -> anyhow::Result<Vec<Signer>> {
 }
 
 fn parse_key(word: &str) -> anyhow::Result<Signer> {
-    let expected = "expected a file created by `razz-dealer tlog new-key`";
+    let expected = "use a file created by `razz-dealer tlog new-key`";
     ensure!(word != super::NAME, "the file contains a deck key, which belongs in --key-file; {expected}");
     ensure!(word.parse::<Verifier>().is_err(), "the file contains a verifier key, which cannot sign; {expected}");
     Ok(word.parse()?)

@@ -68,7 +68,10 @@ impl Receiver {
         match loaded {
             Ok(secrets) => self.secrets = secrets,
             Err(_) if was_broken => {}
-            Err(error) => tracing::warn!(webhook = self.name, "the old secrets stay in use: {error:#}"),
+            Err(error) => tracing::warn!(
+                webhook = self.name,
+                "cannot reload the secrets, so the old secrets stay in use: {error:#}"
+            ),
         }
     }
 

@@ -17,7 +17,7 @@ const SECRET_BYTES: RangeInclusive<usize> = 24..=64;
 /// The maximum number of secrets. Each one makes the signature header longer.
 const MAX_SECRETS: usize = 8;
 const EXPECTED: &str =
-    "expected whsec_ and 24 to 64 bytes in base64, as from: echo \"whsec_$(openssl rand -base64 32)\"";
+    "a secret must be whsec_ plus 24 to 64 bytes in base64. Create one with: echo \"whsec_$(openssl rand -base64 32)\"";
 
 /// A non-empty list of signing secrets.
 pub(super) struct Secrets(Vec<hmac::Key>);
@@ -36,8 +36,12 @@ impl Secrets {
                 keys.push(parse_secret(line).with_context(|| format!("line {number}: {EXPECTED}"))?);
             }
         }
-        ensure!(!keys.is_empty(), "no secret found; {EXPECTED}");
-        ensure!(keys.len() <= MAX_SECRETS, "found {} secrets; expected at most {MAX_SECRETS}", keys.len());
+        ensure!(!keys.is_empty(), "the file contains no secret; {EXPECTED}");
+        ensure!(
+            keys.len() <= MAX_SECRETS,
+            "the file contains {} secrets, but at most {MAX_SECRETS} are allowed",
+            keys.len()
+        );
         Ok(Secrets(keys))
     }
 

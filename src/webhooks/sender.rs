@@ -74,7 +74,11 @@ impl Sender {
     /// Resolves `Start::Now` to a cursor before the dealer accepts its first call, so that a new webhook misses no
     /// entries.
     pub async fn prepare(&self) {
-        tracing::info!(webhook = self.receiver.name, receiver = self.receiver.origin(), "posting the feed");
+        tracing::info!(
+            webhook = self.receiver.name,
+            receiver = self.receiver.origin(),
+            "posting the feed to the webhook's receiver"
+        );
         if matches!(self.start, Start::Now) {
             // Errors are ignored here, because the first `step` retries and logs them.
             let _ = timeout(self.receiver.timeout, self.load()).await;
@@ -87,7 +91,7 @@ impl Sender {
         while stop.has_changed().is_ok() {
             hashed.mark_unchanged();
             let result = tokio::select! {
-                result = contain(self.step()) => result.unwrap_or_else(|| Err(anyhow!("its task panicked"))),
+                result = contain(self.step()) => result.unwrap_or_else(|| Err(anyhow!("the delivery task panicked"))),
                 () = async { _ = stop.changed().await; sleep(SHUTDOWN_GRACE).await } => break,
             };
             self.report_problem(result.as_ref().err());
@@ -173,7 +177,11 @@ impl Sender {
         let (Some(end), first) = (stored.post_end, stored.cursor.size) else { return Ok(()) };
         let last = self.log.log_store()?.state().await?.leaves.min(first + MAX_ENTRIES as u64);
         if end <= first || end > last {
-            tracing::warn!(webhook = self.receiver.name, end, "cannot retry the last post, building a new one");
+            tracing::warn!(
+                webhook = self.receiver.name,
+                end,
+                "the last post cannot be retried, so a new one is being built"
+            );
             self.store()?.set_post_end(&self.holder, end, None).await?;
         }
         Ok(())

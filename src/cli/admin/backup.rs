@@ -92,7 +92,9 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
     // Delete the journal on drop, because a signal ends the process before SQLite can delete it.
     let _journal = TempPath::try_from_path(sqlite::auxiliary_path(draft.temporary_path(), sqlite::JOURNAL))?;
     let copied = match sqlite::back_up(source, draft.temporary_path()).await {
-        Err(held @ StoreError::Held) => return Err(held).context("stop the dealer if it runs an older version"),
+        Err(held @ StoreError::Held) => {
+            return Err(held).context("if a dealer of an older version is using the database, stop it first");
+        }
         copied => copied?,
     };
     let report = match copied.schema {
@@ -110,8 +112,11 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
 /// Checks that `out` is a safe name for the copy. Rejects a name under which SQLite could later delete the copy, or
 /// apply another database's changes to it.
 fn check_output_name(out: &Path) -> anyhow::Result<()> {
-    ensure!(out != Path::new("-"), "expected the name of a file, because the copy must be read back to verify it");
-    ensure!(!out.exists(), "the output file already exists; expected the name of a new file");
+    ensure!(
+        out != Path::new("-"),
+        "the copy cannot go to standard output, because it must be read back to verify it: specify a file"
+    );
+    ensure!(!out.exists(), "the output file already exists; choose another name");
     for suffix in sqlite::SUFFIXES {
         let is_reserved = out.as_os_str().as_encoded_bytes().ends_with(suffix.as_bytes());
         ensure!(!is_reserved, "the suffix {suffix} is reserved for a database's temporary files; choose another name");

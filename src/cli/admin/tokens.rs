@@ -124,7 +124,7 @@ fn replace_atomically(path: &Path, text: &str) -> anyhow::Result<()> {
 
 pub(super) fn read_key(path: &Path) -> anyhow::Result<SigningKey> {
     let pem = Zeroizing::new(input::read(path).with_context(|| format!("key file {}", path.display()))?);
-    SigningKey::read(&pem).with_context(|| format!("key file {}: expected a secret Ed25519 key", path.display()))
+    SigningKey::read(&pem).with_context(|| format!("key file {} does not contain a secret Ed25519 key", path.display()))
 }
 
 pub(super) const fn add_days(now: Micros, days: i64) -> Micros {
@@ -141,7 +141,7 @@ pub(super) fn build_caller(name: &str, roles: Vec<Role>, expires: Micros) -> any
 
 impl Claims {
     pub(super) fn rules(&self) -> anyhow::Result<TokenRules> {
-        ensure!(!self.audience.is_empty(), "--audience: expected a name, such as razz-dealer");
+        ensure!(!self.audience.is_empty(), "--audience is empty: specify a name, such as razz-dealer");
         let issuer = Some(self.issuer.clone()).filter(|issuer| !issuer.is_empty());
         Ok(TokenRules { audience: self.audience.clone(), issuer })
     }

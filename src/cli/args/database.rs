@@ -105,7 +105,8 @@ pub(in crate::cli) async fn migrate_schema(url: &DatabaseUrl) -> anyhow::Result<
 pub(in crate::cli) async fn upgrade(url: &DatabaseUrl, finish: bool) -> anyhow::Result<UpgradeOutcome> {
     let DatabaseUrl::Postgres(owner) = url else {
         anyhow::bail!(
-            "{url}: an SQLite database is updated whenever it is opened for writing; expected postgres://..."
+            "{url}: only a Postgres database (postgres://...) needs to be migrated. An SQLite database is migrated \
+             automatically whenever it is opened for writing"
         );
     };
     warn_about_url(url);

@@ -89,9 +89,9 @@ impl DefaultKeyFiles {
     pub fn mark_started(&self) -> anyhow::Result<()> {
         match fs::remove_file(&self.permit) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            removed => removed
-                .and_then(|()| files::sync_parent_folder(&self.permit))
-                .with_context(|| format!("the log was started, but {} must be deleted", self.permit.display())),
+            removed => removed.and_then(|()| files::sync_parent_folder(&self.permit)).with_context(|| {
+                format!("the log was started, but {} could not be deleted: delete it manually", self.permit.display())
+            }),
         }
     }
 

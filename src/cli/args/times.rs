@@ -115,9 +115,14 @@ impl Time {
             Time::Exact(time) => Ok(time),
             Time::Ago(span) => now.checked_sub(span).map(|time| time.timestamp()),
             Time::Local(time) => match zone.to_ambiguous_timestamp(time).offset() {
-                AmbiguousOffset::Gap { .. } => bail!("the clocks in {name} skip {time}: give an earlier or later time"),
+                AmbiguousOffset::Gap { .. } => bail!(
+                    "{time} does not exist in {name}, because the clocks go forward: give an earlier or later time"
+                ),
                 AmbiguousOffset::Fold { before, after } => {
-                    bail!("the clocks in {name} show {time} twice: write {time}{before} or {time}{after}")
+                    bail!(
+                        "{time} occurs twice in {name}, because the clocks go back: write {time}{before} or \
+                         {time}{after}"
+                    )
                 }
                 AmbiguousOffset::Unambiguous { .. } => zone.to_timestamp(time),
             },

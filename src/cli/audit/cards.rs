@@ -82,8 +82,9 @@ pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
     let context = || format!("key file {}", path.display());
     let text = saved::decode_leniently(&Zeroizing::new(input::read_raw(path).with_context(context)?));
     let bytes = decode_lowercase_hex(text.trim()).filter(|bytes| bytes.len() == 32);
-    let bytes =
-        Zeroizing::new(bytes.with_context(|| format!("{}: expected 64 lower-case hexadecimal digits", context()))?);
+    let bytes = Zeroizing::new(
+        bytes.with_context(|| format!("{}: the key must be 64 lower-case hexadecimal digits", context()))?,
+    );
     let mut key = Zeroizing::new([0; 32]);
     key.copy_from_slice(&bytes);
     Ok(CardSecret::new(*key))
@@ -91,8 +92,8 @@ pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
 
 fn open_cards(open: &Open) -> anyhow::Result<u8> {
     let secret = read_secret(&open.key)?;
-    let seat = Seat::new(open.seat).context("--seat: expected a seat from 1 to 8")?;
-    let sealed = decode_hex_or_base64(&open.sealed).context("--sealed: expected bytes in hexadecimal or in base64")?;
+    let seat = Seat::new(open.seat).context("--seat must be from 1 to 8")?;
+    let sealed = decode_hex_or_base64(&open.sealed).context("--sealed is neither hexadecimal nor base64")?;
     let hand = HandRef(open.hand.into_bytes());
     match take_over(&secret, hand, seat, &sealed) {
         Ok(cards) => {

@@ -101,7 +101,7 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
         (Some(address), _) if args.deck => Some(open_deck_for_proof(args, address).await?),
         (Some(address), _) => proofs_from_service(args, address).await?,
         (None, Some(url)) => proofs_from_database(args, url).await?,
-        (None, None) => anyhow::bail!("expected --connect or --database"),
+        (None, None) => anyhow::bail!("no source was specified: use --connect or --database"),
     };
     let Some(proofs) = proofs else {
         say!("there are no proofs: the hand has no cards, because it waits for cuts or was voided during that wait");
@@ -156,7 +156,7 @@ async fn load_hand(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandI
 
 /// Returns the ID of the requested hand. With `--table`, asks the service for the table's latest hand.
 async fn resolve_hand_id(args: &ProofArgs, client: &mut Client) -> anyhow::Result<Uuid> {
-    let Some(table) = args.table else { return args.hand.context("expected --hand or --table") };
+    let Some(table) = args.table else { return args.hand.context("no hand was specified: use --hand or --table") };
     let request = pb::GetTableRequest { table_id: table.to_string(), as_player: String::new() };
     let found = client.tables.get_table(request).await?.into_inner().table.unwrap_or_default();
     match found.hand {

@@ -193,8 +193,8 @@ async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow
     let record = response.record.unwrap_or_default();
     ensure!(
         record.case_id == request.case_id,
-        "the service is too old to support cases: it suspended {player} in the shared case instead, which replaces \
-         any earlier suspension"
+        "the service is too old to support cases, so it suspended {player} without a case ID (in the shared case). \
+         This replaces any earlier suspension"
     );
     let withdrawals = match (record.block_withdrawals, record.case_id.as_str()) {
         (true, _) => "cannot withdraw",

@@ -115,7 +115,9 @@ pub(in crate::cli) fn run_all_checks(config: &ServeConfig) -> Result<ValidatedCo
         None => database.clone(),
     };
     if let (true, Some(DatabaseUrl::Postgres(_)), Some(DatabaseUrl::Sqlite(_))) = (config.migrate, &database, &owner) {
-        errors.record_invalid::<(), _>(Err(anyhow!("--owner-database is an SQLite file; expected postgres://...")));
+        errors.record_invalid::<(), _>(Err(anyhow!(
+            "--owner-database must be a Postgres URL (postgres://...), not an SQLite file"
+        )));
     }
     for url in [database.as_ref(), config.owner_database.as_ref().and(owner.as_ref())].into_iter().flatten() {
         if let DatabaseUrl::Postgres(servers) = url {
@@ -139,7 +141,9 @@ pub(in crate::cli) fn run_all_checks(config: &ServeConfig) -> Result<ValidatedCo
         errors.record_missing(database_guard::check_not_lost(url, !matches!(keys, Some(None))));
     }
     if config.owner_database.is_some() && !config.migrate {
-        errors.add_missing(anyhow!("--owner-database (RAZZ_OWNER_DATABASE) is only for --migrate"));
+        errors.add_missing(anyhow!(
+            "--owner-database (RAZZ_OWNER_DATABASE) is only for --migrate: remove it, or add --migrate"
+        ));
     }
     let proxy = Proxy::new(&config.proxy.https_proxy, &config.proxy.no_proxy);
     let proxy = errors.record_invalid(proxy.map_err(anyhow::Error::msg));

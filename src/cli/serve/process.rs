@@ -48,7 +48,7 @@ pub(super) fn exit_on_panic() {
         let backtrace = Some(Backtrace::capture()).filter(|trace| trace.status() == BacktraceStatus::Captured);
         let backtrace = backtrace.map(|trace| trace.to_string());
         if panics::is_contained() {
-            tracing::error!(panic, location, backtrace, "one call or table panicked; the dealer keeps running");
+            tracing::error!(panic, location, backtrace, "a single call or task panicked; the dealer keeps running");
             return;
         }
         tracing::error!(panic, location, backtrace, "a background task panicked, so the dealer is exiting");
@@ -82,8 +82,8 @@ pub(super) fn check_listen(config: &ServeConfig) -> anyhow::Result<()> {
     let listen = config.listen;
     ensure!(
         has_authentication(config) || config.trust_callers || is_loopback(listen),
-        "--listen {listen}: other machines may reach this address, and there is no access control without \
-         --token-keys. Add it, or listen on 127.0.0.1, or add --trust-callers if only your own platform can reach it"
+        "--listen {listen}: other machines may reach this address, and there is no access control. Add --token-keys, \
+         or listen on 127.0.0.1. If only your own platform can reach the address, you can add --trust-callers instead"
     );
     Ok(())
 }
@@ -125,7 +125,7 @@ pub(super) fn cap_to_open_file_limit(configured: u32, reserved: u64, listeners: 
         tracing::warn!(
             configured,
             room,
-            "the limit of open files allows fewer connections than configured (ulimit -n)"
+            "the limit of open files (ulimit -n) allows fewer connections than configured"
         );
     }
     Ok(configured.min(room))

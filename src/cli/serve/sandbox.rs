@@ -107,7 +107,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
         () = dealer.run(pending()) => {}
         () = serve_console_until(console, vec![key], pending()) => {}
     }
-    tracing::error!("a part of the sandbox has stopped unexpectedly");
+    tracing::error!("a server task stopped unexpectedly, so the sandbox is exiting");
     Ok(UNAVAILABLE)
 }
 

@@ -43,7 +43,7 @@ async fn check_deck_keys(dealer: &Dealer) -> Result<(), StoreError> {
             key = hex::encode(key),
             at_least,
             "this dealer's keys can decrypt {which} of the finished hands, so down cards and proofs are unavailable: \
-             add this key to --key-file. `razz-dealer keys list` shows which keys are needed"
+             add the missing key to --key-file. `razz-dealer keys list` shows which keys are needed"
         );
     }
     Ok(())

@@ -178,7 +178,9 @@ impl Dealer {
     /// If the store fails.
     pub async fn take_over_tables(&self) -> Result<(), DealerError> {
         match self.finish_suspensions(None).await {
-            Err(error) if !error.is_outage() => tracing::warn!(%error, "a suspended player may still be dealt in"),
+            Err(error) if !error.is_outage() => {
+                tracing::warn!(%error, "cannot apply a suspension: the player may still be dealt in");
+            }
             // An outage can be ignored here, because the search below hits it too and records it.
             _ => {}
         }

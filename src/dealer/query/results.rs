@@ -68,7 +68,9 @@ impl Dealer {
                     }
                     Ok(_) => {}
                     // A missing name does not affect the totals, so only log a warning.
-                    Err(why) => tracing::warn!("omitting a player's name from the results: unreadable record: {why}"),
+                    Err(why) => tracing::warn!(
+                        "omitting a player's name from the results, because a record cannot be read: {why}"
+                    ),
                 }
             }
         }

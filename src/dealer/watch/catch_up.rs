@@ -97,7 +97,7 @@ impl Dealer {
                 self.hub.schedule_catch_up(table);
             }
             Err(error) => {
-                tracing::warn!(%table, %error, "cannot read a watched table's changes, closing its streams");
+                tracing::warn!(%table, %error, "closing a table's streams, because its changes cannot be read");
                 self.hub.close(table);
             }
         }

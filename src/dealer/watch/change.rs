@@ -61,7 +61,7 @@ impl Change {
         let (from, to) = (TablePlace::at_public_end_of(before), TablePlace::at_public_end_of(after));
         let hand = if from.hands == to.hands { before.table.hand().clone() } else { Hand::default() };
         let events = decode_events(before.table.state(), hand, commit)
-            .inspect_err(|error| tracing::error!(table = %after.id, %error, "a commit cannot be sent to watchers"));
+            .inspect_err(|error| tracing::error!(table = %after.id, %error, "cannot decode a commit for watchers"));
         Some(Change::new(from, to, Arc::clone(after), None, events.ok()?))
     }
 

@@ -54,7 +54,10 @@ impl RevocationPoll {
         // lose records, and their numbers are then reused.
         if cursor.is_some() && records.first() != cursor.as_ref() {
             records = self.dealer.revocations(0).await?;
-            tracing::error!("the database has lost revocations: redo them, or they lapse when this dealer restarts");
+            tracing::error!(
+                "the database has lost revocations: issue them again, or they will stop applying when this dealer \
+                 restarts"
+            );
         } else if records.last() == cursor.as_ref() {
             return Ok(());
         }

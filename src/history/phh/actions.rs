@@ -211,7 +211,7 @@ impl<'a> Reader<'a> {
             return Err(deal_error(text, "seventh street is already dealt", "at most seven cards for a player (R24)"));
         }
         if self.street == SEVENTH_STREET_CARDS - 1 && self.cards_left() < players.len() {
-            let reason = format!("{} cards are left for {} players", self.cards_left(), players.len());
+            let reason = format!("the deck has only {} cards left for {} players", self.cards_left(), players.len());
             return Err(deal_error(text, reason, "one common card, d db CARD (R27)"));
         }
         self.street += 1;
@@ -224,7 +224,8 @@ impl<'a> Reader<'a> {
         self.check_no_player_has_mucked(dealt.action)?;
         let players = self.players_still_in().count();
         if self.street != SEVENTH_STREET_CARDS - 1 || self.cards_left() >= players || players < 2 {
-            let reason = format!("{} cards are left for {players} players", self.cards_left());
+            let reason =
+                format!("no common card is due (cards left: {}, players still in: {players})", self.cards_left());
             let expected = "a common card only on seventh street, and only if there are too few cards (R27)";
             return Err(deal_error(dealt.action, reason, expected));
         }

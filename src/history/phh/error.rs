@@ -18,19 +18,19 @@ pub struct PhhError {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Problem {
     /// The operating system cannot read the file as text.
-    #[error("cannot be read: {0}; expected a text file in UTF-8 or UTF-16")]
+    #[error("the file cannot be read: {0}; expected a text file in UTF-8 or UTF-16")]
     NotReadable(String),
     /// The file is not valid TOML.
-    #[error("not valid TOML: {0}")]
+    #[error("the text is not valid TOML: {0}")]
     NotToml(String),
     /// A `.phhs` file contains no hands.
-    #[error("the file has no hands; expected a table for each hand, such as [1]")]
+    #[error("the file has no hands; start each hand with a TOML header, such as [1]")]
     NoHands,
     /// A file with several hands has a field outside the TOML tables of those hands.
-    #[error("{0} is not a hand; expected a table for each hand, such as [1]")]
+    #[error("the top-level key {0} is not a hand; start each hand with a TOML header, such as [1]")]
     NotAHand(String),
     /// Two hands have the same name.
-    #[error("the hand on line {first} has the same name; expected a different name for each hand")]
+    #[error("this hand has the same name as the hand on line {first}; give each hand a unique name")]
     DuplicateHand {
         /// The line on which the first hand with this name begins.
         first: usize,
@@ -66,8 +66,8 @@ pub enum Problem {
     },
     /// An action contains an invalid card.
     #[error(
-        "'{text}' has '{card}' in place of a card; expected a rank of A23456789TJQK and a suit of cdhs, such as Td, \
-         or ??"
+        "'{text}' contains the invalid card '{card}'; write a rank (A23456789TJQK) and a suit (cdhs), as in 'Td', or \
+         write '??' for a card that was not seen"
     )]
     Card {
         /// The text of the action.
@@ -86,7 +86,7 @@ pub enum Problem {
         players: usize,
     },
     /// The same card is dealt twice (R3).
-    #[error("{card} was already dealt on line {first}; expected each card once")]
+    #[error("{card} was already dealt on line {first}; a card can be dealt only once")]
     DuplicateCard {
         /// The duplicate card.
         card: Card,
@@ -104,7 +104,7 @@ pub enum Problem {
         expected: String,
     },
     /// An unknown card affects the play or the result.
-    #[error("'{text}' has an unknown card, but {reason}; expected a known card instead of ??")]
+    #[error("'{text}' has an unspecified card (written with '?'), but {reason}; write its rank and suit")]
     UnknownCard {
         /// The text of the action.
         text: String,

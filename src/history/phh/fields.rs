@@ -117,9 +117,10 @@ impl<'a> Fields<'a> {
         let line = key.span().map_or(self.line, |span| self.lines.line_of(span.start));
         match item {
             Item::Value(value) => Ok(Some(Field { name, value, line: self.line_of(value, line) })),
-            _ => {
-                Err((line, Problem::Field { field: name, found: "a table".to_owned(), expected: "a value".to_owned() }))
-            }
+            _ => Err((
+                line,
+                Problem::Field { field: name, found: "a TOML table".to_owned(), expected: "a value".to_owned() },
+            )),
         }
     }
 

@@ -213,7 +213,7 @@ fn detect_other_format(text: &str) -> Option<Problem> {
         return None;
     }
     if text.contains('\0') {
-        return Some(Problem::NotReadable("the file is binary".to_owned()));
+        return Some(Problem::NotReadable("it contains binary data".to_owned()));
     }
     POKER_SITE_PHRASES.iter().any(|word| text.contains(word)).then(|| Problem::Field {
         field: "this",

@@ -176,7 +176,7 @@ async fn record_updates(
 /// Waits until there are enough tables, and returns the IDs of the newest ones. The wait is needed because the process
 /// that plays may still be creating tables.
 async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
-    let address = plan.addresses.first().context("the watchers need an address")?;
+    let address = plan.addresses.first().context("no service address was specified for the watchers")?;
     let mut client = Client::lazy(address.clone());
     let mut most = 0;
     let mut attempts = 0;

@@ -79,13 +79,13 @@ impl InviteArgs {
             "--url: with http://, others on the network can read the links and the cards. Use https://, or add \
              --plain-http if you trust everyone on the network"
         );
-        ensure!(self.players.len() <= MAX_PLAYERS, "expected at most {MAX_PLAYERS} players");
+        ensure!(self.players.len() <= MAX_PLAYERS, "there are too many players: invite at most {MAX_PLAYERS}");
         for (index, name) in self.players.iter().enumerate() {
             // Reject commas, because the console's "New game" form treats them as separators between names.
             ensure!(
                 PlayerId::new(name).is_some() && !name.contains(','),
-                "the name {name:?} cannot be used: expected 1 to 64 letters from A to Z, digits or symbols, without \
-                 accents, spaces or commas"
+                "the name {name:?} cannot be used: a name must have 1 to 64 characters (letters from A to Z, digits or \
+                 symbols), without accents, spaces or commas"
             );
             ensure!(!self.players[..index].contains(name), "{name} is listed twice: give each player a unique name");
             ensure!(

@@ -86,7 +86,7 @@ async fn search_player_hands<'a>(
             }
         }
         if page.next_page_token.is_empty() {
-            ensure!(damaged == 0, "damaged hands in the house's list: {damaged}");
+            ensure!(damaged == 0, "{damaged} of the hands in the house's list cannot be read");
             return Ok(());
         }
         request.page_token = page.next_page_token;

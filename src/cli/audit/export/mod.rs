@@ -131,7 +131,7 @@ impl ExportArgs {
         let is_stream = self.out.metadata().is_ok_and(|found| !found.is_file());
         anyhow::ensure!(
             !is_single || is_stream,
-            "{}: a .phh file holds only one hand; expected a .phhs file or an existing folder",
+            "{}: a .phh file holds only one hand; export to a .phhs file or an existing folder instead",
             self.out.display()
         );
         Output::open(&self.out, mode)
@@ -216,7 +216,7 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
 async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(
         !args.is_folder(),
-        "{}: exporting to a folder requires --database; expected a .phhs file",
+        "{}: exporting to a folder requires --database; with --connect, export to a .phhs file",
         args.out.display()
     );
     let mut output = args.open_output()?;

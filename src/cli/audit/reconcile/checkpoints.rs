@@ -65,8 +65,8 @@ impl Checkpoints {
         }
         ensure!(
             self.verified.len() > before,
-            "{name}: expected files named *.checkpoint, as `razz-dealer tlog watch` writes them, or other files with \
-             checkpoints of this key"
+            "{name} has no checkpoint that is signed with a given verifier key. Specify a folder with such \
+             checkpoints, for example the *.checkpoint files that `razz-dealer tlog watch` writes"
         );
         Ok(())
     }

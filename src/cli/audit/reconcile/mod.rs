@@ -179,8 +179,12 @@ pub async fn run(args: ReconcileArgs) -> anyhow::Result<u8> {
 /// Like [`run`], but with all command-line options.
 pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     match (&options.connect, options.args.database.is_empty()) {
-        (None, true) => anyhow::bail!("expected --database <URL>, or --connect <HOST:PORT> for a running service"),
-        (Some(_), _) if options.typed.database => anyhow::bail!("expected either --database or --connect, not both"),
+        (None, true) => anyhow::bail!(
+            "no database was specified: use --database <URL>, or --connect <HOST:PORT> for a running service"
+        ),
+        (Some(_), _) if options.typed.database => {
+            anyhow::bail!("--database conflicts with --connect: use only one of them")
+        }
         _ => {}
     }
     let extent = if options.full { Extent::Full } else { Extent::New };

@@ -178,9 +178,9 @@ impl SavedFinding {
 
     fn check_acknowledgeable(&self, run: &CompletedRun<'_>) -> anyhow::Result<()> {
         if matches!(self.finding.r#type(), FindingType::Log | FindingType::Checkpoint) {
-            bail!("it is about the signed log or a checkpoint, on which all later checks rely");
+            bail!("the finding is about the signed log or a checkpoint, on which all later checks rely");
         }
-        ensure!(self.needs != RequiredCoverage::Reports, "it is about the reports. {REBUILD_REPORTS}");
+        ensure!(self.needs != RequiredCoverage::Reports, "the finding is about the reports. {REBUILD_REPORTS}");
         // An unreadable hash in the signed log is reported as a `record` finding without a table or player.
         let has_location = !(self.finding.table_id.is_empty() && self.finding.player_id.is_empty());
         ensure!(has_location || run.marks.is_some(), "a finding about the signed log's hashes must be resolved first");

@@ -64,7 +64,7 @@ impl StateFile {
             // file.
             let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
             match path.symlink_metadata() {
-                Ok(found) => ensure!(found.is_file(), "expected a regular file"),
+                Ok(found) => ensure!(found.is_file(), "the path is not a regular file"),
                 // The state file does not exist yet. If its lock file does, the first check may still be running, so
                 // wait for that check instead of failing.
                 Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -73,7 +73,7 @@ impl StateFile {
                 Err(error) => return Err(error.into()),
             }
             AtomicFile::create_replacement(&path, files::DEFAULT_MODE)
-                .context("expected a path in a writable folder")?;
+                .context("the file cannot be written (choose a path in a writable folder)")?;
             let lock = acquire_lock(&path.with_added_extension("lock"), &name)
                 .await
                 .context("cannot acquire the lock file")?;

@@ -41,7 +41,11 @@ impl Backlog {
     /// Reads the new and changed files, and warns about those that contain no valid checkpoint of this log.
     pub fn scan(&mut self, folder: &WatcherFolder, origin: &str, keys: &[Verifier]) -> anyhow::Result<()> {
         let check = |checkpoint: &Checkpoint| {
-            ensure!(checkpoint.origin() == origin, "it belongs to the log {}, not to {origin}", checkpoint.origin());
+            ensure!(
+                checkpoint.origin() == origin,
+                "the checkpoint belongs to the log {}, not to {origin}",
+                checkpoint.origin()
+            );
             Ok(checkpoint.verify(keys).map(drop)?)
         };
         let before = std::mem::take(&mut self.seen);

@@ -20,7 +20,7 @@ const MAX_LISTED_HANDS: usize = 20;
 pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipts> {
     let mut receipts = Receipts::default();
     for path in paths {
-        let not_text = "expected text in UTF-8, or in UTF-16 with a byte order mark";
+        let not_text = "the file is neither UTF-8 text nor UTF-16 text with a byte order mark";
         let bytes = input::read_up_to(path, MAX_KIB).map_err(|error| error.to_string());
         let added = bytes.and_then(|bytes| receipts.add_file(&decode_text(bytes).ok_or(not_text)?));
         added.map_err(|why| {

@@ -48,7 +48,7 @@ pub(in crate::cli) struct PairArgs {
 }
 
 pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) -> anyhow::Result<u8> {
-    anyhow::ensure!(player != other, "expected two different players, but both are {player}");
+    anyhow::ensure!(player != other, "{player} was given twice: specify two different players");
     let period = scope.period()?;
     let service = scope.service.connect().await?;
     let [start_time, end_time] = period.bounds();

@@ -16,10 +16,10 @@ use crate::input;
 /// Loads the file's receipts into `cutter`, creating the file if it is missing. Adds a newline if the last line is
 /// incomplete. An unreadable file is left unchanged.
 pub(super) fn load_or_create(path: &Path, cutter: &mut Cutter) -> anyhow::Result<()> {
-    ensure!(path.metadata().ok().is_none_or(|found| found.is_file()), "expected a regular file");
+    ensure!(path.metadata().ok().is_none_or(|found| found.is_file()), "the path is not a regular file");
     OpenOptions::new().append(true).create(true).open(path)?;
     let text = decode_text(input::read_up_to(path, MAX_KIB)?);
-    let text = text.context("expected text in UTF-8, or in UTF-16 with a byte order mark")?;
+    let text = text.context("the file is neither UTF-8 text nor UTF-16 text with a byte order mark")?;
     cutter.load_receipts(&text).map_err(anyhow::Error::msg)?;
     if text.is_empty() {
         sync_parent_folder(&path.canonicalize()?)?;

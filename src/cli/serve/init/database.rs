@@ -111,7 +111,9 @@ impl<'a> Database<'a> {
 
     async fn open_postgres(&self, url: &PostgresUrl) -> anyhow::Result<Arc<dyn Store>> {
         let store = match PostgresStore::open(database::postgres_settings(url, self.postgres_config)).await {
-            Err(StoreError::NotMigrated { .. }) => bail!("the new schema is not visible here: {DATABASES_DIFFER}"),
+            Err(StoreError::NotMigrated { .. }) => {
+                bail!("the new schema is not visible through --database: {DATABASES_DIFFER}")
+            }
             opened => opened?,
         };
         let (is_owner, is_cashier) = store.is_owner_and_cashier().await?;
@@ -147,7 +149,11 @@ async fn start_log(store: &Arc<dyn Store>, keys: &[Signer]) -> anyhow::Result<()
 async fn check_deck_key(store: &dyn Store, checked: &ValidatedConfig) -> anyhow::Result<()> {
     let Some(first) = store.decks(None, 1).await?.pop() else { return Ok(()) };
     let has_key = checked.keys.iter().any(|keys| keys.ids().any(|id| id.to_vec() == first.deck.key_id));
-    ensure!(has_key, "the first deck needs the key {}: restore the right deck.key", hex::encode(&first.deck.key_id));
+    ensure!(
+        has_key,
+        "the first stored deck needs the key {}, which is missing: restore the right deck.key",
+        hex::encode(&first.deck.key_id)
+    );
     Ok(())
 }
 

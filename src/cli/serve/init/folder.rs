@@ -48,7 +48,7 @@ impl Folder {
         // Reject colons, because the `key-file` option uses them to separate paths.
         let is_usable =
             path.to_str().is_some_and(|text| !text.contains(|letter: char| letter == ':' || letter.is_control()));
-        ensure!(is_usable, "expected a path in UTF-8, without colons or control characters");
+        ensure!(is_usable, "the path must be valid UTF-8, without colons or control characters");
         if !path.is_dir() {
             DirBuilder::new().recursive(true).mode(0o700).create(&path).context("the folder cannot be created")?;
             files::sync_parent_folder(&path)?;
@@ -140,7 +140,7 @@ impl Folder {
     }
 
     fn token_key(&self) -> anyhow::Result<SigningKey> {
-        let expected = || format!("key file {}: expected a secret Ed25519 key", self.display_path(TOKEN_KEY));
+        let expected = || format!("key file {} does not contain a secret Ed25519 key", self.display_path(TOKEN_KEY));
         SigningKey::read(self.read(TOKEN_KEY)?.as_bytes()).with_context(expected)
     }
 
@@ -153,7 +153,7 @@ impl Folder {
         let caller = Caller::new("platform", vec![Role::Platform, Role::Cashier], Some(expires))?;
         self.create(TOKEN, PRIVATE_MODE, &(self.token_key()?.issue(&caller, &rules, Micros(now))? + "\n"))?;
         token_expiry(&self.read(TOKEN)?)
-            .with_context(|| format!("{} is not a token: move or rename it", self.display_path(TOKEN)))
+            .with_context(|| format!("{} does not contain a token: move or rename the file", self.display_path(TOKEN)))
     }
 }
 

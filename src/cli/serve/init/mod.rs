@@ -57,7 +57,10 @@ pub(in crate::cli) struct InitArgs {
 pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
     ensure!(args.config.is_none(), "init writes DIR/{CONFIG} and reads no configuration file: remove --config");
     // Reject a URL given as the folder, because later messages quote the folder and a URL can contain a password.
-    ensure!(!args.folder.to_string_lossy().contains(":/"), "expected a folder: `razz-dealer init DIR --database URL`");
+    ensure!(
+        !args.folder.to_string_lossy().contains(":/"),
+        "the argument must be a folder, not a URL: use `razz-dealer init DIR --database URL`"
+    );
     let mut options = args.options.with_absolute_paths()?;
     let owner = options.remove("owner-database");
     let folder = Folder::lock(&args.folder).with_context(|| format!("folder {}", args.folder.display()))?;

@@ -118,7 +118,10 @@ impl Options {
             folder.display_path("razz-dealer.db")
         );
         let is_usable = self.has("token-keys") || !self.has("token-roles-claim");
-        ensure!(is_usable, "--token-roles-claim is for an identity provider: add its --token-keys");
+        ensure!(
+            is_usable,
+            "--token-roles-claim is for an identity provider: pass the provider's keys with --token-keys"
+        );
         for (name, file) in
             [("database", DATABASE), ("key-file", DECK_KEY), ("tlog-key-file", LOG_KEY), ("token-keys", TOKEN_KEYS)]
         {
@@ -156,7 +159,7 @@ impl Options {
         let key_files = [saved("key-file"), saved("tlog-key-file")].concat();
         ensure!(!key_files.is_empty() || folder.has(VERIFIER_KEY), "init did not write this file: use an empty folder");
         if let Some(lost) = key_files.iter().flat_map(|list| list.split(':')).find(|path| !Path::new(path).exists()) {
-            bail!("its key file {lost} is missing: restore it from a backup, or correct the path");
+            bail!("the configured key file {lost} is missing: restore it from a backup, or correct the path");
         }
         let own_key = folder.path(DECK_KEY).canonicalize().ok();
         if own_key.is_some() && !key_files.iter().any(|path| Path::new(path).canonicalize().ok() == own_key) {
@@ -208,5 +211,5 @@ fn make_url_paths_absolute(url: &str) -> anyhow::Result<String> {
 }
 
 fn absolute_path_string(path: impl AsRef<Path>) -> anyhow::Result<String> {
-    super::folder::make_absolute(path.as_ref())?.to_str().map(str::to_owned).context("expected a path in UTF-8")
+    super::folder::make_absolute(path.as_ref())?.to_str().map(str::to_owned).context("the path is not valid UTF-8")
 }

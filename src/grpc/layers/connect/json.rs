@@ -31,7 +31,7 @@ pub(super) static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
         tonic_types::pb::FILE_DESCRIPTOR_SET,
     ] {
         if let Err(error) = pool.decode_file_descriptor_set(files) {
-            tracing::error!(%error, "the descriptors for JSON calls cannot be read");
+            tracing::error!(%error, "the protobuf descriptors that JSON calls need cannot be read");
         }
     }
     pool

@@ -74,7 +74,7 @@ impl TlsFiles {
         let certificates = parse_certificates(&self.certificate, &contents.certificate)?;
         let validity = parse_validity(&certificates[0]).with_context(|| self.certificate.display().to_string())?;
         let key = PrivateKeyDer::from_pem_slice(&contents.key)
-            .with_context(|| format!("{}: expected a private key in PEM format", self.key.display()))?;
+            .with_context(|| format!("{}: the file has no valid private key in PEM format", self.key.display()))?;
         let provider = Arc::new(ring::default_provider());
         let builder =
             ServerConfig::builder_with_provider(Arc::clone(&provider)).with_safe_default_protocol_versions()?;
@@ -108,7 +108,7 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
 
 /// Parses the certificates in a PEM file. Returns an error if there are none.
 fn parse_certificates(path: &Path, bytes: &[u8]) -> anyhow::Result<Vec<CertificateDer<'static>>> {
-    let expected = || format!("{}: expected certificates in PEM format", path.display());
+    let expected = || format!("{}: the file must contain valid certificates in PEM format", path.display());
     let all = CertificateDer::pem_slice_iter(bytes).collect::<Result<Vec<_>, _>>().with_context(expected)?;
     ensure!(!all.is_empty(), expected());
     Ok(all)

@@ -165,7 +165,7 @@ impl Servers {
     fn set_stalled(&self, activity: Option<WriteActivity>) {
         let is_stalled = activity.is_some_and(|activity| activity.oldest_wait > self.settings.statement_timeout);
         match (self.budgets[0].set_stalled(is_stalled), is_stalled) {
-            (true, true) => tracing::error!("{STALLED_MESSAGE} Commands fail until it does"),
+            (true, true) => tracing::error!("{STALLED_MESSAGE} Commands fail until commits are confirmed again"),
             (true, false) if activity.is_some() => tracing::info!("the database confirms commits again"),
             _ => {}
         }
@@ -349,8 +349,8 @@ impl Servers {
             }
             Some(ServerStatus::OldCluster) => tracing::error!(
                 server,
-                "this server is not used: the database has moved from it to another cluster, so its data may be out of \
-                 date. Stop it. To go back to it, stop the other cluster and restart the dealers"
+                "this server is not used: the database has moved to another cluster, so the data here may be out of \
+                 date. Stop this server. To return to it instead, stop the other cluster and restart the dealers"
             ),
             Some(ServerStatus::RivalPrimary) => {
                 tracing::error!(server, "this server is not used: another server also claims to be the primary");

@@ -231,7 +231,9 @@ pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
         .pop()
         .is_some_and(|(oldest,)| oldest < migrations::newest_version(&MIGRATIONS))
     {
-        tracing::warn!("the upgrade is not finished: when all dealers are new, run `razz-dealer migrate --finish`");
+        tracing::warn!(
+            "the upgrade is not finished: when all dealers are upgraded, run `razz-dealer migrate --finish`"
+        );
     }
     if pool.read(self::version_query).await? == [(migrations::newest_version(&MIGRATIONS),)] {
         if let Some(why) = repair::incomplete_schema_message(&pool.read(repair::missing_guards_query).await?) {
@@ -244,7 +246,7 @@ pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
         tracing::warn!("with --database-connections below 4, a slow report delays other calls");
     }
     if is_owner {
-        tracing::warn!("the role of this dealer owns the schema: use one that is only a member of razz_dealer");
+        tracing::warn!("the role of this dealer owns the schema: use a role that is only a member of razz_dealer");
     }
     if !is_cashier {
         tracing::info!("the role of this dealer is not in razz_cashier, so deposits and withdrawals are refused");

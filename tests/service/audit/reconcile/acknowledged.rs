@@ -88,8 +88,11 @@ async fn acknowledged_hand_allows_later_play_but_not_more_damage() {
 async fn rejected_acknowledgement_leaves_state_file_unchanged() {
     let mut audited = AuditedDb::new().await;
     for (damage, why) in [
-        ("INSERT INTO report_rake VALUES ('', 0, false, 0, '', 1, 1)", "it is about the reports"),
-        ("DELETE FROM report_rake; DELETE FROM tlog_leaves WHERE n = 3", "it is about the signed log or a checkpoint"),
+        ("INSERT INTO report_rake VALUES ('', 0, false, 0, '', 1, 1)", "the finding is about the reports"),
+        (
+            "DELETE FROM report_rake; DELETE FROM tlog_leaves WHERE n = 3",
+            "the finding is about the signed log or a checkpoint",
+        ),
     ] {
         audited.owner.run(damage).await;
         let ids = audited.finding_ids();

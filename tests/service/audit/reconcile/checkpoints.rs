@@ -137,7 +137,7 @@ async fn unverifiable_checkpoint_is_an_input_error() {
     assert_exit(
         &reconcile_against(&owner, &folder.path().display().to_string(), &[]),
         2,
-        &["expected files named *.checkpoint"],
+        &["has no checkpoint that is signed with a given verifier key", "the *.checkpoint files"],
     );
     assert_exit(
         &reconcile_against(&owner, "missing.checkpoint", &[]),

@@ -65,7 +65,11 @@ async fn reconcile_via_connect_matches_direct_output() {
         assert_exit(&remote, 1, &[words]);
         assert_eq!(remote.out, direct.out);
     }
-    assert_exit(&run(&["reconcile", "--connect", &address, "--database", &url]), 2, &["not both"]);
+    assert_exit(
+        &run(&["reconcile", "--connect", &address, "--database", &url]),
+        2,
+        &["--database conflicts with --connect"],
+    );
     assert_exit(&run(&["reconcile"]), 2, &["--database", "--connect"]);
     assert_eq!(serve.terminate(), Some(0));
     assert_exit(&run(&["reconcile", "--connect", &address]), 3, &[&address]);

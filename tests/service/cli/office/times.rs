@@ -31,7 +31,7 @@ async fn period_options_are_parsed_in_the_selected_time_zone() {
         ("--from 27-01-31", "expected a time such as"),
         ("--from 3m", "30min"),
         ("--from 7000000d", "the time is out of range"),
-        ("--from 2027-03-28~02:30", "skip 2027-03-28T02:30"),
+        ("--from 2027-03-28~02:30", "2027-03-28T02:30:00 does not exist"),
         ("--until 2027-10-31~02:30", "2027-10-31T02:30:00+02 or 2027-10-31T02:30:00+01"),
         ("--from yesterday --until yesterday", "use --day"),
         ("--day soon", "expected a time such as"),

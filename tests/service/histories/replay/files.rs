@@ -22,10 +22,14 @@ fn crlf_and_bom_do_not_change_line_numbers() {
     let cases = [
         (first.clone(), "phh", "hand 1: line 1: variant is"),
         (replace_once(ANTE_STEAL, "'p2 pb'", "'p2 bets'"), "phh", "hand 1: line 12: 'p2 bets' is not an action"),
-        (format!("{ANTE_STEAL}_rake = \n"), "phh", "line 16: not valid TOML: "),
+        (format!("{ANTE_STEAL}_rake = \n"), "phh", "line 16: the text is not valid TOML: "),
         (format!("[1]\n{first}"), "phhs", "hand 1: line 2: variant is"),
         (format!("[1]\n{ANTE_STEAL}\n[2]\n{first}"), "phhs", "hand 2: line 19: variant is"),
-        (format!("[1]\n{ANTE_STEAL}\n[2]\n{ANTE_STEAL}_rake = \n\n\n"), "phhs", "hand 2: line 34: not valid TOML: "),
+        (
+            format!("[1]\n{ANTE_STEAL}\n[2]\n{ANTE_STEAL}_rake = \n\n\n"),
+            "phhs",
+            "hand 2: line 34: the text is not valid TOML: ",
+        ),
     ];
     let mut files = Files::new();
     let mut expected = Vec::new();
@@ -46,15 +50,18 @@ fn crlf_and_bom_do_not_change_line_numbers() {
 
 /// Text to put between two valid hands, and the errors that it must cause.
 const BROKEN_HANDS: &[(&str, &[&str])] = &[
-    ("[2]\nvariant = \n", &["hand 2: line 19: not valid TOML: "]),
-    ("[2\nvariant = 'FR'\n", &["line 18: not valid TOML: "]),
-    ("[2]\nvariant = 'FR\n", &["hand 2: line 19: not valid TOML: "]),
+    ("[2]\nvariant = \n", &["hand 2: line 19: the text is not valid TOML: "]),
+    ("[2\nvariant = 'FR'\n", &["line 18: the text is not valid TOML: "]),
+    ("[2]\nvariant = 'FR\n", &["hand 2: line 19: the text is not valid TOML: "]),
     // An unterminated array. The next header must not be read as one of its elements.
-    ("[2]\nantes = [1, 1\n", &["hand 2: line 19: not valid TOML: "]),
-    ("[2]\nantes = [\n  1,\n  1\nbring_in = 2\n", &["hand 2: line 22: not valid TOML: "]),
-    ("[2]\n_x = { a = 1\n", &["hand 2: line 19: not valid TOML: "]),
-    ("[1]\nvariant = 'FR'\n", &["hand 1: line 18: the hand on line 1 has the same name; expected a different"]),
-    ("[[2]]\nvariant = 'FR'\n", &["line 18: 2 is not a hand; expected a table for each hand, such as [1]"]),
+    ("[2]\nantes = [1, 1\n", &["hand 2: line 19: the text is not valid TOML: "]),
+    ("[2]\nantes = [\n  1,\n  1\nbring_in = 2\n", &["hand 2: line 22: the text is not valid TOML: "]),
+    ("[2]\n_x = { a = 1\n", &["hand 2: line 19: the text is not valid TOML: "]),
+    ("[1]\nvariant = 'FR'\n", &["hand 1: line 18: this hand has the same name as the hand on line 1; give each"]),
+    (
+        "[[2]]\nvariant = 'FR'\n",
+        &["line 18: the top-level key 2 is not a hand; start each hand with a TOML header, such as [1]"],
+    ),
     // The lines `[1]` and `[3]` inside an array or a string are not headers.
     (
         "[2]\n_x = [\n  [1],\n  [3]\n]\n_y = '''\n[3]\n'''\n_z = [ { a = [1] } ]\n",
@@ -152,7 +159,7 @@ fn poker_site_history_is_rejected_with_hint() {
     let error = ": line 1: this is the text of a poker site; expected PHH (Poker Hand History): replay reads PHH only, \
                 as from `export --format phh`";
     assert!(lines[..3].iter().all(|line| line.ends_with(error)), "{lines:#?}");
-    assert!(lines[3].starts_with("broken.phh: line 17: not valid TOML"), "{lines:#?}");
+    assert!(lines[3].starts_with("broken.phh: line 17: the text is not valid TOML"), "{lines:#?}");
 }
 
 #[test]

@@ -26,9 +26,9 @@ const STOLEN_EDITS: &[(&str, &str, &str)] = &[
     ("[2, 5]", "[2, 9]", "line 8: seats is 9; expected a seat from 1 to 8 that no other player has"),
     ("[2, 5]", "[2, 2]", "line 8: seats is 2; expected a seat from 1 to 8 that no other player has"),
     ("[2, 5]", "[2]", "line 8: seats is an array of length 1; expected 2 values, one for each player"),
-    ("2c3d4h", "2c3x4h", "line 10: 'd dh p1 2c3x4h' has '3x' in place of a card; expected a rank of A23456789TJQK"),
-    ("2c3d4h", "2c3d4", "line 10: 'd dh p1 2c3d4' has '4' in place of a card; expected a rank"),
-    ("5s6sKd", "5s2cKd", "line 11: 2c was already dealt on line 10; expected each card once"),
+    ("2c3d4h", "2c3x4h", "line 10: 'd dh p1 2c3x4h' contains the invalid card '3x'; write a rank (A23456789TJQK)"),
+    ("2c3d4h", "2c3d4", "line 10: 'd dh p1 2c3d4' contains the invalid card '4'; write a rank"),
+    ("5s6sKd", "5s2cKd", "line 11: 2c was already dealt on line 10; a card can be dealt only once"),
     ("d dh p2", "d dh p3", "line 11: 'd dh p3 5s6sKd' refers to the unknown player p3; expected p1 to p2"),
     ("d dh p2", "d dh p0", "line 11: 'd dh p0 5s6sKd' refers to the unknown player p0; expected p1 to p2"),
     (
@@ -74,7 +74,7 @@ const SHOWDOWN_EDITS: &[(&str, &str, &str)] = &[
     (
         "'d dh p1 Js', 'd dh p2 8d'",
         "'d db Js'",
-        "line 17: 'd db Js': 40 cards are left for 2 players; expected a common",
+        "line 17: 'd db Js': no common card is due (cards left: 40, players still in: 2); expected a common",
     ),
     (
         "'d dh p2 8d'",
@@ -99,8 +99,8 @@ const APPENDED_LINES: &[(&str, &str)] = &[
     ("_rake_step = 20", "line 16: _rake_amount is missing; expected an amount, because other rake fields are present"),
     ("_legal = 'p2: fold'", "line 16: _legal is \"p2: fold\"; expected an array of strings"),
     ("_show_order = [1]", "line 16: _show_order is [1]; expected a string"),
-    ("_rake = ", "not valid TOML: "),
-    ("variant = 'FR'", "not valid TOML: "),
+    ("_rake = ", "the text is not valid TOML: "),
+    ("variant = 'FR'", "the text is not valid TOML: "),
 ];
 
 #[test]
@@ -114,7 +114,7 @@ fn invalid_hands_are_reported_with_line_and_reason() {
         let name = format!("bad{number}.phh");
         files.add(&name, &text);
         // A file that is not valid TOML has no hands, so its error has no hand number.
-        let hand = if error.starts_with("not valid TOML") { "line 16: " } else { "hand 1: " };
+        let hand = if error.starts_with("the text is not valid TOML") { "line 16: " } else { "hand 1: " };
         expected.push(format!("{name}: {hand}{error}"));
     }
     files.add("fine.phh", ANTE_STEAL);
@@ -143,9 +143,15 @@ fn replay_reports_files_without_valid_hands() {
     let run = replay(&files, &[]);
     assert!(run.lines[3].starts_with("inline.phh: line 1: a hand is in the inline table 1; "), "{}", run.lines[3]);
     assert!(run.lines[5].starts_with("below.phh: line 17: a hand is in the sub-table more.2; "), "{}", run.lines[5]);
-    assert!(run.lines[0].starts_with("none.phh: line 1: cannot be read: "), "{}", run.lines[0]);
-    assert_eq!(run.lines[1], "empty.phhs: line 1: the file has no hands; expected a table for each hand, such as [1]");
-    assert_eq!(run.lines[2], "flat.phhs: line 1: title is not a hand; expected a table for each hand, such as [1]");
+    assert!(run.lines[0].starts_with("none.phh: line 1: the file cannot be read: "), "{}", run.lines[0]);
+    assert_eq!(
+        run.lines[1],
+        "empty.phhs: line 1: the file has no hands; start each hand with a TOML header, such as [1]"
+    );
+    assert_eq!(
+        run.lines[2],
+        "flat.phhs: line 1: the top-level key title is not a hand; start each hand with a TOML header, such as [1]"
+    );
     assert_eq!(run.code, 2);
 }
 

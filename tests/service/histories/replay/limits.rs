@@ -54,7 +54,7 @@ fn hand_with_twenty_thousand_raises_is_accepted() {
 #[test]
 fn replay_rejects_endless_input() {
     let cases = [
-        ("", "\0", "line 1: cannot be read: the file is binary"),
+        ("", "\0", "line 1: the file cannot be read: it contains binary data"),
         ("", "a", "line 1: the hand is too large"),
         ("", "y\n", "line 1: the hand is too large"),
         ("[1]\n_x = '", "a", "(the rest of the file was not read)"),

@@ -41,8 +41,12 @@ fn eight_player_replay_requires_known_common_card() {
     files.add("own.phh", &eight_player_hand("d dh p1 Qh"));
     let run = replay(&files, &[]);
     assert_eq!(run.lines[0], "common.phh: hand 1: ok");
-    assert!(run.lines[1].contains("'d db ??' has an unknown card, but the hand goes to showdown"), "{}", run.lines[1]);
-    let own = "'d dh p1 Qh': 4 cards are left for 8 players; expected one common card, d db CARD (R27)";
+    assert!(
+        run.lines[1].contains("'d db ??' has an unspecified card (written with '?'), but the hand goes to showdown"),
+        "{}",
+        run.lines[1]
+    );
+    let own = "'d dh p1 Qh': the deck has only 4 cards left for 8 players; expected one common card, d db CARD (R27)";
     assert!(run.lines[2].ends_with(own), "{}", run.lines[2]);
     assert_eq!(run.code, 2);
 }
@@ -105,11 +109,12 @@ fn unknown_cards_are_accepted_unless_they_affect_play() {
     files.add("seventh.phh", &replace_once(&silent, "'d dh p2 8d'", "'d dh p2 ??'"));
     let run = replay(&files, &[]);
     assert_eq!(run.lines[..2], ["both.phh: hand 1: ok", "learned.phh: hand 1: ok"]);
-    let door = "door.phh: hand 1: line 10: 'd dh p1 2c3d??' has an unknown card, but up cards decide";
+    let door =
+        "door.phh: hand 1: line 10: 'd dh p1 2c3d??' has an unspecified card (written with '?'), but up cards decide";
     assert!(run.lines[2].starts_with(door), "{}", run.lines[2]);
     for (line, place) in [(3, "showdown.phh: hand 1: line 11: "), (4, "seventh.phh: hand 1: line 17: ")] {
         assert!(run.lines[line].starts_with(place), "{}", run.lines[line]);
-        assert!(run.lines[line].contains("the hand goes to showdown; expected a known card"), "{}", run.lines[line]);
+        assert!(run.lines[line].contains("the hand goes to showdown; write its rank and suit"), "{}", run.lines[line]);
     }
     assert_eq!(run.lines[5], "5 hands: 2 ok, 3 unreadable");
     assert_eq!(run.code, 2);
@@ -128,7 +133,7 @@ fn phhs_file_replays_one_hand_per_toml_table() {
         "night.phhs: hand 1: ok",
         "night.phhs: hand 2: seat 1 ends with 103, the file says 97 (6 more)",
         // The line number counts from the start of the file, including the two earlier hands.
-        "night.phhs: hand 3: line 50: 4h was already dealt on line 49; expected each card once",
+        "night.phhs: hand 3: line 50: 4h was already dealt on line 49; a card can be dealt only once",
         "3 hands: 1 ok, 1 different, 1 unreadable",
     ];
     assert_eq!(run.lines, expected);
@@ -153,7 +158,7 @@ fn replay_json_prints_one_object_per_hand() {
     assert_eq!(objects[1]["difference"], "seat 2 ends with 103, the file says 102 (1 more)");
     assert_eq!((&objects[2]["ok"], &objects[2]["hand"]), (&serde_json::json!(false), &serde_json::Value::Null));
     let error = objects[2]["error"].as_str().unwrap_or_default();
-    assert!(error.starts_with("bad.phh: line 1: not valid TOML: "), "{error}");
+    assert!(error.starts_with("bad.phh: line 1: the text is not valid TOML: "), "{error}");
     assert_eq!((objects.len(), run.code), (3, 2));
 }
 

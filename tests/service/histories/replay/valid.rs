@@ -37,7 +37,10 @@ fn replay_accepts_all_show_and_muck_notations() {
     let mut cases = Cases::default();
     cases.add(&with_shows("'p1 sm -', 'p2 sm -'"), "ok");
     cases.add(&with_shows("'', '  p1   sm  JsTc5d4c3c2cAc # wheel', '  ', 'p2 sm # away'"), "ok");
-    cases.add(&hiding_p2(&with_shows("'p1 sm -', 'p2 sm -'")), "line 18: 'p2 sm -' has an unknown card, but a dash");
+    cases.add(
+        &hiding_p2(&with_shows("'p1 sm -', 'p2 sm -'")),
+        "line 18: 'p2 sm -' has an unspecified card (written with '?'), but a dash",
+    );
     cases.add(&with_shows("'p1 sm -', 'p2 sm ??9sKd??'"), "ok");
     cases.add(&with_shows("'p1 sm -', 'p2 sm ??2sKd??'"), "line 18: 'p2 sm ??2sKd??': p2 does not have these cards");
     cases.add(&replace_once(ANTE_STEAL, "'p2 f'", "'p2 f', 'p1 sm 2c3d4h'"), "ok");
@@ -69,7 +72,8 @@ fn replay_accepts_all_show_and_muck_notations() {
 #[ignore = "needs an optimised build: tests/run"]
 fn unknown_cards_never_decide_replayed_showdown() {
     let mut cases = Cases::default();
-    let undecided = "line 11: 'd dh p2 ????Kd' has an unknown card, but the hand goes to showdown";
+    let undecided =
+        "line 11: 'd dh p2 ????Kd' has an unspecified card (written with '?'), but the hand goes to showdown";
     cases.add(&hiding_p2(SHOWDOWN), "ok");
     cases.add(&hiding_p2(&better_hand_last(SHOWS)), "ok");
     cases.add(&hiding_p2(&with_shows("'p1 sm -'")), "ok");
@@ -92,7 +96,10 @@ fn unknown_cards_never_decide_replayed_showdown() {
     cases.add(&replace_once(ANTE_STEAL, "5s6sKd", "5??sKd"), "ok");
     let shown = with_shows("'p1 sm -', 'p2 sm 9h9sKdQdJdTd8d'");
     cases.add(&replace_once(&shown, "9h9sKd'", "?s9?Kd'"), "ok");
-    cases.add(&replace_once(&shown, "9h9sKd'", "A?9sKd'"), "line 11: 'd dh p2 A?9sKd' has an unknown card");
+    cases.add(
+        &replace_once(&shown, "9h9sKd'", "A?9sKd'"),
+        "line 11: 'd dh p2 A?9sKd' has an unspecified card (written with '?')",
+    );
     cases.check_engine_and_service();
 }
 

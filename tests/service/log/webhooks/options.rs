@@ -26,9 +26,9 @@ fn webhook_option_errors_are_explained_without_leaking_credentials() {
         ("", "good", 2, "but no --webhook-url"),
         (url, &secret, 2, "not the secret"),
         (url, "missing", 2, "secret file missing"),
-        (url, "short", 2, "line 1: expected whsec_"),
-        (url, "empty", 2, "no secret found"),
-        (url, "many", 2, "expected at most 8"),
+        (url, "short", 2, "line 1: a secret must be whsec_"),
+        (url, "empty", 2, "the file contains no secret"),
+        (url, "many", 2, "at most 8 are allowed"),
     ] {
         let mut print = command(&["config", "print", "--strict"]);
         print.current_dir(&folder).env("RAZZ_WEBHOOK_URL", urls).env("RAZZ_WEBHOOK_SECRET_FILE", files);
