@@ -25,7 +25,7 @@ impl HandId {
 
     /// Whether the hand began more than a day ago. If so, the monthly database partition that holds it may be on a slow
     /// disk, or locked for maintenance.
-    pub(crate) fn is_old(self, now: Micros) -> bool {
+    pub(crate) fn is_over_a_day_old(self, now: Micros) -> bool {
         now.0.saturating_sub(self.began_at().0) > 24 * 60 * 60 * 1_000_000
     }
 
@@ -150,7 +150,7 @@ impl TransferKind {
 impl Transfer {
     /// Creates a transfer, without a reference, for the wallet identified by `key`.
     #[doc(hidden)]
-    pub fn of_wallet(key: &PlayerId, chips: Chips, kind: TransferKind) -> Transfer {
+    pub fn for_wallet(key: &PlayerId, chips: Chips, kind: TransferKind) -> Transfer {
         Transfer { player: key.owner(), chips, kind, currency: key.currency(), reference: None }
     }
 
@@ -189,12 +189,12 @@ impl fmt::Display for Transfer {
 /// Returns the transfer, if any, that `event` causes at a table in the default currency. `seq` is the sequence number
 /// of the event's record.
 pub fn transfer_of(table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
-    transfer_in(&Currency::default(), table, seq, event)
+    currency_transfer(&Currency::default(), table, seq, event)
 }
 
 /// Like [`transfer_of`], but for a table in `currency`.
 #[doc(hidden)]
-pub fn transfer_in(currency: &Currency, table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
+pub fn currency_transfer(currency: &Currency, table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
     let (player, chips, kind) = match event {
         TableEvent::SeatTaken { seat, player, chips, .. } | TableEvent::ChipsAdded { seat, player, chips } => {
             (player.clone(), *chips, TransferKind::BuyIn { table, seq, seat: *seat })

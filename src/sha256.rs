@@ -36,7 +36,7 @@ mod tests {
 
     /// Compares the implementations directly, because other tests exercise only the one chosen for this processor.
     #[test]
-    fn sha256_implementations_agree_at_every_length_and_split() {
+    fn sha256_implementations_agree_for_any_input_length_and_chunking() {
         let bytes: Vec<u8> = (0..200).collect();
         for length in 0..bytes.len() {
             let expected: [u8; 32] = sha2::Sha256::digest(&bytes[..length]).into();

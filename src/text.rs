@@ -19,19 +19,19 @@ fn is_unsafe(letter: char) -> bool {
 ///
 /// A backslash is escaped only before `u{`, so `CORP\ann` is unchanged. Apply this only once, because a second call
 /// would escape the escapes.
-pub(crate) fn for_terminal(text: &str) -> Cow<'_, str> {
-    for_history(text, |_| false)
+pub(crate) fn escape_for_terminal(text: &str) -> Cow<'_, str> {
+    escape_for_history(text, |_| false)
 }
 
 /// Escapes a whole line, which may contain already escaped values, for a terminal. Backslashes are left alone, so the
 /// result cannot be unescaped.
-pub(crate) fn for_message(line: &str) -> Cow<'_, str> {
+pub(crate) fn escape_line(line: &str) -> Cow<'_, str> {
     escape_chars(line, |_, letter| is_unsafe(letter), push_braced_escape)
 }
 
-/// Returns the width of `text` in terminal columns after [`for_terminal`] has escaped it.
+/// Returns the width of `text` in terminal columns after [`escape_for_terminal`] has escaped it.
 pub(crate) fn display_width(text: &str) -> usize {
-    for_terminal(text).width()
+    escape_for_terminal(text).width()
 }
 
 /// Returns the longest prefix of `text` that is at most `width` wide according to `measure`.
@@ -66,9 +66,9 @@ pub(crate) fn isolate_rtl(name: &str) -> Cow<'_, str> {
     if name.contains(is_right_to_left) { format!("\u{200e}{name}\u{200e}").into() } else { name.into() }
 }
 
-/// Escapes a name for a hand history. Works like [`for_terminal`], but also escapes a character if `is_syntax` returns
-/// true for the text that starts at that character.
-pub(crate) fn for_history(text: &str, is_syntax: impl Fn(&str) -> bool) -> Cow<'_, str> {
+/// Escapes a name for a hand history. Works like [`escape_for_terminal`], but also escapes a character if `is_syntax`
+/// returns true for the text that starts at that character.
+pub(crate) fn escape_for_history(text: &str, is_syntax: impl Fn(&str) -> bool) -> Cow<'_, str> {
     let must_escape = |at: usize, letter| {
         let rest = &text[at..];
         is_unsafe(letter) || rest.starts_with("\\u{") || is_syntax(rest)
@@ -81,9 +81,9 @@ pub(crate) fn for_history(text: &str, is_syntax: impl Fn(&str) -> bool) -> Cow<'
 /// A spreadsheet that splits at semicolons ignores the quotes, so any segment of the field could become a cell. Each
 /// segment that looks like a formula is therefore prefixed with an apostrophe. Tabs and line breaks are escaped, so
 /// they cannot split the field.
-pub(crate) fn for_csv(text: &str) -> String {
+pub(crate) fn escape_csv(text: &str) -> String {
     let mut field = String::new();
-    for piece in for_terminal(text).split_inclusive([',', ';']) {
+    for piece in escape_for_terminal(text).split_inclusive([',', ';']) {
         // Skip leading apostrophes too. Otherwise `=x` and `'=x` would produce the same field.
         let start = piece.trim_start_matches(|letter: char| letter.is_whitespace() || matches!(letter, '"' | '\''));
         if start.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']) {
@@ -95,7 +95,7 @@ pub(crate) fn for_csv(text: &str) -> String {
 }
 
 /// Escapes unsafe characters inside the strings of a JSON document. The document still parses to the same value.
-pub(crate) fn for_json(json: &str) -> Cow<'_, str> {
+pub(crate) fn escape_json(json: &str) -> Cow<'_, str> {
     // Skip characters below U+0020: inside strings they are already escaped, and outside they are whitespace.
     escape_chars(json, |_, letter| letter > ' ' && is_unsafe(letter), push_json_escape)
 }
@@ -135,21 +135,27 @@ mod tests {
     fn ordinary_text_is_not_escaped() {
         for text in ["ann", "O'Neil", "'t Hart", "CORP\\user", "a-b=c@d", "李雷", "می\u{200c}رود", "דן\u{200f}"]
         {
-            assert_eq!([&*for_terminal(text), &for_message(text), &for_csv(text), &for_json(text)], [text; 4]);
+            assert_eq!(
+                [&*escape_for_terminal(text), &escape_line(text), &escape_csv(text), &escape_json(text)],
+                [text; 4]
+            );
         }
     }
 
     #[test]
     fn unsafe_text_is_escaped_for_each_output_format() {
         let cases = [
-            (for_terminal("a\n\u{1b}\u{7f}\u{85}\u{2029}\u{202e}").into(), r"a\u{a}\u{1b}\u{7f}\u{85}\u{2029}\u{202e}"),
-            (for_terminal(r"\u{a}").into(), r"\u{5c}u{a}"),
-            (for_message("\\u{a}\r").into(), r"\u{a}\u{d}"),
-            (for_csv("a;=1+1;b"), "\"a;'=1+1;b\""),
-            (for_csv("a, \"@b"), "\"a,' \"\"@b\""),
-            (for_csv("'=x"), "''=x"),
-            (for_csv("a\t=1"), r"a\u{9}=1"),
-            (for_json("{\n\"a\u{85}\": 1}").into(), "{\n\"a\\u0085\": 1}"),
+            (
+                escape_for_terminal("a\n\u{1b}\u{7f}\u{85}\u{2029}\u{202e}").into(),
+                r"a\u{a}\u{1b}\u{7f}\u{85}\u{2029}\u{202e}",
+            ),
+            (escape_for_terminal(r"\u{a}").into(), r"\u{5c}u{a}"),
+            (escape_line("\\u{a}\r").into(), r"\u{a}\u{d}"),
+            (escape_csv("a;=1+1;b"), "\"a;'=1+1;b\""),
+            (escape_csv("a, \"@b"), "\"a,' \"\"@b\""),
+            (escape_csv("'=x"), "''=x"),
+            (escape_csv("a\t=1"), r"a\u{9}=1"),
+            (escape_json("{\n\"a\u{85}\": 1}").into(), "{\n\"a\\u0085\": 1}"),
         ];
         for (written, expected) in cases {
             assert_eq!(written, expected);
@@ -179,7 +185,7 @@ mod tests {
             texts.iter().flat_map(|text| pieces.map(|piece| format!("{text}{piece}"))).collect()
         };
         let texts = (0..4).fold(BTreeSet::from([String::new()]), longer);
-        for write in [|text: &str| for_terminal(text).into_owned(), for_csv] {
+        for write in [|text: &str| escape_for_terminal(text).into_owned(), escape_csv] {
             assert_eq!(texts.iter().map(|text| write(text)).collect::<BTreeSet<_>>().len(), texts.len());
         }
     }

@@ -62,7 +62,7 @@ impl World {
     }
 
     /// Like [`World::system`], but the time can be overridden with [`World::set_clock`].
-    pub(crate) fn settable() -> World {
+    pub(crate) fn with_settable_clock() -> World {
         World(Arc::new(Inner { clock: Clock::Settable(AtomicI64::new(NOT_SET)), entropy: Entropy::System }))
     }
 

@@ -4,8 +4,8 @@
 //! was away during a hand. A player therefore counts as away for the whole hand if the table marked them as away at any
 //! time between that hand's deal and the next deal.
 
+use super::baselines::ConductBaseline;
 use super::context::Audit;
-use super::marks::ConductMark;
 use super::rows::{PAGE, Rows};
 use super::times::{CLOCK_GAP, Timelines};
 use super::{Finding, Place};
@@ -13,7 +13,7 @@ use crate::engine::{Event, Hand, Micros, Seat, SeatSet, Table, TableEvent, Table
 use crate::ledger::TableId;
 use crate::record::{HandRecord, Origin, Seq, TableRecord, WalletRecord};
 use crate::replay::{
-    CLOCK_SET_BACK, PLAYER_CAME_BACK, Timeline, TimingAnomaly, check_command, check_deal, check_hand_actor,
+    CLOCK_SET_BACK, LatestTimestamp, PLAYER_CAME_BACK, TimingAnomaly, check_command, check_deal, check_hand_actor,
     check_opening, check_table_actor, check_table_change, find_time_out,
 };
 use crate::store::{StoreError, StoredRecord, StoredTransfer};
@@ -61,9 +61,9 @@ enum TimeoutKind {
 impl ActivitySinceDeal {
     /// Returns the state that the next incremental audit needs in order to resume after this finished hand. A new field
     /// of this struct must be saved here too, unless it is needed only while the hand itself is checked.
-    pub fn to_mark(&self) -> ConductMark {
+    pub fn to_baseline(&self) -> ConductBaseline {
         let micros = |time: Option<Micros>| time.map(|time| time.0);
-        ConductMark {
+        ConductBaseline {
             moved_at: micros(self.last_record_at),
             pause_ms: self.pause_ms,
             missed_turns: self.missed_turns.iter().map(|seat| 1_u16 << seat.number()).sum(),
@@ -72,13 +72,13 @@ impl ActivitySinceDeal {
         }
     }
 
-    pub fn from_mark(hand: u64, mark: ConductMark) -> ActivitySinceDeal {
-        let [hands, table] = [mark.hands_time, mark.table_time].map(|time| Timeline(time.map(Micros)));
+    pub fn from_baseline(hand: u64, baseline: ConductBaseline) -> ActivitySinceDeal {
+        let [hands, table] = [baseline.hands_time, baseline.table_time].map(|time| LatestTimestamp(time.map(Micros)));
         ActivitySinceDeal {
             hand,
-            last_record_at: mark.moved_at.map(Micros),
-            pause_ms: mark.pause_ms,
-            missed_turns: Seat::all().filter(|seat| mark.missed_turns & (1 << seat.number()) != 0).collect(),
+            last_record_at: baseline.moved_at.map(Micros),
+            pause_ms: baseline.pause_ms,
+            missed_turns: Seat::all().filter(|seat| baseline.missed_turns & (1 << seat.number()) != 0).collect(),
             order: Timelines { hands, table },
             // The earlier audit has already checked this hand's actions and time-outs, so these fields are not needed.
             began_at: Micros::default(),

@@ -80,7 +80,7 @@ impl<'a> Audit<'a> {
 
     /// Whether this audit is neither incremental nor limited to one table.
     pub fn reads_all_hands(&self) -> bool {
-        self.scope.only.is_none() && self.start_marks().is_none()
+        self.scope.only.is_none() && self.start_baselines().is_none()
     }
 
     /// Merges the results of a finished job into this audit.

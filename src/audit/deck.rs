@@ -16,18 +16,18 @@ pub(super) struct PendingDeck {
     /// The deck commitment in the hand's first record. `None` if the hand cannot be replayed.
     pub bond: Option<DeckBond>,
     /// Whether the next incremental audit will start after this hand.
-    pub is_marked: bool,
+    pub is_in_baseline: bool,
 }
 
 impl<'a> Audit<'a> {
     /// Returns the reader for decks if this audit reads them table by table, and `None` otherwise. An audit reads decks
     /// table by table if it has keys to decrypt them, or if it is incremental.
     pub(super) fn deck_reader(&self) -> Option<&'a dyn LogAudit> {
-        self.reads.filter(|_| self.scope.keys.is_some() || self.start_marks().is_some())
+        self.reads.filter(|_| self.scope.keys.is_some() || self.start_baselines().is_some())
     }
 
     /// Checks the envelopes of all decks. Does nothing if decks are read table by table.
-    pub(super) async fn check_all_envelopes(&mut self) -> Result<(), StoreError> {
+    pub(super) async fn check_all_deck_envelopes(&mut self) -> Result<(), StoreError> {
         let mut after = None;
         while self.deck_reader().is_none()
             && let Some(page) = self.read_next_decks(&mut after).await?
@@ -61,14 +61,14 @@ impl<'a> Audit<'a> {
     }
 
     /// Decrypts the deck of each hand in `hands`, and compares it with the hand's deck root and records. Returns how
-    /// many hands with `is_marked` had their deck decrypted.
+    /// many hands with `is_in_baseline` had their deck decrypted.
     pub(super) async fn check_decks(&mut self, table: TableId, hands: Vec<PendingDeck>) -> Result<u64, StoreError> {
         let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
         let Some(decks) = self.report_if_corrupt(&Place::table(table), decks)? else { return Ok(0) };
         let keys = self.scope.keys.as_ref();
-        let mut marked = 0;
-        for PendingDeck { stored, bond, is_marked } in hands {
+        let mut opened_in_baseline = 0;
+        for PendingDeck { stored, bond, is_in_baseline } in hands {
             let at = Place::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
             // Check for reused seeds here only in a single-table audit. An audit of all tables has a separate job for
@@ -82,7 +82,7 @@ impl<'a> Audit<'a> {
             let opened = deck.and_then(|(_, deck)| decrypt_deck(keys, &stored, bond, deck));
             let is_opened = keys.is_some() && !matches!(opened, Ok(None));
             self.report.coverage.opened_decks += u64::from(is_opened);
-            marked += u64::from(is_opened && is_marked);
+            opened_in_baseline += u64::from(is_opened && is_in_baseline);
             match opened {
                 Err(what) => self.add_finding(Finding::Deck { at, what }),
                 // Skip open hands, because a finding could reveal something about hidden cards to a player.
@@ -93,7 +93,7 @@ impl<'a> Audit<'a> {
             }
             self.yield_periodically().await;
         }
-        Ok(marked)
+        Ok(opened_in_baseline)
     }
 
     /// Runs each of the hand's commands through the engine again. With the whole deck, this also detects a mucked hand

@@ -31,7 +31,7 @@ impl Audit<'_> {
             let at = at.record(row.record.seq);
             let applied = match &mut played {
                 Some(played) => {
-                    played.take_with(&row.record, |hand, record| activity.check_hand_record(&at, hand, record))
+                    played.inspect_and_apply(&row.record, |hand, record| activity.check_hand_record(&at, hand, record))
                 }
                 None => PlayedHand::begin(stored.id, &row.record).map(|(first, record)| {
                     played = Some(first);
@@ -67,7 +67,7 @@ impl Audit<'_> {
             return None;
         };
         self.compare(at, "the number", &stored.number, &played.hand.number());
-        self.compare_id_time(at, stored, &played);
+        self.check_hand_id_timestamp(at, stored, &played);
         self.report.coverage.scripted_hands += u64::from(played.hand.opening().bond.origin == DeckOrigin::Scripted);
         // Skip the results if the replayed hand is still open, because the hand may have ended between reading its
         // records and reading its results.

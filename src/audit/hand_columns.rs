@@ -19,7 +19,7 @@ const RESULTS_PER_PAGE: u32 = 10 * PAGE;
 
 /// The expected `wake_after` of each hand at a table, computed from the records.
 #[derive(Default)]
-pub(super) struct WakeTimes {
+pub(super) struct ExpectedWakeTimes {
     /// The expected values, keyed by the hand number at which the value changes. The value is `None` for hands that
     /// cannot be replayed.
     changes: BTreeMap<u64, Option<u32>>,
@@ -27,7 +27,7 @@ pub(super) struct WakeTimes {
     last: u64,
 }
 
-impl WakeTimes {
+impl ExpectedWakeTimes {
     pub fn add(&mut self, number: u64, played: Option<&PlayedHand>) {
         let wake_after = played.map(|played| wake_after_ms(played.hand.opening()));
         if self.for_hand(self.last) != wake_after {
@@ -43,22 +43,23 @@ impl WakeTimes {
 
 impl Audit<'_> {
     /// Checks the columns of all hands of a table, including hands that the replay did not reach. An incremental audit
-    /// starts at hand number `marked`, so all later hands must have a higher `ended`.
+    /// starts at hand number `baseline_hand`, so all later hands must have a higher `ended`.
     pub(super) async fn check_hand_columns(
         &mut self,
         table: TableId,
-        marked: u64,
-        wake_times: &WakeTimes,
+        baseline_hand: u64,
+        wake_times: &ExpectedWakeTimes,
     ) -> Result<(), StoreError> {
         let Some(reads) = self.reads else { return Ok(()) };
-        let marked = i64::try_from(marked).unwrap_or(i64::MAX);
-        let mut after = if marked > 0 { (marked - 1, HandId([u8::MAX; 16])) } else { (i64::MIN, HandId::default()) };
+        let baseline_hand = i64::try_from(baseline_hand).unwrap_or(i64::MAX);
+        let mut after =
+            if baseline_hand > 0 { (baseline_hand - 1, HandId([u8::MAX; 16])) } else { (i64::MIN, HandId::default()) };
         let mut end_before = 0;
         loop {
             let page = reads.hand_columns(table, after, PAGE).await;
             let page = self.report_if_corrupt(&Place::table(table), page)?.unwrap_or_default();
-            let new_ends = page.iter().filter(|hand| hand.number > marked).filter_map(|hand| hand.min_ended);
-            self.with_next_marks(|reached| reached.first_end = new_ends.chain(reached.first_end).min());
+            let new_ends = page.iter().filter(|hand| hand.number > baseline_hand).filter_map(|hand| hand.min_ended);
+            self.with_next_baselines(|reached| reached.first_end = new_ends.chain(reached.first_end).min());
             for columns in &page {
                 let id = HandId(columns.hand.into_bytes());
                 let number = u64::try_from(columns.number).unwrap_or(0);
@@ -80,12 +81,12 @@ impl Audit<'_> {
     }
 
     /// Reports hands that share an `ended` number. An export that stops after one such hand would miss the other.
-    pub(super) async fn check_unique_ends(&mut self) -> Result<(), StoreError> {
+    pub(super) async fn check_unique_end_numbers(&mut self) -> Result<(), StoreError> {
         let Some(reads) = self.reads else { return Ok(()) };
         let mut next =
-            self.start_marks().map_or(Some(1), |_| self.with_next_marks(|reached| reached.first_end).flatten());
+            self.start_baselines().map_or(Some(1), |_| self.with_next_baselines(|reached| reached.first_end).flatten());
         while let Some(first) = next {
-            let page = reads.ends_from(first, RESULTS_PER_PAGE).await;
+            let page = reads.ended_hands_from(first, RESULTS_PER_PAGE).await;
             let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
             for same in page.chunk_by(|one, other| one.0 == other.0) {
                 if let [(ended, one), (_, other), ..] = same {

@@ -1,13 +1,13 @@
-//! Supports audits that continue from the resume points (marks) that an earlier audit saved. An incremental audit runs
-//! the same code as a full one from a later starting point, so every check applies to both.
+//! Supports audits that continue from the resume points (baselines) that an earlier audit saved. An incremental audit
+//! runs the same code as a full one from a later starting point, so every check applies to both.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::Mutex;
 
+use super::baselines::{Baselines, StaffRecordVersion, TableBaseline, WalletBaseline};
 use super::context::Audit;
-use super::log::Series;
-use super::marks::{Marks, StaffMark, TableMark, WalletMark};
+use super::log::LeafSeries;
 use super::{Finding, Place};
 use crate::engine::PlayerId;
 use crate::evidence::Frontier;
@@ -25,71 +25,71 @@ pub enum Extent {
 
 /// The state that all jobs share in an audit that continues from an earlier audit.
 pub(super) struct IncrementalAudit<'a> {
-    pub earlier: &'a Marks,
+    pub earlier: &'a Baselines,
     pub extent: Extent,
-    pub next_marks: Mutex<NextMarks>,
+    pub next_baselines: Mutex<NextBaselines>,
 }
 
 /// The positions that the current audit has reached. They become the resume points of the next audit.
 #[derive(Default)]
-pub(super) struct NextMarks {
+pub(super) struct NextBaselines {
     /// The frontier of the log's Merkle tree at the next audit's resume point. Set only if the log's hashes are
     /// correct.
     pub log: Option<Frontier>,
-    pub tables: BTreeMap<TableId, TableMark>,
-    pub wallets: BTreeMap<PlayerId, WalletMark>,
+    pub tables: BTreeMap<TableId, TableBaseline>,
+    pub wallets: BTreeMap<PlayerId, WalletBaseline>,
     /// The series that had new entries to replay. Used only with [`Extent::New`].
-    pub replayed: BTreeSet<Series>,
+    pub replayed: BTreeSet<LeafSeries>,
     /// The lowest `ended` value among the hands that were checked.
     pub first_end: Option<i64>,
     /// The lowest ID among the finished hands that were checked.
     pub first_hand: Option<HandId>,
-    pub staff: BTreeMap<u64, Vec<StaffMark>>,
+    pub staff: BTreeMap<u64, Vec<StaffRecordVersion>>,
 }
 
-impl NextMarks {
-    pub fn into_marks(self) -> Option<Marks> {
-        let NextMarks { log, mut tables, mut wallets, staff, .. } = self;
+impl NextBaselines {
+    pub fn into_baselines(self) -> Option<Baselines> {
+        let NextBaselines { log, mut tables, mut wallets, staff, .. } = self;
         // Drop the tables and wallets that have no leaf under the log's stored head yet, because a failover may still
         // lose them.
-        tables.retain(|_, mark| *mark != TableMark::default());
-        wallets.retain(|_, mark| *mark != WalletMark::default());
-        Some(Marks { log: log?, tables, wallets, staff })
+        tables.retain(|_, baseline| *baseline != TableBaseline::default());
+        wallets.retain(|_, baseline| *baseline != WalletBaseline::default());
+        Some(Baselines { log: log?, tables, wallets, staff })
     }
 }
 
 impl<'a> Audit<'a> {
     /// Returns the resume points from which this audit starts, or `None` if it checks everything.
-    pub(super) fn start_marks(&self) -> Option<&'a Marks> {
+    pub(super) fn start_baselines(&self) -> Option<&'a Baselines> {
         self.incremental.filter(|since| since.extent == Extent::New).map(|since| since.earlier)
     }
 
     /// Returns the index of the first leaf that this audit checks.
     pub(super) fn first_leaf(&self) -> u64 {
-        self.start_marks().map_or(0, |start| start.log.size())
+        self.start_baselines().map_or(0, |start| start.log.size())
     }
 
     /// Returns the index of the first leaf that the next audit will check.
-    pub(super) fn boundary(&self) -> u64 {
+    pub(super) fn next_audit_first_leaf(&self) -> u64 {
         self.incremental.zip(self.log).map_or(0, |(since, log)| log.state.head.size.max(since.earlier.log.size()))
     }
 
     /// Calls `visit` with the positions reached so far. Returns `None` if this audit saves no resume points.
-    pub(super) fn with_next_marks<T>(&self, visit: impl FnOnce(&mut NextMarks) -> T) -> Option<T> {
-        self.incremental.map(|since| visit(&mut since.next_marks.lock()))
+    pub(super) fn with_next_baselines<T>(&self, visit: impl FnOnce(&mut NextBaselines) -> T) -> Option<T> {
+        self.incremental.map(|since| visit(&mut since.next_baselines.lock()))
     }
 
-    pub(super) fn was_replayed(&self, series: &Series) -> bool {
-        self.with_next_marks(|marks| marks.replayed.contains(series)) == Some(true)
+    pub(super) fn was_replayed(&self, series: &LeafSeries) -> bool {
+        self.with_next_baselines(|next| next.replayed.contains(series)) == Some(true)
     }
 
     /// Reports the tables and wallets that an earlier audit saw but whose rows are missing. Call this after checking
     /// all rows.
     pub(super) fn report_missing_rows(&mut self) {
-        let Some(start) = self.start_marks() else { return };
-        let lost = self.with_next_marks(|marks| {
-            let tables = carry_over_missing(&start.tables, &mut marks.tables).into_iter().map(Place::table);
-            tables.chain(carry_over_missing(&start.wallets, &mut marks.wallets).into_iter().map(Place::wallet))
+        let Some(start) = self.start_baselines() else { return };
+        let lost = self.with_next_baselines(|next| {
+            let tables = carry_over_missing(&start.tables, &mut next.tables).into_iter().map(Place::table);
+            tables.chain(carry_over_missing(&start.wallets, &mut next.wallets).into_iter().map(Place::wallet))
         });
         for at in lost.into_iter().flatten() {
             self.add_finding(Finding::Record {

@@ -6,9 +6,9 @@
 use parking_lot::Mutex;
 
 use super::context::Audit;
-use super::log::Series;
+use super::log::LeafSeries;
 use super::rows::PAGE;
-use super::{Finding, Marks, Place};
+use super::{Baselines, Finding, Place};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::record::{Hash, TableRecord};
@@ -40,7 +40,7 @@ impl Audit<'_> {
         match self.report_if_corrupt(&at, row)? {
             Some(None) => {
                 self.add_finding(Finding::Record { at, what: "there is no such table".to_owned() });
-                for series in [Series::Table(id), Series::Hands(id)] {
+                for series in [LeafSeries::Table(id), LeafSeries::Hands(id)] {
                     self.finish_sequence(self.leaf_sequence(series, 0), None).await?;
                 }
             }
@@ -65,7 +65,7 @@ impl Audit<'_> {
     /// Checks the whole database.
     pub(super) async fn audit_database(&mut self) -> Result<(), StoreError> {
         self.unreported.streams =
-            count_streams(self.store).await.saturating_sub(self.start_marks().map_or(0, Marks::hands));
+            count_streams(self.store).await.saturating_sub(self.start_baselines().map_or(0, Baselines::hand_count));
         self.report_progress();
         // Report missing monthly partitions first, because a missing partition causes other findings that look like
         // fraud.
@@ -156,12 +156,12 @@ impl Audit<'_> {
                 let Some(player) = player else { return Ok(()) };
                 self.check_wallet(player, row.as_ref()).await
             }
-            Job::Envelopes => self.check_all_envelopes().await,
+            Job::Envelopes => self.check_all_deck_envelopes().await,
             Job::Orphans => self.report_orphans().await,
-            Job::UniqueEnds => self.check_unique_ends().await,
+            Job::UniqueEnds => self.check_unique_end_numbers().await,
             Job::Total => self.check_totals().await,
             Job::Tree => self.check_tree().await,
-            Job::Queue => self.check_queue().await,
+            Job::Queue => self.check_queued_leaves().await,
             Job::Staff => self.check_staff_records().await,
             Job::Seeds => self.check_all_seeds().await,
         }

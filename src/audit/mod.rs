@@ -4,6 +4,7 @@
 //! Play can continue during an audit. The row of a table or wallet is a snapshot of its state. The audit replays the
 //! records up to that snapshot, and those records never change.
 
+mod baselines;
 mod conduct;
 mod context;
 mod currency;
@@ -14,7 +15,6 @@ mod hand_columns;
 mod incremental;
 mod jobs;
 mod log;
-mod marks;
 mod report;
 mod reports;
 mod resume;
@@ -27,12 +27,12 @@ mod wallet;
 
 use parking_lot::Mutex;
 
+pub(crate) use baselines::{CHECKS_VERSION, MIN_CHECKS_VERSION, StaffRecordVersion, TableBaseline, WalletBaseline};
 pub use finding::{Finding, Place};
-pub(crate) use marks::{CHECKS_VERSION, MIN_CHECKS_VERSION, StaffMark, TableMark, WalletMark};
 #[doc(hidden)]
 pub use report::{Coverage, LogFinding, Report, Scope, Witness};
 #[doc(hidden)]
-pub use {incremental::Extent, marks::Marks};
+pub use {baselines::Baselines, incremental::Extent};
 pub(crate) use {reports::REBUILD_REPORTS, seeds::SEED_DAYS};
 
 use crate::ledger::TableId;
@@ -133,13 +133,13 @@ pub async fn check(
 pub async fn check_since(
     store: &dyn Store,
     scope: &Scope,
-    earlier: &Marks,
+    earlier: &Baselines,
     extent: Extent,
     on_progress: &mut (dyn FnMut(Progress) + Send),
-) -> (Report, Result<Option<Marks>, StoreError>) {
-    let since = IncrementalAudit { earlier, extent, next_marks: Mutex::default() };
+) -> (Report, Result<Option<Baselines>, StoreError>) {
+    let since = IncrementalAudit { earlier, extent, next_baselines: Mutex::default() };
     let (report, result) = Box::pin(run_audit(store, scope, Some(&since), on_progress)).await;
-    (report, result.map(|_| since.next_marks.into_inner().into_marks()))
+    (report, result.map(|_| since.next_baselines.into_inner().into_baselines()))
 }
 
 async fn run_audit(
@@ -177,7 +177,7 @@ async fn run_audit(
     on_progress(progress);
     report.records.progress = progress;
     report.coverage.seed_window = if scope.keys.is_some() { seeds::SEED_WINDOW as u64 } else { 0 };
-    report.join_warnings();
+    report.move_late_to_warnings();
     (report, result)
 }
 

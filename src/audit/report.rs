@@ -101,12 +101,12 @@ impl Report {
         self.warnings.extend(more.into_iter().take(MAX_WARNINGS - self.warnings.len()));
     }
 
-    pub(super) fn add_late_records(&mut self, more: impl IntoIterator<Item = String>) {
+    pub(super) fn add_late_record_warnings(&mut self, more: impl IntoIterator<Item = String>) {
         self.late_records.extend(more.into_iter().take(MAX_WARNINGS - self.late_records.len()));
     }
 
     /// Moves `late_records` and `late_transfers` into `warnings`. Call this once, at the end of the audit.
-    pub(super) fn join_warnings(&mut self) {
+    pub(super) fn move_late_to_warnings(&mut self) {
         let late_records = std::mem::take(&mut self.late_records);
         self.add_warnings(late_records);
         self.warnings.append(&mut self.late_transfers);
@@ -130,7 +130,7 @@ impl Report {
         self.records.findings.extend(records.findings);
         self.log.extend(log);
         self.add_warnings(warnings);
-        self.add_late_records(late_records);
+        self.add_late_record_warnings(late_records);
         self.late_transfers.extend(late_transfers);
         let sum = &mut self.coverage;
         sum.is_hashed |= coverage.is_hashed;

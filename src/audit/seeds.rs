@@ -43,8 +43,8 @@ impl Audit<'_> {
     /// the tables.
     pub(super) async fn check_all_seeds(&mut self) -> Result<(), StoreError> {
         let mut after = None;
-        if self.start_marks().is_some() {
-            let Some(first) = self.with_next_marks(|reached| reached.first_hand).flatten() else { return Ok(()) };
+        if self.start_baselines().is_some() {
+            let Some(first) = self.with_next_baselines(|reached| reached.first_hand).flatten() else { return Ok(()) };
             after = Some(HandId::first_at(Micros(first.began_at().0.saturating_sub(SEED_DAYS * 86_400_000_000))));
         }
         while let Some(page) = self.read_next_decks(&mut after).await? {

@@ -9,7 +9,7 @@ use super::{Finding, Place};
 use crate::engine::{Hand, TableEvent};
 use crate::history::rfc3339;
 use crate::record::{HandRecord, Micros, TableRecord};
-use crate::replay::{CLOCK_SET_BACK, PlayedHand, Timeline, TimingAnomaly};
+use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, PlayedHand, TimingAnomaly};
 use crate::store::AuditedHand;
 
 /// The tolerance for comparing two times, in microseconds. A larger difference causes a warning or a finding.
@@ -19,7 +19,7 @@ impl Audit<'_> {
     /// Compares `time` with `stored_at`. Reports a late write as a warning, and any other mismatch as a finding.
     pub(super) fn compare_time(&mut self, at: &Place, time: Micros, stored_at: Micros) {
         let Some(seconds) = seconds_between(time, stored_at) else { return };
-        if !is_delay(time, stored_at) {
+        if !is_stored_later(time, stored_at) {
             return self.add_finding(Finding::Time { at: at.clone(), seconds });
         }
         let [time, stored_at] = [time, stored_at].map(rfc3339);
@@ -30,13 +30,13 @@ impl Audit<'_> {
         if is_transfer {
             self.report.late_transfers.push(format!("{warning}. Lists of transfers and the feed use the later time"));
         } else {
-            self.report.add_late_records([warning]);
+            self.report.add_late_record_warnings([warning]);
         }
     }
 
     /// Checks the timestamp embedded in a hand's ID, because hands are filtered and sorted by that timestamp. The ID
     /// and the first record use the same clock reading, so no delay can explain a difference between them.
-    pub(super) fn compare_id_time(&mut self, at: &Place, stored: &AuditedHand, played: &PlayedHand) {
+    pub(super) fn check_hand_id_timestamp(&mut self, at: &Place, stored: &AuditedHand, played: &PlayedHand) {
         let in_id = stored.id.began_at();
         let in_record = played.log.began_at;
         let Some(first) = stored.records.first().filter(|_| seconds_between(in_id, in_record).is_some()) else {
@@ -44,7 +44,7 @@ impl Audit<'_> {
         };
         // Consider the record only if it was stored late. A record that was stored before its timestamp has already
         // been reported.
-        let late = seconds_between(in_record, first.stored_at).filter(|_| is_delay(in_record, first.stored_at));
+        let late = seconds_between(in_record, first.stored_at).filter(|_| is_stored_later(in_record, first.stored_at));
         if let Some(seconds) = seconds_between(in_id, first.stored_at).or(late) {
             self.add_finding(Finding::Time { at: at.clone(), seconds });
         }
@@ -57,7 +57,7 @@ fn seconds_between(one: Micros, other: Micros) -> Option<u64> {
     (gap > CLOCK_GAP).then(|| gap.saturating_add(500_000) / 1_000_000)
 }
 
-fn is_delay(time: Micros, stored_at: Micros) -> bool {
+fn is_stored_later(time: Micros, stored_at: Micros) -> bool {
     time < stored_at && time.is_in_range() && stored_at.is_in_range()
 }
 
@@ -67,8 +67,8 @@ fn is_delay(time: Micros, stored_at: Micros) -> bool {
 /// its table. But a clock can also be set back, so this is reported as a warning, not as a finding.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Timelines {
-    pub hands: Timeline,
-    pub table: Timeline,
+    pub hands: LatestTimestamp,
+    pub table: LatestTimestamp,
 }
 
 impl Timelines {

@@ -1,16 +1,16 @@
 //! Checks a wallet: replays its transfers, and compares the result with the wallet's row.
 
+use super::baselines::WalletBaseline;
 use super::conduct::check_same_request;
 use super::context::Audit;
-use super::log::Series;
-use super::marks::WalletMark;
+use super::log::LeafSeries;
 use super::rows::{PAGE, Rows};
 use super::{Finding, Place};
 use crate::engine::{Chips, PlayerId};
 use crate::evidence::{Leaf, Subject};
-use crate::ledger::{Transfer, transfer_in};
+use crate::ledger::{Transfer, currency_transfer};
 use crate::record::{Micros, Sealed, Seq, Stream, TableRecord};
-use crate::replay::{PlayedWallet, Timeline, check_payment_actor};
+use crate::replay::{LatestTimestamp, PlayedWallet, check_payment_actor};
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransfersOf};
 
 impl Audit<'_> {
@@ -22,16 +22,17 @@ impl Audit<'_> {
         row: Option<&StoredWallet>,
     ) -> Result<(), StoreError> {
         let at = Place::wallet(player.clone());
-        let mut mark = self.start_marks().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
-        let tip = mark.logged.link.tip();
-        let balance = Chips::new(mark.balance).unwrap_or_default();
+        let mut baseline =
+            self.start_baselines().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
+        let tip = baseline.logged.link.tip();
+        let balance = Chips::new(baseline.balance).unwrap_or_default();
         let wallet = PlayedWallet { player: player.clone(), balance, tip };
         match row {
             Some(row) if row.tip == tip && tip.seq > Seq(0) => self.compare_wallet(&at, row, &wallet),
-            _ => self.replay_wallet(at, wallet, &mut mark, row).await?,
+            _ => self.replay_wallet(at, wallet, &mut baseline, row).await?,
         }
         self.unreported.wallets += 1;
-        self.with_next_marks(|reached| reached.wallets.insert(player, mark));
+        self.with_next_baselines(|reached| reached.wallets.insert(player, baseline));
         Ok(())
     }
 
@@ -43,12 +44,12 @@ impl Audit<'_> {
         self.compare_balance(at, "the balance", row.balance, wallet.balance.units());
     }
 
-    /// Replays the wallet's transfers after `mark`, and advances `mark`.
+    /// Replays the wallet's transfers after `baseline`, and advances `baseline`.
     async fn replay_wallet(
         &mut self,
         at: Place,
         mut wallet: PlayedWallet,
-        mark: &mut WalletMark,
+        baseline: &mut WalletBaseline,
         row: Option<&StoredWallet>,
     ) -> Result<(), StoreError> {
         let store = self.store;
@@ -58,8 +59,8 @@ impl Audit<'_> {
         let seq = |stored: &StoredTransfer| stored.stored.record.seq.0;
         let mut transfers = Rows::new(done, PAGE, seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit));
         let last = row.map_or(u64::MAX, |row| row.tip.seq.0);
-        let mut timeline = Timeline(mark.time.map(Micros));
-        let mut leaves = self.leaf_sequence(Series::Wallet(player.clone()), done);
+        let mut timeline = LatestTimestamp(baseline.time.map(Micros));
+        let mut leaves = self.leaf_sequence(LeafSeries::Wallet(player.clone()), done);
         while let Some(next) = self.next_row(&at, &mut transfers, |next| seq(next) <= last).await? {
             self.replay_transfer(&at, &mut wallet, &mut timeline, &next);
             let Sealed { seq, hash, .. } = next.stored.record;
@@ -71,7 +72,7 @@ impl Audit<'_> {
             .await?;
             if leaves.is_logged(seq.0) {
                 let time = timeline.0.map(|time| time.0);
-                *mark = WalletMark { logged: leaves.logged, balance: wallet.balance.units(), time };
+                *baseline = WalletBaseline { logged: leaves.logged, balance: wallet.balance.units(), time };
             }
         }
         self.finish_sequence(leaves, None).await?;
@@ -95,9 +96,12 @@ impl Audit<'_> {
     /// still balance.
     async fn compare_with_table(&mut self, at: Place, moved: &StoredTransfer) -> Result<(), StoreError> {
         let Some((table, seq)) = moved.transfer.kind.table() else { return Ok(()) };
-        let marked = self.start_marks().and_then(|start| start.tables.get(&table)).map_or(0, |mark| mark.record.number);
+        let baseline_seq = self
+            .start_baselines()
+            .and_then(|start| start.tables.get(&table))
+            .map_or(0, |baseline| baseline.record.number);
         // Skip transfers that the table's replay covers. If the table is missing, a full audit reports them as orphans.
-        if seq.0 > marked && (self.start_marks().is_none() || self.was_replayed(&Series::Table(table))) {
+        if seq.0 > baseline_seq && (self.start_baselines().is_none() || self.was_replayed(&LeafSeries::Table(table))) {
             return Ok(());
         }
         let before = Seq(seq.0.saturating_sub(1));
@@ -105,7 +109,8 @@ impl Audit<'_> {
         let record = self.store.table_records(table, before, 1).await;
         let record = self.report_if_corrupt(&at, record)?.unwrap_or_default().pop().filter(|row| row.record.seq == seq);
         let is_expected = record.and_then(|row| TableRecord::decode(&row.record.bytes).ok()).is_some_and(|record| {
-            transfer_in(&record.state.settings.currency, table, seq, &record.event).as_ref() == Some(&moved.transfer)
+            currency_transfer(&record.state.settings.currency, table, seq, &record.event).as_ref()
+                == Some(&moved.transfer)
                 && check_same_request(&record, Some(moved)).is_ok()
         });
         let claims = self.store.transfers(&all, Some(before), 2).await;
@@ -122,7 +127,7 @@ impl Audit<'_> {
         &mut self,
         at: &Place,
         wallet: &mut PlayedWallet,
-        timeline: &mut Timeline,
+        timeline: &mut LatestTimestamp,
         next: &StoredTransfer,
     ) {
         self.count_record();

@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 use tracing::Instrument;
 
 use crate::console::Console;
-use crate::grpc::Site;
+use crate::grpc::PageServer;
 
 /// The default maximum number of browser connections.
 pub(super) const MAX_CONNECTIONS: u32 = 1_000;
@@ -19,11 +19,11 @@ const SHUTDOWN_GRACE: Duration = Duration::from_secs(2);
 
 /// Serves the console over plain HTTP until the future is dropped.
 pub(super) async fn serve(listener: TcpListener, console: Arc<Console>) {
-    serve_until(Site::new(listener, MAX_CONNECTIONS), console, pending()).await;
+    serve_until(PageServer::new(listener, MAX_CONNECTIONS), console, pending()).await;
 }
 
 /// Serves the console until `stop` completes, and then gives in-flight requests a short time to finish.
-pub(super) async fn serve_until(site: Site, console: Arc<Console>, stop: impl Future<Output = ()>) {
+pub(super) async fn serve_until(site: PageServer, console: Arc<Console>, stop: impl Future<Output = ()>) {
     let (stopping, stopped) = oneshot::channel::<()>();
     let serving = site.serve(
         Arc::new(move |request| Box::pin(Arc::clone(&console).handle_request(request))),

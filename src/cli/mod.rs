@@ -65,7 +65,7 @@ pub struct Cli {
     inputs: args::file_kinds::InputFiles,
 }
 
-/// The commands, in the order in which `--help` lists them. [`help::HEADINGS`] divides them into groups.
+/// The commands, in the order in which `--help` lists them. `help::HEADINGS` divides them into groups.
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Play one hand through the real service and print it, or start a room in the browser with --web.

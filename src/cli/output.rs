@@ -9,7 +9,7 @@ use tracing_subscriber::fmt::format::debug_fn;
 
 use super::exit::{RewordedError, exit_code};
 use crate::client::answer_in;
-use crate::text::for_message;
+use crate::text::escape_line;
 
 /// Whether a write to standard output has failed.
 pub(super) static OUTPUT_FAILED: AtomicBool = AtomicBool::new(false);
@@ -32,17 +32,17 @@ pub(super) fn write(text: fmt::Arguments<'_>) -> bool {
 /// Prints a line to standard error. The line is escaped, so it may contain untrusted text.
 pub(super) fn warn(line: &str) {
     // Ignore a write error, because there is nowhere left to report it.
-    let _ = writeln!(std::io::stderr(), "razz-dealer: {}", for_message(line));
+    let _ = writeln!(std::io::stderr(), "razz-dealer: {}", escape_line(line));
 }
 
 /// Formats an error and its causes for the user. For a gRPC status, only the message is shown.
 pub fn in_words(error: &anyhow::Error) -> String {
     let words = error.chain().map(|cause| match answer_in(cause) {
-        Some(answer) => for_message(&answer).into_owned(),
+        Some(answer) => escape_line(&answer).into_owned(),
         None if cause.is::<RewordedError>() => cause.to_string(),
         // Our own errors can span several lines. Indent the continuation lines, so that they do not look like separate
         // messages.
-        None => cause.to_string().split('\n').map(for_message).collect::<Vec<_>>().join("\n  "),
+        None => cause.to_string().split('\n').map(escape_line).collect::<Vec<_>>().join("\n  "),
     });
     words.collect::<Vec<_>>().join(": ")
 }

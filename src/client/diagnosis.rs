@@ -54,7 +54,7 @@ impl Diagnosis {
 }
 
 /// Converts `error` to a `Failed` if it is a failed call or connection attempt.
-pub(crate) fn call_failure(error: &(dyn Error + 'static)) -> Option<Failed> {
+pub(crate) fn as_failed_call(error: &(dyn Error + 'static)) -> Option<Failed> {
     if error.is::<tonic::transport::Error>() {
         return Some(Failed::new("NO_ANSWER", true, &error.to_string()));
     }

@@ -34,7 +34,7 @@ use crate::pb::watch_service_client::WatchServiceClient;
 
 pub use address::{Address, Tls};
 pub use bearer::Bearer;
-pub(crate) use diagnosis::{Diagnosis, call_failure, diagnose};
+pub(crate) use diagnosis::{Diagnosis, as_failed_call, diagnose};
 pub use follow::{EventTimes, follow, follow_times};
 pub use health::{Health, check_health};
 pub(crate) use pool::{Lease, Pool};

@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn unknown_token_does_not_use_shared_connections() {
+    async fn unknown_token_is_checked_without_using_shared_connections() {
         let dealer = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let pool = Pool::new(dealer.local_addr().expect("an address").into());
         tokio::select! {

@@ -60,7 +60,7 @@ impl DatabaseUrl {
     }
 
     /// Returns a warning if this is an existing SQLite file whose name includes a URL query.
-    pub(crate) fn name_warning(&self) -> Option<String> {
+    pub(crate) fn file_name_warning(&self) -> Option<String> {
         let DatabaseUrl::Sqlite(path) = self else { return None };
         let name = path.to_str().filter(|_| path.exists())?;
         let (plain, _) = split_query(name)?;

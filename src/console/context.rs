@@ -50,7 +50,7 @@ impl PageContext {
 
     /// Creates a context for the same visitor at another path. The new context has its own API client, so it can open
     /// another stream.
-    pub fn fork(&self, id: String, path: String) -> PageResult<PageContext> {
+    pub fn clone_for_path(&self, id: String, path: String) -> PageResult<PageContext> {
         let console = Arc::clone(&self.console);
         let caller = self.caller.clone();
         let token = self.token.clone();
@@ -105,7 +105,7 @@ impl PageContext {
 
     /// Returns an error if the visitor may not call `method`. A page that cannot work without `method` starts with this
     /// check.
-    pub fn require(&self, method: &str) -> PageResult<()> {
+    pub fn require_permission(&self, method: &str) -> PageResult<()> {
         let roles: Vec<_> = self.roles_for(method).iter().map(|role| role.name()).collect();
         let why = format!("this page needs the role {}", roles.join(" or "));
         if self.may_call(method) { Ok(()) } else { Err(Problem::new(ProblemKind::NotAllowed, why)) }
@@ -117,7 +117,7 @@ impl PageContext {
     }
 
     /// Returns whether to show the visitor links and data that belong to `player`.
-    pub fn may_see(&self, player: &str) -> bool {
+    pub fn may_see_player(&self, player: &str) -> bool {
         !self.has_role(Role::Player) || self.caller.player_id == player
     }
 

@@ -46,7 +46,7 @@ pub(super) fn render_document(page: Option<&PageContext>, title: &str, content: 
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (text::for_message(title)) " · Razz dealer" }
+                title { (text::escape_line(title)) " · Razz dealer" }
                 link rel="icon" href="/assets/icon.svg";
                 link rel="stylesheet" href="/assets/page.css";
                 link rel="stylesheet" href="/assets/table.css";

@@ -134,7 +134,7 @@ impl Cutter {
             self.record_shown_hand(hand, &mut effects);
         }
         if !is_first {
-            self.record_uncounted_range(new_numbers, hand.as_ref(), sat_out_seat, &mut effects);
+            self.record_hands_without_receipt(new_numbers, hand.as_ref(), sat_out_seat, &mut effects);
         }
         if table.status() == pb::TableStatus::Closed {
             return Effects { end: Some(StopReason::TableClosed), ..effects };
@@ -223,7 +223,7 @@ impl Cutter {
 
     /// Saves the range of new hands that have no receipt (step 4). `sat_out_seat` is the player's seat if the previous
     /// message showed them sitting out.
-    fn record_uncounted_range(
+    fn record_hands_without_receipt(
         &mut self,
         new_numbers: RangeInclusive<u64>,
         hand: Option<&ShownHand<'_>>,

@@ -127,7 +127,11 @@ impl Permits {
         hand: HandId,
         now: Option<Micros>,
     ) -> Result<SemaphorePermit<'_>, DealerError> {
-        if now.is_some_and(|now| hand.is_old(now)) { self.acquire_list().await } else { self.acquire_read().await }
+        if now.is_some_and(|now| hand.is_over_a_day_old(now)) {
+            self.acquire_list().await
+        } else {
+            self.acquire_read().await
+        }
     }
 
     pub async fn acquire_report(&self) -> Result<SemaphorePermit<'_>, DealerError> {

@@ -4,7 +4,7 @@
 //! the database accepts one change, and the other dealers decide again on the new state.
 //!
 //! The folders are layers. Each layer uses only the layers below it and the files next to this one.
-//! `tests/tidy/floors.rs` checks that.
+//! `tests/tidy/layers.rs` checks that.
 //!
 //! | layer | job |
 //! | --- | --- |
@@ -35,7 +35,7 @@ pub use command::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId, Setti
 pub use error::{Crowd, DealerError, InvalidFields};
 pub use jobs::{IdleHands, Presence, Round};
 pub use limits::Limits;
-pub(crate) use query::{Attribution, ChangePage, HandActors, ListedChange, NamedResults};
+pub(crate) use query::{Attribution, ChangePage, HandActors, ListedChange, ResultsWithNames};
 pub use query::{
     CardProofs, DeckKey, Export, HandHistory, HandPage, ListedHand, Lobby, OpenHand, Place, TransferPage, Waits,
 };

@@ -75,7 +75,7 @@ pub fn share_rake(pots: &[Pot], rake: Chips) -> Vec<Chips> {
 ///
 /// Players with equal remainders take turns at coming first, based on the hand number. The rotation skips all other
 /// seats. If it covered all eight, a player who sits after an empty seat would come first more often.
-pub(super) fn rake_by_remainder(rake: Chips, put_in: &PerSeat<Chips>, hand: u64) -> PerSeat<Chips> {
+pub(super) fn apportion_rake(rake: Chips, put_in: &PerSeat<Chips>, hand: u64) -> PerSeat<Chips> {
     let pot: Chips = put_in.iter().map(|(_, &chips)| chips).sum();
     let mut parts = PerSeat::from_fn(|seat| put_in[seat].share(rake, pot));
     let left = rake - parts.iter().map(|(_, &part)| part).sum();

@@ -23,14 +23,14 @@ pub(crate) fn decode(bytes: Vec<u8>) -> Option<String> {
 /// # Errors
 /// If the text is not JSON, or is outside the subset that this module accepts.
 pub(super) fn parse(text: &str) -> serde_json::Result<Value> {
-    serde_json::from_str(text.strip_prefix('\u{feff}').unwrap_or(text)).map(|Strict(value)| value)
+    serde_json::from_str(text.strip_prefix('\u{feff}').unwrap_or(text)).map(|StrictValue(value)| value)
 }
 
-struct Strict(Value);
+struct StrictValue(Value);
 
-impl<'de> Deserialize<'de> for Strict {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Strict, D::Error> {
-        deserializer.deserialize_any(StrictVisitor).map(Strict)
+impl<'de> Deserialize<'de> for StrictValue {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<StrictValue, D::Error> {
+        deserializer.deserialize_any(StrictVisitor).map(StrictValue)
     }
 }
 
@@ -55,7 +55,7 @@ impl<'de> Visitor<'de> for StrictVisitor {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Value, A::Error> {
         let mut values = Vec::new();
-        while let Some(Strict(value)) = list.next_element()? {
+        while let Some(StrictValue(value)) = list.next_element()? {
             values.push(value);
         }
         Ok(values.into())
@@ -63,7 +63,7 @@ impl<'de> Visitor<'de> for StrictVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<Value, A::Error> {
         let mut fields = Map::new();
-        while let Some((name, Strict(value))) = object.next_entry::<String, Strict>()? {
+        while let Some((name, StrictValue(value))) = object.next_entry::<String, StrictValue>()? {
             if fields.contains_key(&name) {
                 return Err(Error::custom(format!("field \"{name}\" stands twice")));
             }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::fields::{self, Fields, FormatError, FormatResult, expected};
+use super::fields::{self, Fields, FormatError, FormatResult, expected_error};
 use super::json;
 use crate::engine::Card;
 use crate::fairness::{
@@ -58,7 +58,7 @@ impl ProofFile {
             "card" => Proof::Card { revealed: fields.revealed()?, path: fields.nodes("path")? },
             "hand" => read_hand_proof(&mut fields)?,
             "deck" => read_deck_proof(&mut fields)?,
-            _ => return Err(expected("\"kind\": \"card\", \"hand\" or \"deck\"")),
+            _ => return Err(expected_error("\"kind\": \"card\", \"hand\" or \"deck\"")),
         };
         fields.check_no_unknown_fields()?;
         Ok(ProofFile { hand, root, proof })

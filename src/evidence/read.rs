@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::fields::{self, Fields, FormatError, FormatResult, expected};
+use super::fields::{self, Fields, FormatError, FormatResult, expected_error};
 use super::file::FORMAT;
 use super::inclusion::Inclusion;
 use super::json;
@@ -58,7 +58,7 @@ pub(crate) enum ReadError {
 impl AnyFile {
     /// Parses a file, using its `format` field to determine the type.
     pub(crate) fn read(bytes: Vec<u8>) -> Result<AnyFile, ReadError> {
-        let unknown = |what: &str| ReadError::Unknown(expected(what));
+        let unknown = |what: &str| ReadError::Unknown(expected_error(what));
         if bytes.len() > MAX_KIB * 1024 {
             return Err(unknown(&format!("at most {MAX_KIB} KiB")));
         }
@@ -107,18 +107,18 @@ fn error_in(part: &str, why: &dyn std::fmt::Display) -> FormatError {
 
 fn decode_base64(value: &Value, part: &str) -> FormatResult<Vec<u8>> {
     let bytes = value.as_str().and_then(|text| STANDARD.decode(text).ok());
-    bytes.ok_or_else(|| error_in(part, &expected("a string in standard base64, with padding")))
+    bytes.ok_or_else(|| error_in(part, &expected_error("a string in standard base64, with padding")))
 }
 
 fn read_records(list: &[Value]) -> FormatResult<Vec<Vec<u8>>> {
     if list.is_empty() {
-        return Err(expected("at least one of \"records\""));
+        return Err(expected_error("at least one of \"records\""));
     }
     let record = |(seq, value): (u64, _)| {
         let part = format!("record {seq}");
         let bytes = decode_base64(value, &part)?;
         if bytes.len() > MAX_RECORD_KIB * 1024 {
-            return Err(error_in(&part, &expected(&format!("at most {MAX_RECORD_KIB} KiB"))));
+            return Err(error_in(&part, &expected_error(&format!("at most {MAX_RECORD_KIB} KiB"))));
         }
         Ok(bytes)
     };
@@ -127,11 +127,11 @@ fn read_records(list: &[Value]) -> FormatResult<Vec<Vec<u8>>> {
 
 fn read_card_proofs(list: Vec<Value>) -> FormatResult<Vec<ProofFile>> {
     if list.len() > Card::COUNT {
-        return Err(expected(&format!("at most {} \"cards\"", Card::COUNT)));
+        return Err(expected_error(&format!("at most {} \"cards\"", Card::COUNT)));
     }
     let card = |value| match ProofFile::from_value(value)? {
         proof @ ProofFile { proof: Proof::Card { .. }, .. } => Ok(proof),
-        _ => Err(expected("\"kind\": \"card\"")),
+        _ => Err(expected_error("\"kind\": \"card\"")),
     };
     let numbered = list.into_iter().enumerate();
     numbered.map(|(index, value)| card(value).map_err(|why| error_in(&format!("cards[{index}]"), &why))).collect()
@@ -140,17 +140,17 @@ fn read_card_proofs(list: Vec<Value>) -> FormatResult<Vec<ProofFile>> {
 fn read_deck_proof(fields: &mut Fields, name: &str) -> FormatResult<ProofFile> {
     match ProofFile::from_value(fields.take(name)?).map_err(|why| error_in(name, &why))? {
         proof @ ProofFile { proof: Proof::Deck(_), .. } => Ok(proof),
-        _ => Err(error_in(name, &expected("\"kind\": \"deck\""))),
+        _ => Err(error_in(name, &expected_error("\"kind\": \"deck\""))),
     }
 }
 
 fn read_player_id(fields: &mut Fields, name: &str) -> FormatResult<PlayerId> {
-    let wrong = || error_in(name, &expected("1 to 64 printable ASCII characters without spaces"));
+    let wrong = || error_in(name, &expected_error("1 to 64 printable ASCII characters without spaces"));
     PlayerId::new(&fields.text(name)?).ok_or_else(wrong)
 }
 
 fn read_sealed_paths(fields: &mut Fields, name: &str) -> FormatResult<Vec<[Node; PATH_NODES]>> {
-    let wrong = || error_in(name, &expected(&format!("at most {MAX_SEALED_CARDS} lists of {PATH_NODES} hashes")));
+    let wrong = || error_in(name, &expected_error(&format!("at most {MAX_SEALED_CARDS} lists of {PATH_NODES} hashes")));
     let path =
         |value: &Value| fields::nodes(value.as_array().ok_or_else(wrong)?, name)?.try_into().map_err(|_| wrong());
     let list = fields.list(name)?;

@@ -76,11 +76,11 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
 
 /// The standard gRPC methods. Health checks need no authentication, because load balancers have no token. Reflection
 /// needs no particular role, because it reveals only what is in the proto files.
-const STANDARD_METHODS: &[(&str, Kind, Allowed)] = &[
-    ("grpc.health.v1.Health/Check", Health, Allowed::Anybody),
-    ("grpc.health.v1.Health/Watch", HealthWatch, Allowed::Anybody),
-    ("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Reflection, Allowed::Authenticated),
-    ("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Reflection, Allowed::Authenticated),
+const STANDARD_METHODS: &[(&str, Kind, AllowedCallers)] = &[
+    ("grpc.health.v1.Health/Check", Health, AllowedCallers::Anybody),
+    ("grpc.health.v1.Health/Watch", HealthWatch, AllowedCallers::Anybody),
+    ("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Reflection, AllowedCallers::Authenticated),
+    ("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Reflection, AllowedCallers::Authenticated),
 ];
 
 /// The roles that may call each method. Calls to unlisted methods are rejected. A player may not specify another player
@@ -140,7 +140,7 @@ impl Kind {
 
 /// Who may call a method.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Allowed {
+pub(super) enum AllowedCallers {
     /// Any caller, even without a token.
     Anybody,
     /// Callers with any role.
@@ -157,12 +157,13 @@ pub(super) struct Method {
     /// The full name, such as `razz.dealer.v1.DealerService/Act`, or `None` if the method does not exist.
     pub name: Option<&'static str>,
     pub kind: Kind,
-    pub allowed: Allowed,
+    pub allowed: AllowedCallers,
 }
 
-static BY_NAME: LazyLock<HashMap<String, (Kind, Allowed)>> = LazyLock::new(|| {
-    let own =
-        METHODS.iter().map(|&(name, kind, roles)| (format!("razz.dealer.v1.{name}"), (kind, Allowed::Roles(roles))));
+static BY_NAME: LazyLock<HashMap<String, (Kind, AllowedCallers)>> = LazyLock::new(|| {
+    let own = METHODS
+        .iter()
+        .map(|&(name, kind, roles)| (format!("razz.dealer.v1.{name}"), (kind, AllowedCallers::Roles(roles))));
     own.chain(STANDARD_METHODS.iter().map(|&(name, kind, allowed)| (name.to_owned(), (kind, allowed)))).collect()
 });
 
@@ -172,9 +173,9 @@ pub(super) fn lookup(path: &str) -> Method {
         Some((name, &(kind, allowed))) => Method { name: Some(name), kind, allowed },
         // A load balancer may try a newer health method. It needs no token to learn that the method does not exist.
         None if path.starts_with("/grpc.health.v1.Health/") => {
-            Method { name: None, kind: Health, allowed: Allowed::Anybody }
+            Method { name: None, kind: Health, allowed: AllowedCallers::Anybody }
         }
-        None => Method { name: None, kind: Unary, allowed: Allowed::Nobody },
+        None => Method { name: None, kind: Unary, allowed: AllowedCallers::Nobody },
     }
 }
 
@@ -183,7 +184,7 @@ pub(super) fn lookup(path: &str) -> Method {
 pub(super) fn lookup_in_sandbox(path: &str) -> Method {
     const SCRIPT_HAND: &str = "razz.dealer.v1.SandboxService/ScriptHand";
     if path.strip_prefix('/') == Some(SCRIPT_HAND) {
-        Method { name: Some(SCRIPT_HAND), kind: Unary, allowed: Allowed::Roles(&[Platform]) }
+        Method { name: Some(SCRIPT_HAND), kind: Unary, allowed: AllowedCallers::Roles(&[Platform]) }
     } else {
         lookup(path)
     }

@@ -17,7 +17,7 @@ mod status;
 
 pub use access::Callers;
 pub use convert::{BadRequest, ended_hand, hand_history, hands_in_format, head_of_format};
-pub(crate) use convert::{attributed_history, audit_coverage, audit_findings, audit_summary, feed_page};
+pub(crate) use convert::{audit_coverage, audit_findings, audit_summary, feed_page, history_with_actors};
 pub use layers::limits::{Allowance, Allowances};
 pub use methods::ROLES;
 pub(crate) use net::admission::max_connections_for;
@@ -26,5 +26,5 @@ pub use net::tls::TlsFiles;
 pub(crate) use server::serve_calls;
 pub use server::{ConnectionSettings, Incoming, serve};
 pub(crate) use services::InProcessApi;
-pub(crate) use site::Site;
+pub(crate) use site::PageServer;
 pub use status::DOMAIN;

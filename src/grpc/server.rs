@@ -11,7 +11,7 @@ use tower::ServiceBuilder;
 use tower::layer::layer_fn;
 use tower::util::{MapResponseLayer, option_layer};
 
-use super::access::{AccessLayer, Callers, FreshKeysLayer, RevocationPoll};
+use super::access::{AccessLayer, Callers, KeyRefreshLayer, RevocationPoller};
 use super::layers::budget::BudgetLayer;
 use super::layers::catch_panic::CatchPanic;
 use super::layers::limits::{Allowances, CallerLimits};
@@ -160,7 +160,7 @@ pub(crate) async fn serve_calls(
 ) -> anyhow::Result<()> {
     // Load revocations and tournament clocks before serving. Otherwise a restarted dealer would accept a revoked token
     // or show the wrong tournament level.
-    let revocations = Arc::new(RevocationPoll::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
+    let revocations = Arc::new(RevocationPoller::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
     tokio::select! {
         biased;
         _ = futures_util::future::join(revocations.load(), dealer.load_clocks()) => {}
@@ -168,7 +168,7 @@ pub(crate) async fn serve_calls(
     }
     let (reporter, health) = tonic_health::server::health_reporter();
     let routes = services::routes(&dealer, Arc::clone(&revocations), health)?;
-    let stop = services::health::report_until(stop, reporter, dealer, writable);
+    let stop = services::health::report_health(stop, reporter, dealer, writable);
     let origins = Arc::clone(&incoming.web_origins);
     let callers = Arc::clone(&incoming.callers);
     let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
@@ -180,13 +180,13 @@ pub(crate) async fn serve_calls(
         .layer(option_layer((web || json).then(|| cors::OriginLayer(Arc::clone(&origins)))))
         .layer(option_layer(web.then(|| cors::layer(&origins))))
         .layer(Protocols { web, json })
-        .layer(option_layer(web.then(|| (layer_fn(cors::TextService), GrpcWebLayer::new()))))
+        .layer(option_layer(web.then(|| (layer_fn(cors::TextModeService), GrpcWebLayer::new()))))
         .layer(MapResponseLayer::new(|response: Response<_>| response.map(Body::new)))
         .layer(observe::ObserveLayer)
-        .layer(FreshKeysLayer(Arc::clone(&callers)))
+        .layer(KeyRefreshLayer(Arc::clone(&callers)))
         .layer(AccessLayer(Arc::clone(&callers)))
         .layer(BudgetLayer(limits))
-        .layer(MapResponseLayer::new(status::with_reason))
+        .layer(MapResponseLayer::new(status::add_error_reason))
         .layer_fn(connect::Transcode)
         .service(routes.prepare());
     tokio::select! {

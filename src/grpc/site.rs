@@ -20,24 +20,24 @@ use super::net::peer::Peer;
 use super::net::tls::{Tls, TlsFiles};
 use crate::world::panics;
 
-/// The function that turns each HTTP request to a `Site` into a response.
+/// The function that turns each HTTP request to a `PageServer` into a response.
 type PageHandler = Arc<dyn Fn(Request<Body>) -> BoxFuture<Response<Body>> + Send + Sync>;
 
 /// A listener that serves web pages to browsers, optionally over TLS.
-pub(crate) struct Site {
+pub(crate) struct PageServer {
     listener: TcpListener,
     max_connections: u32,
     tls: Option<Tls>,
 }
 
-impl Site {
-    pub const fn new(listener: TcpListener, max_connections: u32) -> Site {
-        Site { listener, max_connections, tls: None }
+impl PageServer {
+    pub const fn new(listener: TcpListener, max_connections: u32) -> PageServer {
+        PageServer { listener, max_connections, tls: None }
     }
 
     /// Loads the TLS files, if any. The site then accepts only TLS connections.
-    pub fn with_tls(self, files: Option<TlsFiles>) -> anyhow::Result<Site> {
-        Ok(Site { tls: files.map(Tls::load).transpose()?, ..self })
+    pub fn with_tls(self, files: Option<TlsFiles>) -> anyhow::Result<PageServer> {
+        Ok(PageServer { tls: files.map(Tls::load).transpose()?, ..self })
     }
 
     /// Serves pages until `stop` completes, then closes the event streams and finishes the other responses.
@@ -64,7 +64,7 @@ async fn handle_request(pages: PageHandler, mut request: Request<Body>) -> Respo
         }
         return response;
     }
-    let Some(response) = panics::contain(async move { pages(request).await }).await else {
+    let Some(response) = panics::catch_async(async move { pages(request).await }).await else {
         return error_response(
             StatusCode::INTERNAL_SERVER_ERROR,
             "Internal error. See the server's log for details.\n",
@@ -103,7 +103,7 @@ impl HttpBody for PageBody {
         let Some(polled) = panics::catch(|| Pin::new(&mut self.body).poll_frame(cx)) else {
             return Poll::Ready(Some(Err(axum::Error::new("the response body panicked"))));
         };
-        let count = |frame: Frame<Bytes>| frame.map_data(|bytes| self.budget.add_unread(bytes, None));
+        let count = |frame: Frame<Bytes>| frame.map_data(|bytes| self.budget.track_unread(bytes, None));
         Poll::Ready(ready!(polled).map(|frame| frame.map(count)))
     }
 
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn page_panic_fails_only_that_response() {
+    async fn panic_in_page_handler_fails_only_that_response() {
         let pages: PageHandler = Arc::new(|request: Request<Body>| -> BoxFuture<Response<Body>> {
             assert!(request.uri() == "/stream", "a planted panic");
             let chunks = poll_fn(|_| -> Poll<Option<Result<Bytes, Infallible>>> { panic!("a planted panic") });

@@ -6,7 +6,7 @@ use super::EndedHand;
 use super::times::rfc3339;
 use crate::engine::Chips;
 use crate::ledger;
-use crate::text::for_csv;
+use crate::text::escape_csv;
 
 /// The header row. `net` is `won` minus `paid_in`. `rake` is the player's share of the rake, and is not included in
 /// `won`.
@@ -25,7 +25,7 @@ pub fn write(ended: &EndedHand) -> String {
 
 /// Like [`write()`], but adds a final column for the currency, which is empty for the default currency.
 pub(crate) fn write_with_currency(ended: &EndedHand) -> String {
-    write_rows(ended, &format!(",{}", for_csv(ended.hand.opening().currency.as_str())))
+    write_rows(ended, &format!(",{}", escape_csv(ended.hand.opening().currency.as_str())))
 }
 
 fn write_rows(ended: &EndedHand, last_column: &str) -> String {
@@ -43,7 +43,7 @@ fn write_rows(ended: &EndedHand, last_column: &str) -> String {
     let mut text = String::new();
     for result in &results {
         let ledger::PlayerResult { player, seat, put_in, won, rake } = result;
-        let player = for_csv(player.as_str());
+        let player = escape_csv(player.as_str());
         let net = result.gain();
         // Writing to a string cannot fail.
         let _ = write!(

@@ -47,7 +47,7 @@ impl EndedHand {
     }
 
     /// The players' IDs and display names, in seat order.
-    pub(crate) fn names(&self) -> impl Iterator<Item = PlayerLabel<'_>> + Clone {
+    pub(crate) fn player_labels(&self) -> impl Iterator<Item = PlayerLabel<'_>> + Clone {
         self.hand.opening().dealt_in.iter().map(PlayerLabel::from)
     }
 }

@@ -18,24 +18,25 @@ impl<'a> PlayerLabel<'a> {
 
     /// Returns a label such as `Big C (u17)`, or just the ID if there is no name. IDs contain no spaces, so the label
     /// is unique.
-    pub fn with_id(self) -> String {
+    pub fn name_and_id(self) -> String {
         self.name().map_or_else(|| self.id.to_owned(), |name| format!("{name} ({})", self.id))
     }
 
-    /// Like [`PlayerLabel::with_id`], but isolates a right-to-left name so that a terminal does not reorder the text
-    /// around it. The result is not escaped.
-    pub fn isolated_with_id(self) -> String {
+    /// Like [`PlayerLabel::name_and_id`], but isolates a right-to-left name so that a terminal does not reorder the
+    /// text around it. The result is not escaped.
+    pub fn terminal_label(self) -> String {
         self.name().map_or_else(|| self.id.to_owned(), |name| format!("{} ({})", isolate_rtl(name), self.id))
     }
 
     /// Returns just the display name, unless it could be confused with another of `players`. In that case, returns
-    /// [`PlayerLabel::with_id`].
-    pub fn label<'b>(self, players: impl IntoIterator<Item = PlayerLabel<'b>>) -> String {
+    /// [`PlayerLabel::name_and_id`].
+    pub fn unambiguous_name<'b>(self, players: impl IntoIterator<Item = PlayerLabel<'b>>) -> String {
         let Some(name) = self.name() else { return self.id.to_owned() };
         let own = normalise(name);
         let mut others = players.into_iter().filter(|other| other.id != self.id);
-        let is_alike = |other: PlayerLabel<'_>| [other.id, other.name, &other.with_id()].map(normalise).contains(&own);
-        if own.is_empty() || others.any(is_alike) { self.with_id() } else { name.to_owned() }
+        let is_alike =
+            |other: PlayerLabel<'_>| [other.id, other.name, &other.name_and_id()].map(normalise).contains(&own);
+        if own.is_empty() || others.any(is_alike) { self.name_and_id() } else { name.to_owned() }
     }
 }
 
@@ -57,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ambiguous_display_name_is_labelled_with_player_id() {
+    fn player_id_is_appended_to_ambiguous_display_name() {
         let cases = [
             (["", "", ""], ["a", "b", "c"]),
             (["Jürgen", "Big C", "c"], ["Jürgen", "Big C", "c"]),
@@ -68,7 +69,7 @@ mod tests {
         ];
         for (names, expected) in cases {
             let players = [0, 1, 2].map(|index| PlayerLabel { id: ["a", "b", "c"][index], name: names[index] });
-            assert_eq!(players.map(|player| player.label(players)), expected);
+            assert_eq!(players.map(|player| player.unambiguous_name(players)), expected);
         }
     }
 }

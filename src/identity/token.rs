@@ -78,7 +78,7 @@ impl TokenRules {
     /// # Errors
     /// If the token is not valid at `now`.
     pub fn verify(&self, keys: &TokenKeys, token: &str, now: Micros) -> Result<Caller, Unverified> {
-        let verified = self.verify_with(&ClaimRules::default(), keys, token, now);
+        let verified = self.verify_with_claim_rules(&ClaimRules::default(), keys, token, now);
         verified.map(|verified| Arc::unwrap_or_clone(verified.caller)).map_err(|why| match why {
             TokenError::Unverified(why) => why,
             TokenError::Incomplete(_) | TokenError::WrongClient => Unverified::Incomplete,
@@ -86,7 +86,7 @@ impl TokenRules {
     }
 
     /// Like `verify`, but for an identity provider with custom claims.
-    pub(crate) fn verify_with(
+    pub(crate) fn verify_with_claim_rules(
         &self,
         rules: &ClaimRules,
         keys: &TokenKeys,

@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
-use crate::text::for_csv;
+use crate::text::escape_csv;
 
 /// A column of a list whose rows have type `R`.
 pub(crate) struct Column<R> {
@@ -70,11 +70,11 @@ impl Cell {
 
     pub fn to_csv(&self, zone: &TimeZone, names: &BTreeMap<String, String>) -> String {
         if let Cell::Ids(ids) = self {
-            return for_csv(&ids.join(" "));
+            return escape_csv(&ids.join(" "));
         }
         match self.to_json(zone, names) {
             Value::Null => String::new(),
-            Value::String(text) => for_csv(&text),
+            Value::String(text) => escape_csv(&text),
             number => number.to_string(),
         }
     }

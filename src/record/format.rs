@@ -78,7 +78,7 @@ impl Record for TableRecord {
             (2, "the removal of a player", anybody(|it| it.removed)),
             // An older dealer would tell the table's watchers that the deck was opened, although this event must be
             // hidden from them.
-            (3, "a quiet opening", event.is_quiet()),
+            (3, "a quiet opening", event.is_quiet_deck_opening()),
             (4, "a tournament table", state.settings.tournament.is_some()),
             (4, "a currency", !state.settings.currency.is_default()),
             (4, "sit_out_limit", state.settings.sit_out_limit_ms > 0 || anybody(|it| it.idle_since().is_some())),

@@ -215,7 +215,7 @@ pub(crate) const DEALER: &str = "dealer";
 /// The prefix of the actor name for a player's own requests. The player's ID follows it.
 pub(crate) const PLAYER: &str = "player:";
 
-/// The parsed form of [`Origin::actor`](super::Origin::actor).
+/// The parsed form of [`Origin::actor`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Actor<'a> {
     Dealer,

@@ -105,11 +105,11 @@ impl PlayedHand {
     /// # Errors
     /// [`Wrong`] if the record does not follow from the earlier ones. The hand must then be discarded.
     pub fn take(&mut self, sealed: &Sealed) -> Result<HandRecord, Wrong> {
-        self.take_with(sealed, |_, _| ()).map(|(record, ())| record)
+        self.inspect_and_apply(sealed, |_, _| ()).map(|(record, ())| record)
     }
 
     /// Like [`PlayedHand::take`], but first calls `inspect` with the hand and the record that is about to be applied.
-    pub(crate) fn take_with<T>(
+    pub(crate) fn inspect_and_apply<T>(
         &mut self,
         sealed: &Sealed,
         inspect: impl FnOnce(&Hand, &HandRecord) -> T,

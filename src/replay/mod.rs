@@ -20,7 +20,7 @@ pub(crate) use known::{CardConflict, KnownDeck};
 pub(crate) use referee::{RuleViolation, ViolationKind, check_command, check_play};
 pub use table::PlayedTable;
 pub(crate) use table_rules::{check_deal, check_opening, check_table_change};
-pub(crate) use timing::{CLOCK_SET_BACK, PLAYER_CAME_BACK, Timeline, TimingAnomaly, find_time_out};
+pub(crate) use timing::{CLOCK_SET_BACK, LatestTimestamp, PLAYER_CAME_BACK, TimingAnomaly, find_time_out};
 pub use wallet::PlayedWallet;
 
 use crate::ledger::Seq;

@@ -33,7 +33,7 @@ impl PlayedTable {
     /// [`Wrong`] if the record does not create the table.
     pub fn begin(id: TableId, first: &Sealed) -> Result<(PlayedTable, TableRecord), Wrong> {
         let record = PlayedTable::read(id, first, Tip::default())?;
-        let table = Table::new(record.state.settings.with_stops(Stops::default()), record.origin.at);
+        let table = Table::new(record.state.settings.with_clock_stops(Stops::default()), record.origin.at);
         if record.event != TableEvent::TableCreated || record.state != *table.state() {
             return Err(Wrong::new(first.seq, &"it does not create the table"));
         }

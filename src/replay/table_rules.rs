@@ -35,7 +35,7 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
             Err(format!("somebody sits in seat {seat}, but the table has {seat_count} seats"))
         }
         (TableEvent::SettingsChanged(new), _) if new.stops() != state.settings.stops() => {
-            check_clock_copy(&state.settings, new)
+            check_clock_update(&state.settings, new)
         }
         (TableEvent::SeatTaken { player, chips, .. }, _) => check_buy_in(state, player, *chips, at),
         (TableEvent::ChipsAdded { seat, chips, .. }, _) => {
@@ -61,12 +61,12 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
     }
 }
 
-fn check_clock_copy(old: &TableSettings, new: &TableSettings) -> Result<(), String> {
+fn check_clock_update(old: &TableSettings, new: &TableSettings) -> Result<(), String> {
     let (before, after) = (old.stops(), new.stops());
     if after.version <= before.version || after.paused_ms < before.paused_ms {
         return Err("its copy of the tournament's clock is not newer than the one before (R43)".to_owned());
     }
-    if old.with_stops(after) != *new {
+    if old.with_clock_stops(after) != *new {
         return Err("it copies the tournament's clock, but also changes another setting".to_owned());
     }
     Ok(())
@@ -80,7 +80,9 @@ fn check_buy_in(state: &TableState, player: &PlayerId, chips: Chips, at: Micros)
     let Some(left) = state.departures.iter().find(|left| left.player == *player) else {
         return check_max_buy_in(chips, settings.max_buy_in);
     };
-    if chips < left.chips && Span::between(left.at, at).is_early_for(Span::sum_of_ms([settings.return_window_ms])) {
+    if chips < left.chips
+        && Span::between(left.at, at).fired_before(Span::from_total_millis([settings.return_window_ms]))
+    {
         return Err(format!("the stack is {chips}, but the player left with {} within the return window", left.chips));
     }
     check_max_buy_in(chips, settings.max_buy_in.map(|max| max.max(left.chips)))
@@ -94,7 +96,7 @@ fn check_max_buy_in(stack: Chips, max: Option<Chips>) -> Result<(), String> {
 fn check_idle_removal(state: &TableState, seat: Seat, at: Micros) -> Result<(), String> {
     let since = state.seats[seat].as_ref().and_then(Occupant::idle_since);
     let took = Span::between(since.unwrap_or(at), at);
-    let limit = Span::sum_of_ms([state.settings.sit_out_limit_ms]);
+    let limit = Span::from_total_millis([state.settings.sit_out_limit_ms]);
     if took.is_short_of(limit) {
         return Err(format!("seat {seat} was freed after {took}, but sit_out_limit is {limit}. {CLOCK_SET_BACK}"));
     }
@@ -131,9 +133,10 @@ pub(crate) fn check_deal(
     if table.settings.is_paused() {
         return Err("the dealer dealt it unasked, but the tournament is paused (R43)".to_owned());
     }
-    let pause = Span::sum_of_ms([pause_ms.ok_or("the dealer dealt it unasked, but the table has no deal_after")?]);
+    let pause =
+        Span::from_total_millis([pause_ms.ok_or("the dealer dealt it unasked, but the table has no deal_after")?]);
     match ended_at.map(|ended_at| Span::between(ended_at, deal.at)) {
-        Some(took) if took.is_early_for(pause) => {
+        Some(took) if took.fired_before(pause) => {
             Err(format!("the dealer dealt it after {took}, but deal_after is {pause}. {CLOCK_SET_BACK}"))
         }
         _ => Ok(()),

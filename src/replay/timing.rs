@@ -32,7 +32,7 @@ impl Span {
     }
 
     /// Returns the sum of the given durations, each in milliseconds.
-    pub(crate) fn sum_of_ms<const N: usize>(parts: [u32; N]) -> Span {
+    pub(crate) fn from_total_millis<const N: usize>(parts: [u32; N]) -> Span {
         Span(parts.into_iter().map(i64::from).sum::<i64>() * 1000)
     }
 
@@ -43,7 +43,7 @@ impl Span {
 
     /// Whether a timer of length `due` fired early, if it fired after this span. A negative span is never early,
     /// because it means that the clock was set back, and the dealer does not wait for the clock to catch up.
-    pub(crate) const fn is_early_for(self, due: Span) -> bool {
+    pub(crate) const fn fired_before(self, due: Span) -> bool {
         self.0 >= 0 && self.is_short_of(due)
     }
 }
@@ -62,9 +62,9 @@ impl fmt::Display for Span {
 /// The highest timestamp so far in a sequence of records. Each record is compared with this one rather than with its
 /// predecessor, so that many small backward jumps are detected when they add up.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub(crate) struct Timeline(pub Option<Micros>);
+pub(crate) struct LatestTimestamp(pub Option<Micros>);
 
-impl Timeline {
+impl LatestTimestamp {
     /// Adds the next record's timestamp, and returns an anomaly if time jumped back too far. After an anomaly, later
     /// records are compared with the new timestamp.
     pub(crate) fn advance(&mut self, at: Micros) -> Option<TimingAnomaly> {
@@ -117,23 +117,23 @@ impl TimingAnomaly {
         let clock = settings.clock;
         let to_act = settings.clock.time_to_act_ms;
         if let Some((seat, false)) = find_time_out(record) {
-            let allowed = clock.is_on().then(|| Span::sum_of_ms([to_act, extra_ms, hand.bank_left_ms(seat)]));
+            let allowed = clock.is_on().then(|| Span::from_total_millis([to_act, extra_ms, hand.bank_left_ms(seat)]));
             if allowed.is_none_or(|allowed| took.is_short_of(allowed)) {
                 return Some(TimingAnomaly::TimeOut { seat, took, allowed });
             }
         }
-        let due = Span::sum_of_ms([settings.settle_after_ms]);
+        let due = Span::from_total_millis([settings.settle_after_ms]);
         match *record.events.first()? {
-            Event::TimeBankUsed { seat, millis } if took.is_short_of(Span::sum_of_ms([to_act, millis])) => {
+            Event::TimeBankUsed { seat, millis } if took.is_short_of(Span::from_total_millis([to_act, millis])) => {
                 Some(TimingAnomaly::TimeBank {
                     seat,
                     took,
-                    free: Span::sum_of_ms([to_act]),
-                    charged: Span::sum_of_ms([millis]),
+                    free: Span::from_total_millis([to_act]),
+                    charged: Span::from_total_millis([millis]),
                 })
             }
             Event::HandSettled { .. }
-                if Actor::parse(&record.origin.actor) == Actor::Dealer && took.is_early_for(due) =>
+                if Actor::parse(&record.origin.actor) == Actor::Dealer && took.fired_before(due) =>
             {
                 Some(TimingAnomaly::Settlement { took, due })
             }
@@ -141,7 +141,7 @@ impl TimingAnomaly {
                 // Measure from the earlier of the two timestamps. If the clock was set back before a cut, the dealer
                 // counted from the time of that cut.
                 let took = Span::between(began_at.min(moved_at), record.origin.at);
-                let due = Span::sum_of_ms([hand.opening().cut_time_ms]);
+                let due = Span::from_total_millis([hand.opening().cut_time_ms]);
                 took.is_short_of(due).then_some(TimingAnomaly::Cuts { took, due })
             }
             _ => None,

@@ -18,7 +18,7 @@ pub struct Facts {
     /// Each player's share of the rake.
     #[prost(int64, repeated, tag = "2")]
     rake: Vec<i64>,
-    /// Each [`Flow`], flattened into three numbers: `from`, `to` and `chips`.
+    /// Each [`ChipFlow`], flattened into three numbers: `from`, `to` and `chips`.
     #[prost(uint64, repeated, tag = "3")]
     flows: Vec<u64>,
     /// The small bet, in chips.
@@ -34,7 +34,7 @@ pub struct Facts {
 
 /// Chips that went from one player to another. Players are indexes into [`Facts::players`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Flow {
+pub struct ChipFlow {
     /// The player who lost the chips.
     pub from: usize,
     /// The player who won the chips.
@@ -94,9 +94,9 @@ impl Facts {
     }
 
     /// Returns the chips that each loser lost to each winner.
-    pub fn flows(&self) -> impl Iterator<Item = Flow> {
+    pub fn flows(&self) -> impl Iterator<Item = ChipFlow> {
         self.flows.as_chunks().0.iter().filter_map(|&[from, to, chips]| {
-            Some(Flow { from: from.try_into().ok()?, to: to.try_into().ok()?, chips: chips.try_into().ok()? })
+            Some(ChipFlow { from: from.try_into().ok()?, to: to.try_into().ok()?, chips: chips.try_into().ok()? })
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::snapshot::STRETCHES_PER_READ;
+use super::snapshot::RANGES_PER_READ;
 use super::{Period, Session, Snapshot};
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::HandId;
@@ -38,7 +38,7 @@ impl Snapshot<'_> {
     ///
     /// # Errors
     /// If the store fails.
-    pub async fn pair(
+    pub async fn pair_report(
         &self,
         currency: &Currency,
         players: [&PlayerId; 2],
@@ -48,7 +48,7 @@ impl Snapshot<'_> {
         let mut sessions = self.sessions(currency, players[0], &always).await?;
         sessions.extend(self.sessions(currency, players[1], &always).await?);
         let mut report = PairReport::default();
-        for stretches in overlapping_ranges(sessions).chunks(STRETCHES_PER_READ) {
+        for stretches in overlapping_ranges(sessions).chunks(RANGES_PER_READ) {
             for (row, facts) in self.hands_in_ranges(stretches, period).await? {
                 let indexes = players.map(|player| facts.players().position(|id| id == player.as_str()));
                 let [Some(one), Some(other)] = indexes else { continue };

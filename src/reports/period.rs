@@ -25,14 +25,14 @@ impl Period {
 
     /// Returns four times in ascending order. The first and last enclose the whole quarter-hours in the period, and the
     /// middle two enclose the whole days.
-    pub(super) fn bounds(&self) -> [Micros; 4] {
+    pub(super) fn rollup_bounds(&self) -> [Micros; 4] {
         let quarters = whole_units_within(&self.0, QUARTER_HOUR);
         let days = whole_units_within(&quarters, DAY);
         [quarters.start, days.start, days.end, quarters.end]
     }
 
     /// Returns the partial quarter-hours at the start and end of the period.
-    pub(super) fn edges(&self) -> [Period; 2] {
+    pub(super) fn partial_edges(&self) -> [Period; 2] {
         let quarters = whole_units_within(&self.0, QUARTER_HOUR);
         [Period(self.0.start..quarters.start), Period(quarters.end..self.0.end)]
     }
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn edges_quarter_hours_and_days_partition_period() {
+    fn period_splits_into_whole_days_quarter_hours_and_remainders() {
         let times = [
             i64::MIN,
             0,
@@ -71,8 +71,8 @@ mod tests {
         ];
         for (start, end) in times.iter().flat_map(|start| times.map(|end| (*start, end))) {
             let period = Period::new(Some(Micros(start)), Some(Micros(end)));
-            let [Period(head), Period(tail)] = period.edges();
-            let bounds = period.bounds();
+            let [Period(head), Period(tail)] = period.partial_edges();
+            let bounds = period.rollup_bounds();
             assert_eq!((head.start..tail.end, head.end, tail.start), (period.0, bounds[0], bounds[3]));
             assert!([head, tail].iter().all(|edge| (0..QUARTER_HOUR).contains(&(edge.end.0 - edge.start.0))));
             for (part, unit) in bounds.windows(2).zip([QUARTER_HOUR, DAY, QUARTER_HOUR]) {

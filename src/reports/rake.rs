@@ -62,7 +62,7 @@ impl Snapshot<'_> {
     }
 
     async fn read_rake_sums(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<Sums, StoreError> {
-        let bounds @ [start, .., end] = period.bounds();
+        let bounds @ [start, .., end] = period.rollup_bounds();
         let (scope, bounds) = match by {
             // Use only quarter-hour sums, because UTC days do not line up with the days of other time zones.
             Grouping::Day(_) => (Scope::Room, [start, end, end, end]),
@@ -79,7 +79,7 @@ impl Snapshot<'_> {
                 add_hand_to_sums(&mut sums, scope, row, &decode_facts(row)?, -1);
             }
         }
-        for edge in period.edges() {
+        for edge in period.partial_edges() {
             let mut scan = self.scan(currency, &edge);
             while let Some(hands) = scan.next().await? {
                 for (row, facts) in &hands {

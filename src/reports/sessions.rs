@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::snapshot::STRETCHES_PER_READ;
+use super::snapshot::RANGES_PER_READ;
 use super::{Period, Snapshot};
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::ledger::{Seq, TableId};
@@ -38,7 +38,7 @@ pub struct Session {
 }
 
 impl Snapshot<'_> {
-    /// Returns a player's sessions that overlap a period, newest first. Call [`Snapshot::add_hands`] to fill in
+    /// Returns a player's sessions that overlap a period, newest first. Call [`Snapshot::fill_in_results`] to fill in
     /// `played` and `result`.
     ///
     /// # Errors
@@ -62,8 +62,8 @@ impl Snapshot<'_> {
     ///
     /// # Errors
     /// If the store fails.
-    pub async fn add_hands(&self, player: &PlayerId, sessions: &mut [Session]) -> Result<(), StoreError> {
-        for sessions in sessions.chunks_mut(STRETCHES_PER_READ) {
+    pub async fn fill_in_results(&self, player: &PlayerId, sessions: &mut [Session]) -> Result<(), StoreError> {
+        for sessions in sessions.chunks_mut(RANGES_PER_READ) {
             let stretches: Vec<_> = sessions.iter().map(|session| (session.table, session.seqs.clone())).collect();
             for (row, facts) in self.hands_in_ranges(&stretches, &Period::new(None, None)).await? {
                 let stamp = row.stamp;

@@ -17,7 +17,7 @@ use crate::world::panics::catch;
 /// The number of hands per read. Other tasks can run between reads.
 pub(super) const HANDS_PER_READ: u32 = 1_000;
 /// The number of ranges of table records that one read covers. Each range has about a hundred hands.
-pub(super) const STRETCHES_PER_READ: usize = 16;
+pub(super) const RANGES_PER_READ: usize = 16;
 
 /// The part of the log that a report covers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -118,10 +118,10 @@ impl<'a> Snapshot<'a> {
 
     pub(super) async fn hands_in_ranges(
         &self,
-        stretches: &[TableRange],
+        ranges: &[TableRange],
         period: &Period,
     ) -> Result<Vec<(HandRow, Facts)>, StoreError> {
-        self.decode_covered_rows(self.store.hands_by_table_range(stretches, &period.0).await?)
+        self.decode_covered_rows(self.store.hands_by_table_range(ranges, &period.0).await?)
     }
 
     fn decode_covered_rows(&self, rows: Vec<HandRow>) -> Result<Vec<(HandRow, Facts)>, StoreError> {

@@ -14,7 +14,7 @@ use crate::store::reports::{Batch, Cursor, ReportStore};
 use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
 use crate::world::Stopwatch;
-use crate::world::panics::contain;
+use crate::world::panics::catch_async;
 
 /// The interval between updates. Hands that end within one interval are batched, which saves writes to the sums.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(2);
@@ -83,7 +83,7 @@ impl Reports {
         loop {
             sleep(UPDATE_INTERVAL).await;
             let _updating = self.updating.lock().await;
-            match contain(self.update()).await {
+            match catch_async(self.update()).await {
                 Some(Ok(_)) => has_warned = false,
                 // Outages, forks and panics are reported elsewhere. `Unusable` is logged here, because a missing
                 // privilege may affect only the reports.
@@ -112,7 +112,7 @@ impl Reports {
         let reports = self.clone();
         let size = timeout(UPDATE_TIMEOUT, async {
             let updating = Arc::clone(&self.updating).lock_owned().await;
-            let work = contain(async move {
+            let work = catch_async(async move {
                 let _updating = updating;
                 reports.log.catch_up().await.ok()?;
                 let size = reports.log.status().size;

@@ -20,5 +20,5 @@ pub struct Progress {
 pub trait CatchUp: Send + Sync {
     /// Reads the position of a table and the records of `hand` after `seen`, both from one snapshot. Returns `None` if
     /// the table does not exist.
-    async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError>;
+    async fn read_progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError>;
 }

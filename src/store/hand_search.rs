@@ -58,8 +58,12 @@ pub(super) trait HandIndexes: Sync {
     ) -> ScanResult<(TableId, HandId)>;
 
     /// Lists finished hands by end number, with one row for each player in a hand. Hands outside `ids` may be omitted.
-    async fn hands_by_end(&self, numbers: &RangeInclusive<u64>, ids: &Range<HandId>, limit: u32)
-    -> ScanResult<HandEnd>;
+    async fn hands_by_end_number(
+        &self,
+        numbers: &RangeInclusive<u64>,
+        ids: &Range<HandId>,
+        limit: u32,
+    ) -> ScanResult<HandEnd>;
 
     /// Lists the tables in a currency, newest first.
     async fn tables_in_currency(
@@ -150,12 +154,12 @@ impl<'a> Search<'a> {
         let walks_time = query.player.is_some() || query.table.is_none() && time_narrows;
         let walks_tables = query.table.is_some() || query.currency().is_some();
         while !self.is_done() {
-            self.step_by_end(step).await?;
+            self.scan_by_end_number(step).await?;
             if walks_time && !self.is_done() {
-                self.step_by_time(step).await?;
+                self.scan_by_time(step).await?;
             }
             if walks_tables && !self.is_done() {
-                self.step_by_tables(step).await?;
+                self.scan_by_tables(step).await?;
             }
             step = (step * 2).min(MAX_ROWS_PER_STEP);
         }
@@ -173,13 +177,13 @@ impl<'a> Search<'a> {
         self.limit == 0 || self.ids.is_empty() || has_no_ends
     }
 
-    async fn step_by_end(&mut self, step: u32) -> Result<(), StoreError> {
+    async fn scan_by_end_number(&mut self, step: u32) -> Result<(), StoreError> {
         let Page::Ended { numbers, .. } = &self.page else { return Ok(()) };
         let mut limit = (step + 1) * MAX_RESULTS_PER_HAND;
         // An end number has several rows, and the limit may cut off some rows of the last one. The next scan therefore
         // resumes at that number. If all rows have the first number of the range, raise the limit to make progress.
         let (mut ends, next) = loop {
-            let ends = self.store.hands_by_end(numbers, &self.ids, limit).await?;
+            let ends = self.store.hands_by_end_number(numbers, &self.ids, limit).await?;
             match ends.get(limit as usize - 1).map(|last| last.number) {
                 Some(next) if next == *numbers.start() => limit *= 2,
                 next => break (ends, next),
@@ -198,7 +202,7 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    async fn step_by_time(&mut self, step: u32) -> Result<(), StoreError> {
+    async fn scan_by_time(&mut self, step: u32) -> Result<(), StoreError> {
         let player = self.query.player.as_ref();
         let hands = self.store.hands_by_time(player, &self.ids, step).await?;
         let next = hands.get(step as usize - 1).copied();
@@ -207,7 +211,7 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    async fn step_by_tables(&mut self, step: u32) -> Result<(), StoreError> {
+    async fn scan_by_tables(&mut self, step: u32) -> Result<(), StoreError> {
         let room = step.min(MAX_TABLES_PER_STEP).saturating_sub(row_count(&self.tables));
         if !self.has_all_tables && room > 0 {
             self.add_tables(room).await?;

@@ -43,7 +43,7 @@ pub struct StoredLeaf {
 
 /// The update to store after more leaves have been hashed into the tree.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Advance {
+pub struct HeadUpdate {
     /// The new size and root hash of the tree.
     pub head: Head,
     /// The checkpoint for the new head. `None` keeps the stored checkpoint.
@@ -72,11 +72,11 @@ pub trait LogStore: Send + Sync {
 
     /// Moves up to `limit` leaves from the queue to the end of the log, and returns the number moved. Moves nothing
     /// while another dealer is appending.
-    async fn append(&self, limit: u32) -> Result<u64, StoreError>;
+    async fn append_queued(&self, limit: u32) -> Result<u64, StoreError>;
 
     /// Stores the update `to`, provided that the stored epoch, head and checkpoint still match `from`. Returns whether
     /// the update was stored.
-    async fn advance(&self, from: &StoredLog, to: &Advance) -> Result<bool, StoreError>;
+    async fn update_head(&self, from: &StoredLog, to: &HeadUpdate) -> Result<bool, StoreError>;
 
     /// Discards the tree's hashes and renumbers the leaves without gaps, but keeps the checkpoint. Only the owner may
     /// call this.
@@ -90,7 +90,7 @@ pub trait LogStore: Send + Sync {
 
     /// Finds the leaves whose key is the [`Subject::key`] of `subject`, in order. An intact log has at most one such
     /// leaf.
-    async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError>;
+    async fn find_leaves(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError>;
 
     /// Loads the table or wallet record of each subject. The result has `None` where the record is missing or the
     /// subject is a hand.

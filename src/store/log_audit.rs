@@ -108,7 +108,7 @@ pub trait LogAudit: Send + Sync {
     ) -> Result<Vec<KnownLeaf>, StoreError>;
 
     /// Lists the queued leaves with an ID above `after`, each with its ID.
-    async fn queued(&self, after: i64, limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError>;
+    async fn queued_leaves(&self, after: i64, limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError>;
 
     /// Loads the decks of `hands`, in no particular order.
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError>;
@@ -129,11 +129,11 @@ pub trait LogAudit: Send + Sync {
 
     /// Lists the end numbers from `first` onwards, in order, each with its hand. `limit` counts player results, not
     /// hands.
-    async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError>;
+    async fn ended_hands_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError>;
 }
 
-/// The query for [`LogAudit::ends_from`]. The limit is in the subquery, because Postgres would otherwise read all later
-/// results for each page.
+/// The query for [`LogAudit::ended_hands_from`]. The limit is in the subquery, because Postgres would otherwise read
+/// all later results for each page.
 pub(super) const ENDS_FROM: &str = "SELECT DISTINCT ended, hand FROM ( \
                                         SELECT ended, hand FROM hand_players WHERE ended >= $1 ORDER BY ended LIMIT $2 \
                                     ) AS page ORDER BY ended, hand";

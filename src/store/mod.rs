@@ -52,7 +52,7 @@ pub use error::StoreError;
 pub use hand_lists::{HandEnd, HandLists, HandQuery, RecordsOf};
 pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransfersOf};
 #[doc(hidden)]
-pub use log::{Advance, LinkedRecord, LogStore, StoredLeaf, StoredLog};
+pub use log::{HeadUpdate, LinkedRecord, LogStore, StoredLeaf, StoredLog};
 #[doc(hidden)]
 pub use log_audit::{HandColumns, TableColumns};
 #[doc(hidden)]
@@ -60,7 +60,7 @@ pub use log_audit::{KnownLeaf, LogAudit};
 #[doc(hidden)]
 pub use parts::Parts;
 #[doc(hidden)]
-pub use wallet_lists::{OwnerTransfers, TransferCursor, WalletFilter, WalletLists};
+pub use wallet_lists::{PlayerTransferQuery, TransferCursor, WalletFilter, WalletLists};
 pub(crate) use writable::Writable;
 
 /// Identifies one run of the database server. A restart or a failover starts a new epoch, and may lose the latest
@@ -277,7 +277,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// Returns the schema version that the oldest permitted dealers were built for. Do not write anything that those
     /// dealers cannot read. `migrate --finish` raises this version.
     #[doc(hidden)]
-    async fn oldest_dealer(&self) -> Result<i64, StoreError> {
+    async fn oldest_dealer_schema(&self) -> Result<i64, StoreError> {
         Ok(if self.is_shared() { 1 } else { i64::MAX })
     }
 

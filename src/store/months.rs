@@ -10,12 +10,12 @@ use crate::record::Micros;
 pub(crate) const ALL_HANDS: (HandId, HandId) = (HandId([0; 16]), HandId([u8::MAX; 16]));
 
 #[async_trait]
-pub(crate) trait Months: Send + Sync {
+pub(crate) trait MonthlyPartitions: Send + Sync {
     /// Fails if a partition that overlaps the half-open range `ids` is missing. The error says which month it is.
     async fn check_range(&self, ids: (HandId, HandId)) -> Result<(), StoreError>;
 }
 
-/// Calls [`Months::check_range`] if the store has monthly partitions.
+/// Calls [`MonthlyPartitions::check_range`] if the store has monthly partitions.
 pub(crate) async fn check_range(store: &dyn Store, ids: (HandId, HandId)) -> Result<(), StoreError> {
     let Some(months) = store.parts().months else { return Ok(()) };
     months.check_range(ids).await
@@ -35,7 +35,7 @@ pub(crate) async fn find_hand(store: &dyn Store, id: HandId) -> Result<Option<St
 pub(crate) async fn check_hand_month(store: &dyn Store, id: HandId) -> Result<(), StoreError> {
     // Skip the check for recent IDs. A request for one holds a read permit that live play needs, so it must be quick
     // even if the ID is unknown.
-    if store.now().is_some_and(|now| id.is_old(now)) {
+    if store.now().is_some_and(|now| id.is_over_a_day_old(now)) {
         check_range(store, (id, HandId::first_at(Micros(id.began_at().0 + 1_000)))).await?;
     }
     Ok(())

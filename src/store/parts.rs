@@ -1,6 +1,6 @@
 //! The optional parts of a store.
 
-use super::months::Months;
+use super::months::MonthlyPartitions;
 use super::reports::ReportStore;
 use super::reports::audit::ReportAudit;
 use super::staff::StaffStore;
@@ -30,7 +30,7 @@ pub struct Parts<'a> {
     /// Reads the newest records of an open hand. If `None`, a dealer reloads a stale table in full.
     pub catch_up: Option<&'a dyn CatchUp>,
     /// The monthly partitions. Only Postgres has them.
-    pub(crate) months: Option<&'a dyn Months>,
+    pub(crate) months: Option<&'a dyn MonthlyPartitions>,
 }
 
 impl<'a> Parts<'a> {

@@ -123,7 +123,7 @@ pub trait StaffStore: Send + Sync {
     /// Lists the pending suspensions of one player, or of all players if `player` is `None`.
     async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<PendingSuspension>, StoreError>;
 
-    async fn remove_pending(&self, id: &str) -> Result<(), StoreError>;
+    async fn clear_pending_suspension(&self, id: &str) -> Result<(), StoreError>;
 }
 
 pub(super) const ADD_PENDING: &str = "INSERT INTO pending_suspensions (player) VALUES ($1)";

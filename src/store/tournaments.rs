@@ -47,7 +47,7 @@ pub trait ClockStore: Send + Sync {
     /// indicate an outage.
     async fn record_heartbeats(&self, now: Micros) -> Result<(), StoreError>;
 
-    async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError>;
+    async fn mark_clock_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError>;
 }
 
 /// Records a heartbeat. The parameters are the time and [`TournamentClock::MAX_GAP`]. The first condition repeats the

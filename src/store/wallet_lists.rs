@@ -21,7 +21,7 @@ pub enum WalletFilter {
 
 /// A query for a player's transfers in all currencies, ordered by [`TransferCursor`].
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct OwnerTransfers {
+pub struct PlayerTransferQuery {
     /// The player who owns the wallets.
     pub owner: PlayerId,
     /// If set, matches only transfers stored at or after this time.
@@ -64,9 +64,9 @@ pub trait WalletLists: Send + Sync {
     ) -> Result<Vec<StoredWallet>, StoreError>;
 
     /// Lists the matching transfers. The next page begins after the last transfer.
-    async fn transfers_of_owner(
+    async fn player_transfers(
         &self,
-        query: &OwnerTransfers,
+        query: &PlayerTransferQuery,
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError>;

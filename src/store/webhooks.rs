@@ -70,7 +70,7 @@ pub trait WebhookStore: Send + Sync {
     async fn release(&self, holder: &LeaseHolder) -> Result<(), StoreError>;
 
     /// Changes `post_end` from `old` to `new`. Does nothing while another dealer holds the lease.
-    async fn set_post_end(&self, holder: &LeaseHolder, old: u64, new: Option<u64>) -> Result<(), StoreError>;
+    async fn set_delivery_end(&self, holder: &LeaseHolder, old: u64, new: Option<u64>) -> Result<(), StoreError>;
 
     /// Corrects the webhook's times, unless a delivery attempt has finished since `seen` was read.
     async fn correct_times(&self, name: &str, seen: &StoredWebhook, to: TimeCorrection) -> Result<(), StoreError>;

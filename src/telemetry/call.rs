@@ -25,7 +25,7 @@ const UNKNOWN: i32 = 2;
 const DEADLINE_EXCEEDED: i32 = 4;
 
 tokio::task_local! {
-    static CURRENT: Arc<Shared>;
+    static CURRENT: Arc<CallState>;
 }
 
 /// Details of a call, for its span and its log line. The code that handles the call fills them in.
@@ -76,12 +76,12 @@ pub struct Call {
     /// The timeout that the caller has set.
     timeout: Option<Duration>,
     span: Option<Box<Span>>,
-    shared: Arc<Shared>,
+    shared: Arc<CallState>,
     has_ended: bool,
 }
 
 #[derive(Debug)]
-struct Shared {
+struct CallState {
     /// The context in which the call's span is active.
     context: Option<Context>,
     details: Mutex<CallDetails>,
@@ -105,7 +105,7 @@ pub fn in_current_call<T>(work: impl Future<Output = T>) -> impl Future<Output =
     let context = Context::current();
     // Box the future, because each enclosing future would otherwise hold and move a copy of it.
     let work = Box::pin(work);
-    panics::inherit(async move {
+    panics::inherit_catch(async move {
         match current {
             Some(call) => CURRENT.scope(call, work.with_context(context)).await,
             None => work.await,
@@ -129,7 +129,7 @@ impl Call {
         });
         let context = span.as_ref().map(|span| spans::context_with_span(span.span_context().clone()));
         let details = Mutex::new(CallDetails { is_silent, ..CallDetails::default() });
-        let shared = Arc::new(Shared { context, details });
+        let shared = Arc::new(CallState { context, details });
         Some(Call { method: method.name, stopwatch, timeout, span, shared, has_ended: false })
     }
 

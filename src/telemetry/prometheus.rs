@@ -18,7 +18,7 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
 use super::TelemetryError;
-use crate::world::panics::contain;
+use crate::world::panics::catch_async;
 
 /// The maximum number of connections that are served concurrently. Further connections wait.
 const MAX_CONNECTIONS: usize = 64;
@@ -52,7 +52,7 @@ async fn serve(listener: TcpListener, registry: Registry) {
             let service = service_fn(|request| std::future::ready(Ok::<_, Infallible>(respond(&request, &registry))));
             let connection = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
             // Client errors and timeouts can be ignored.
-            let _ = tokio::time::timeout(CONNECTION_TIMEOUT, contain(connection)).await;
+            let _ = tokio::time::timeout(CONNECTION_TIMEOUT, catch_async(connection)).await;
             drop(slot);
         });
     }

@@ -35,15 +35,15 @@ pub struct Log {
     /// The signing keys, which all have the same name.
     keys: Vec<Signer>,
     /// The largest durable tree that this process has verified. The log must always extend this tree. The lock is held
-    /// while `Log::turn` runs.
+    /// while `Log::run_once` runs.
     known: tokio::sync::Mutex<Head>,
-    /// The index of a leaf that a reader failed to prove. The next call to `Log::turn` determines whether the cause was
-    /// a fork or a failover.
+    /// The index of a leaf that a reader failed to prove. The next call to `Log::run_once` determines whether the cause
+    /// was a fork or a failover.
     suspect: Mutex<Option<u64>>,
-    hashed: watch::Sender<Hashed>,
+    hashed: watch::Sender<HashedHead>,
     signed_size: AtomicU64,
     /// When the log was last up to date: fully hashed, and also signed if this process has a key. This is the start
-    /// time of the `Log::turn` call that found it so.
+    /// time of the `Log::run_once` call that found it so.
     complete_at: Mutex<Stopwatch>,
     /// Like `complete_at`, but requires only that the log was fully hashed, not that it was signed.
     hashed_at: Mutex<Stopwatch>,
@@ -51,7 +51,7 @@ pub struct Log {
 
 /// The hashed part of the log, which limits how far the feed may read.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Hashed {
+pub struct HashedHead {
     /// The size and root hash of the largest tree that this process has verified. Its leaves survive a failover.
     pub head: Head,
     /// The reason why the stored log contradicts `head`, if the log has forked.
@@ -94,8 +94,9 @@ impl Log {
         self.keys.iter().map(Signer::verifier)
     }
 
-    /// Subscribes to changes of the hashed part of the log. The value is the empty tree until `Log::turn` first runs.
-    pub fn subscribe(&self) -> watch::Receiver<Hashed> {
+    /// Subscribes to changes of the hashed part of the log. The value is the empty tree until `Log::run_once` first
+    /// runs.
+    pub fn subscribe(&self) -> watch::Receiver<HashedHead> {
         self.hashed.subscribe()
     }
 
@@ -134,8 +135,8 @@ impl Log {
         self.hashed.borrow().fork.clone().map(LogError::Forked)
     }
 
-    /// If reading a leaf failed with `Forked`, records its index so that the next `Log::turn` verifies the leaf.
-    fn suspect_if_forked(&self, index: u64, error: &LogError) {
+    /// If reading a leaf failed with `Forked`, records its index so that the next `Log::run_once` verifies the leaf.
+    fn recheck_if_forked(&self, index: u64, error: &LogError) {
         if matches!(error, LogError::Forked(_)) {
             self.suspect.lock().get_or_insert(index);
         }

@@ -49,7 +49,7 @@ impl Log {
         let stored = store.state().await?;
         let has_queued = stored.has_queued;
         let (note, checkpoint) = parse_checkpoint(stored)?;
-        let found = store.find(&leaf.subject).await?;
+        let found = store.find_leaves(&leaf.subject).await?;
         let size = checkpoint.head().size;
         let index = match found.as_slice() {
             [] if has_queued => return Err(LogError::NotLoggedYet),
@@ -66,7 +66,7 @@ impl Log {
             let false_proof = || LogError::Forked(format!("the stored checkpoint does not cover leaf {index}"));
             inclusion.proves(&bytes).then_some(inclusion).ok_or_else(false_proof)
         };
-        proved.await.inspect_err(|error| self.suspect_if_forked(index, error))
+        proved.await.inspect_err(|error| self.recheck_if_forked(index, error))
     }
 
     /// Returns the tree of the first `size` leaves, or `None` if the log has fewer.

@@ -1,4 +1,4 @@
-//! The loops that call `Log::turn`. One runs forever, one until the log has caught up, and one until the first
+//! The loops that call `Log::run_once`. One runs forever, one until the log has caught up, and one until the first
 //! checkpoint is signed.
 
 use std::time::Duration;
@@ -9,12 +9,12 @@ use super::signing::SigningState;
 use super::turn::{Progress, SigningPolicy, StepResult};
 use super::{Log, LogError};
 use crate::evidence::{Checkpoint, Head};
-use crate::store::{Advance, StoreError};
+use crate::store::{HeadUpdate, StoreError};
 use crate::world::Stopwatch;
 
-/// The interval between calls to `Log::turn`. A finished hand takes about this long to appear in the feed.
+/// The interval between calls to `Log::run_once`. A finished hand takes about this long to appear in the feed.
 const TURN_INTERVAL: Duration = Duration::from_millis(250);
-/// The delay after `Log::turn` fails.
+/// The delay after `Log::run_once` fails.
 const BACKOFF: Duration = Duration::from_secs(1);
 /// The retry delay while another dealer is advancing the log.
 const RETRY_DELAY: Duration = Duration::from_millis(20);
@@ -24,8 +24,8 @@ impl Log {
     ///
     /// # Errors
     /// If the store fails or the log has forked. In that case nothing is hashed, but play continues.
-    pub async fn turn(&self) -> Result<Progress, LogError> {
-        Ok(self.advance_and_record(SigningPolicy::Continue).await?.progress)
+    pub async fn run_once(&self) -> Result<Progress, LogError> {
+        Ok(self.advance_with_status(SigningPolicy::Continue).await?.progress)
     }
 
     /// Advances the log forever. Writes one log line when a problem appears and one when it is resolved. Database
@@ -36,7 +36,7 @@ impl Log {
         }
         let mut reported = None;
         loop {
-            let result = self.advance_and_record(SigningPolicy::Continue).await;
+            let result = self.advance_with_status(SigningPolicy::Continue).await;
             log_problem_changes(&result, &mut reported);
             match result {
                 Ok(StepResult { progress: Progress::Backlog, .. }) => tokio::task::yield_now().await,
@@ -49,10 +49,10 @@ impl Log {
     /// Advances the log until everything committed so far is hashed and, if this dealer may sign, also signed.
     ///
     /// # Errors
-    /// The same as for [`Log::turn`].
+    /// The same as for [`Log::run_once`].
     pub async fn catch_up(&self) -> Result<(), LogError> {
         loop {
-            match self.turn().await? {
+            match self.run_once().await? {
                 Progress::Done => return Ok(()),
                 Progress::Backlog => {}
                 Progress::Overtaken | Progress::Blocked => sleep(RETRY_DELAY).await,
@@ -67,11 +67,12 @@ impl Log {
     /// This signs whatever is in the database, so call it only if the keys are new or a person has requested it.
     ///
     /// # Errors
-    /// `NotSigned` if there is no key, `OtherKey` if a different key has the same name, and any error of [`Log::turn`].
+    /// `NotSigned` if there is no key, `OtherKey` if a different key has the same name, and any error of
+    /// [`Log::run_once`].
     pub async fn start(&self) -> Result<bool, LogError> {
         let mut is_new = false;
         loop {
-            let StepResult { progress, signing } = self.advance_and_record(SigningPolicy::Start).await?;
+            let StepResult { progress, signing } = self.advance_with_status(SigningPolicy::Start).await?;
             match signing {
                 SigningState::NoKey => return Err(LogError::NotSigned),
                 SigningState::OtherKey(origin) => return Err(LogError::OtherKey(origin)),
@@ -94,7 +95,7 @@ impl Log {
         let stored = store.state().await?;
         if stored.is_empty() {
             let checkpoint = Checkpoint::sign(head, &self.keys);
-            store.advance(&stored, &Advance { head, checkpoint, subtrees: Vec::new() }).await?;
+            store.update_head(&stored, &HeadUpdate { head, checkpoint, subtrees: Vec::new() }).await?;
         }
         Ok(())
     }
@@ -116,7 +117,7 @@ impl Log {
         Ok(())
     }
 
-    async fn advance_and_record(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
+    async fn advance_with_status(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
         let began = Stopwatch::start();
         let result = self.advance(policy).await;
         match &result {

@@ -9,12 +9,12 @@ use super::signing::SigningState;
 use super::tiles::push_leaves;
 use super::{Log, LogError};
 use crate::evidence::{Checkpoint, Head};
-use crate::store::{Advance, LogStore, StoreError, StoredLog};
+use crate::store::{HeadUpdate, LogStore, StoreError, StoredLog};
 
-/// The maximum number of leaves that one call to `Log::turn` appends or hashes.
+/// The maximum number of leaves that one call to `Log::run_once` appends or hashes.
 pub(super) const BATCH: u32 = 10_000;
 
-/// The progress made by one call to `Log::turn`.
+/// The progress made by one call to `Log::run_once`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Progress {
     /// Everything committed before the call is hashed. It is also signed if this dealer may sign.
@@ -47,7 +47,7 @@ impl Log {
         let mut stored = store.state().await?;
         let mut queue = Ok(Progress::Done);
         if stored.has_queued {
-            let appended = store.append(BATCH).await;
+            let appended = store.append_queued(BATCH).await;
             stored = store.state().await?;
             queue = appended.map(|appended| match appended {
                 0 if stored.has_queued => Progress::Blocked,
@@ -60,8 +60,8 @@ impl Log {
             // A failover between two reads can look like a fork, so ignore the error if the epoch has changed.
             Err(LogError::Forked(_)) if store.state().await?.epoch != stored.epoch => Progress::Blocked,
             Err(LogError::Store(StoreError::Conflict)) => Progress::Blocked,
-            // Report an error from `append` only after hashing, so that a dealer that cannot write still picks up the
-            // heads that other dealers store.
+            // Report an error from `append_queued` only after hashing, so that a dealer that cannot write still picks
+            // up the heads that other dealers store.
             Ok(Progress::Done) => queue?,
             other => other?,
         };
@@ -112,8 +112,8 @@ impl Log {
         self.store.confirm(stored.epoch).await?;
         *known = head;
         let checkpoint = if signs { Checkpoint::sign(head, &self.keys) } else { None };
-        let advance = Advance { head, checkpoint, subtrees };
-        let has_advanced = store.advance(stored, &advance).await?;
+        let advance = HeadUpdate { head, checkpoint, subtrees };
+        let has_advanced = store.update_head(stored, &advance).await?;
         if has_advanced {
             self.publish(head, advance.checkpoint.as_deref().or(stored.checkpoint.as_deref()));
         }

@@ -23,10 +23,10 @@ const MACOS_CA_BUNDLE: &str = "/etc/ssl/cert.pem";
 /// Returns the system's CAs, plus those in `SSL_CERT_FILE`, `SSL_CERT_DIR` and `CURL_CA_BUNDLE`. The system's CAs are
 /// left out only if both `SSL_CERT_FILE` and `SSL_CERT_DIR` are set. This matches OpenSSL, which finds them in both a
 /// default file and a default directory.
-pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
+pub(crate) fn ca_certificates() -> Result<Vec<CertificateDer<'static>>, String> {
     let variables = ["SSL_CERT_FILE", "SSL_CERT_DIR"];
     let path_in = |name| std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from);
-    let mut all = native_authorities();
+    let mut all = native_ca_certificates();
     match variables.map(path_in) {
         [Some(file), _] if all.is_empty() => {
             return Err(format!(
@@ -49,7 +49,7 @@ pub(crate) fn authorities() -> Result<Vec<CertificateDer<'static>>, String> {
 
 /// Returns the CAs in `SSL_CERT_FILE` and `SSL_CERT_DIR`, or the system's CAs if neither variable is set. An empty
 /// variable counts as set.
-pub(crate) fn native_authorities() -> Vec<CertificateDer<'static>> {
+pub(crate) fn native_ca_certificates() -> Vec<CertificateDer<'static>> {
     let mut all = load_native_certs().certs;
     // Read the files again, because `load_native_certs` misses certificates that are in UTF-16 or follow a byte order
     // mark.
@@ -70,9 +70,9 @@ fn read_pem_file(file: Option<&Path>) -> Vec<CertificateDer<'static>> {
     CertificateDer::pem_slice_iter(&pem).map_while(Result::ok).collect()
 }
 
-/// Returns the [`authorities`] as trust anchors, for a client that cannot use a [`Verifier`].
+/// Returns the [`ca_certificates`] as trust anchors, for a client that cannot use a [`Verifier`].
 pub(crate) fn anchors() -> Result<Vec<TrustAnchor<'static>>, String> {
     let mut store = RootCertStore::empty();
-    store.add_parsable_certificates(authorities()?);
+    store.add_parsable_certificates(ca_certificates()?);
     Ok(store.roots)
 }

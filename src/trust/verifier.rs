@@ -51,9 +51,9 @@ impl Verifier {
         })
     }
 
-    /// Creates a verifier for HTTPS that follows curl's rules and trusts [`super::authorities`].
+    /// Creates a verifier for HTTPS that follows curl's rules and trusts [`super::ca_certificates`].
     pub fn like_curl() -> Result<Verifier, String> {
-        Verifier::new(Some(super::authorities()?), Vec::new(), Emulation::Curl).map_err(|_| NO_ROOTS.to_owned())
+        Verifier::new(Some(super::ca_certificates()?), Vec::new(), Emulation::Curl).map_err(|_| NO_ROOTS.to_owned())
     }
 
     fn new(

@@ -85,7 +85,7 @@ impl Outbox {
     }
 
     /// Returns the log index at which a post of at most `max_bytes` would end.
-    pub fn end_within(&self, max_bytes: usize) -> u64 {
+    pub fn end_index_within(&self, max_bytes: usize) -> u64 {
         self.cursor.size + count_fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes) as u64
     }
 
@@ -129,7 +129,7 @@ fn entry_to_json(entry: &pb::LogEntry) -> Option<String> {
     let json = serde_json::to_string(&message).ok()?;
     // Add `index` explicitly for entry 0, because protobuf JSON omits zero values and a receiver may require the field.
     let json = if entry.index == 0 { json.replacen('{', r#"{"index":"0","#, 1) } else { json };
-    Some(text::for_json(&json).to_string())
+    Some(text::escape_json(&json).to_string())
 }
 
 /// The maximum total size of the entries in a post. Some web frameworks reject bodies larger than 100 kB.
@@ -180,7 +180,7 @@ pub(super) fn is_too_large(error: &HttpsError) -> bool {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn post_is_limited_by_entry_count_and_bytes() {
+    fn webhook_batch_is_limited_by_entry_count_and_size() {
         for (length, waiting, posted) in [(200, 0, 0), (200, 7, 7), (200, 101, 100), (2_000, 101, 49), (200_000, 2, 1)]
         {
             assert_eq!(super::count_fitting(std::iter::repeat_n(length, waiting), 99_000), posted);

@@ -17,7 +17,7 @@ use super::{Render, backoff};
 use crate::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
 use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
-use crate::world::panics::contain;
+use crate::world::panics::catch_async;
 use crate::world::{NoEntropy, Stopwatch, World};
 
 /// The maximum interval between reads of the webhook's row, because another dealer can release its lease at any time.
@@ -91,7 +91,9 @@ impl Sender {
         while stop.has_changed().is_ok() {
             hashed.mark_unchanged();
             let result = tokio::select! {
-                result = contain(self.step()) => result.unwrap_or_else(|| Err(anyhow!("the delivery task panicked"))),
+                result = catch_async(self.step()) => {
+                    result.unwrap_or_else(|| Err(anyhow!("the delivery task panicked")))
+                }
                 () = async { _ = stop.changed().await; sleep(SHUTDOWN_GRACE).await } => break,
             };
             self.report_problem(result.as_ref().err());
@@ -182,7 +184,7 @@ impl Sender {
                 end,
                 "the last post cannot be retried, so a new one is being built"
             );
-            self.store()?.set_post_end(&self.holder, end, None).await?;
+            self.store()?.set_delivery_end(&self.holder, end, None).await?;
         }
         Ok(())
     }
@@ -231,8 +233,8 @@ impl Sender {
                 bytes,
                 "webhook delivery failed, splitting the post and retrying in {pause:.1?}: {error}"
             );
-            let end = self.outbox.as_ref().map(|outbox| outbox.end_within(self.limit.bytes()));
-            self.store()?.set_post_end(&self.holder, post.to.size, end).await?;
+            let end = self.outbox.as_ref().map(|outbox| outbox.end_index_within(self.limit.bytes()));
+            self.store()?.set_delivery_end(&self.holder, post.to.size, end).await?;
         } else if is_too_large(&error) {
             let advice =
                 format!("The post's only entry is never skipped: configure the receiver to accept {bytes} bytes");

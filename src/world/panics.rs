@@ -1,9 +1,9 @@
 //! Determines which panics the process survives.
 //!
-//! Work for one call, connection or table runs inside [`contain`], so a panic fails only that work. Any other panic
+//! Work for one call, connection or table runs inside [`catch_async`], so a panic fails only that work. Any other panic
 //! makes `serve` exit, so a background task cannot die unnoticed. New tasks get this behaviour automatically.
 //!
-//! Contained work must not leave inconsistent state when it unwinds. Locks and permits are released by guards, and a
+//! Such work must not leave inconsistent state when it unwinds. Locks and permits are released by guards, and a
 //! cached table is replaced as a whole after its commit.
 
 use std::cell::Cell;
@@ -14,46 +14,46 @@ use std::task::{Context, Poll};
 use pin_project_lite::pin_project;
 
 thread_local! {
-    static IS_CONTAINED: Cell<bool> = const { Cell::new(false) };
+    static WILL_BE_CAUGHT: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Returns whether a panic in the current code would be caught and handled.
-pub(crate) fn is_contained() -> bool {
-    IS_CONTAINED.get()
+pub(crate) fn will_be_caught() -> bool {
+    WILL_BE_CAUGHT.get()
 }
 
-fn run_with_containment<T>(is_contained: bool, work: impl FnOnce() -> T) -> std::thread::Result<T> {
-    let previous = IS_CONTAINED.replace(is_contained);
+fn run_with_caught_flag<T>(is_caught: bool, work: impl FnOnce() -> T) -> std::thread::Result<T> {
+    let previous = WILL_BE_CAUGHT.replace(is_caught);
     let result = catch_unwind(AssertUnwindSafe(work));
-    IS_CONTAINED.set(previous);
+    WILL_BE_CAUGHT.set(previous);
     result
 }
 
 /// Runs `work`, and returns `None` if it panics. The panic hook will already have reported the panic.
 pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Option<T> {
-    run_with_containment(true, work).ok()
+    run_with_caught_flag(true, work).ok()
 }
 
 /// Like [`catch`], but for a future.
-pub(crate) fn contain<F: Future>(work: F) -> Contained<F> {
-    Contained { work }
+pub(crate) fn catch_async<F: Future>(work: F) -> CatchFuture<F> {
+    CatchFuture { work }
 }
 
-/// Wraps a future that the caller will spawn and await. A panic in the future counts as contained if the caller runs
-/// inside `contain`.
-pub(crate) fn inherit<F: Future>(work: F) -> Inherited<F> {
-    Inherited { is_contained: is_contained(), work }
+/// Wraps a future that the caller will spawn and await. A panic in the future counts as caught if the caller runs
+/// inside `catch_async`.
+pub(crate) fn inherit_catch<F: Future>(work: F) -> InheritCatchFuture<F> {
+    InheritCatchFuture { is_caught: will_be_caught(), work }
 }
 
 pin_project! {
-    /// The future returned by [`contain`].
-    pub(crate) struct Contained<F> {
+    /// The future returned by [`catch_async`].
+    pub(crate) struct CatchFuture<F> {
         #[pin]
         work: F,
     }
 }
 
-impl<F: Future> Future for Contained<F> {
+impl<F: Future> Future for CatchFuture<F> {
     type Output = Option<F::Output>;
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
@@ -62,20 +62,19 @@ impl<F: Future> Future for Contained<F> {
 }
 
 pin_project! {
-    /// The future returned by [`inherit`].
-    pub(crate) struct Inherited<F> {
-        is_contained: bool,
+    /// The future returned by [`inherit_catch`].
+    pub(crate) struct InheritCatchFuture<F> {
+        is_caught: bool,
         #[pin]
         work: F,
     }
 }
 
-impl<F: Future> Future for Inherited<F> {
+impl<F: Future> Future for InheritCatchFuture<F> {
     type Output = F::Output;
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
         let this = self.project();
-        run_with_containment(*this.is_contained, || this.work.poll(context))
-            .unwrap_or_else(|panic| resume_unwind(panic))
+        run_with_caught_flag(*this.is_caught, || this.work.poll(context)).unwrap_or_else(|panic| resume_unwind(panic))
     }
 }

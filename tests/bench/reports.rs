@@ -106,11 +106,11 @@ async fn time_all_reports(store: &dyn ReportStore, period: &Period) {
     }
     time_report("all sessions of a player", async || {
         let mut sessions = snapshot.sessions(currency, &players[0], period).await.expect("sessions");
-        snapshot.add_hands(&players[0], &mut sessions).await.expect("hands");
+        snapshot.fill_in_results(&players[0], &mut sessions).await.expect("hands");
         sessions.iter().map(|session| session.played.hands).sum::<i64>()
     })
     .await;
-    let pair = async || snapshot.pair(currency, players.each_ref(), period).await.expect("a report").hands.len();
+    let pair = async || snapshot.pair_report(currency, players.each_ref(), period).await.expect("a report").hands.len();
     time_report("a pair", pair).await;
     for (name, table) in [("results", None), ("results of a table", Some(TableId([1; 16])))] {
         let selection = snapshot.select(currency, table, period);

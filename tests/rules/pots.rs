@@ -177,7 +177,7 @@ fn r34_three_all_in_levels_form_three_pots() {
 }
 
 #[test]
-fn r34_folded_chips_stay_in_their_pots() {
+fn r34_chips_of_folded_players_stay_in_their_pots() {
     // Seat 4 put in 8 and folded: 5 of them are in the main pot, 3 in the side pot.
     assert_pots(&[5, 12, 12, 8], &[1, 2, 3], &[(20, &[1, 2, 3]), (17, &[2, 3])]);
     // Seat 2 put in 3 and folded. That is less than any live seat put in, and creates no extra pot.
@@ -195,7 +195,7 @@ fn r34_side_pot_keeps_chips_of_folded_contributors() {
 }
 
 #[test]
-fn r34_folded_chips_above_live_contributions_join_last_pot() {
+fn r34_folded_players_excess_chips_go_into_last_pot() {
     // Seat 3 put in 45 and folded. The highest live amount is 30.
     assert_pots(&[10, 30, 45], &[1, 2], &[(30, &[1, 2]), (55, &[2])]);
     assert_pots(&[30, 30, 45, 45], &[1, 2], &[(150, &[1, 2])]);
@@ -233,7 +233,7 @@ fn assert_rake(amounts: &[i64], rake: i64, expected: &[i64]) {
 }
 
 #[test]
-fn r37_rake_is_proportional_with_remainder_from_main_pot_first() {
+fn r37_pots_pay_rake_proportionally_and_main_pot_pays_remainder_first() {
     // A rake of 5 from pots of 60 and 40 is exactly 3 and 2.
     assert_rake(&[60, 40], 5, &[3, 2]);
     // A rake of 4 splits into 2.4 and 1.6, which round down to 2 and 1. The main pot pays the remaining chip.
@@ -246,13 +246,13 @@ fn r37_rake_is_proportional_with_remainder_from_main_pot_first() {
 }
 
 #[test]
-fn r37_rake_of_all_chips_empties_each_pot_exactly() {
+fn r37_rake_equal_to_total_of_pots_empties_every_pot() {
     assert_rake(&[61, 40, 7], 108, &[61, 40, 7]);
     assert_rake(&[], 0, &[]);
 }
 
 #[test]
-fn r37_reference_rake_counts_only_full_steps() {
+fn r37_reference_implementation_charges_rake_only_on_full_increments() {
     assert_eq!([19, 20, 39, 40].map(|called| total_rake(called, 1, 20, None)), [0, 1, 1, 2]);
     assert_eq!(total_rake(100, 1, 20, Some(3)), 3);
     assert_eq!(total_rake(7, 1, 1, None), 7);
@@ -300,7 +300,7 @@ fn r36_odd_chips_go_to_lowest_seat_or_high_card() {
 }
 
 #[test]
-fn r36_odd_chip_uses_best_suit_among_seven_cards() {
+fn r36_odd_chip_tiebreak_compares_suits_of_all_seven_cards() {
     // One seat holds two sevens. The better suit, spades, counts even though only one seven is among the best five.
     assert_split(21, &[(1, "7c 7s 5c 4c 3c Ac Kc"), (3, "7h 5d 4d 3d Ad Kd Qd")], SPADES_HIGH, &[(1, 11), (3, 10)]);
     assert_split(21, &[(1, "7h 5c 4c 3c Ac Kc Qc"), (3, "7d 7s 5d 4d 3d Ad Kd")], SPADES_HIGH, &[(1, 10), (3, 11)]);

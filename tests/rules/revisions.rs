@@ -68,7 +68,7 @@ fn play_hand(opening: Arc<Opening>, first_folds: bool) -> (Hand, Vec<Seat>) {
 
 /// Every player puts 9 chips into every pot.
 #[test]
-fn r37_revision_2_spreads_rake_evenly_over_many_hands() {
+fn r37_revision_2_spreads_rake_evenly_among_players_over_many_hands() {
     #[rustfmt::skip]
     let cases = [
         // seats                 hands  revision 1                revision 2
@@ -89,7 +89,7 @@ fn r37_revision_2_spreads_rake_evenly_over_many_hands() {
 
 /// Whenever seat 1 can fold, it contributes least to the pot, and so has the smallest remainder.
 #[test]
-fn r37_revision_2_charges_odd_rake_to_largest_remainders() {
+fn r37_revision_2_charges_leftover_rake_to_players_with_largest_remainders() {
     let stacks = [(1, 100), (2, 100), (3, 100)];
     let hands = |revision| (1..=30).map(move |number| play_hand(opening(revision, number, &stacks), true).0);
     let first = Seat::new(1).expect("a seat");
@@ -104,7 +104,7 @@ fn r37_revision_2_charges_odd_rake_to_largest_remainders() {
 }
 
 #[test]
-fn r38_showdown_timeout_is_missed_turn_only_in_revision_1() {
+fn r38_timeout_at_showdown_counts_as_missed_turn_only_in_revision_1() {
     for (revision, expected) in [(1, 1), (2, 0)] {
         let (hand, asked) = play_hand(opening(revision, 1, &[(1, 100), (2, 100), (3, 100), (4, 100), (5, 100)]), false);
         assert!(!asked.is_empty() && asked.iter().all(|&seat| hand.time_used(seat).missed_turns == expected));

@@ -339,7 +339,7 @@ fn scripted_clock_and_randomness_are_deterministic() {
 }
 
 #[test]
-fn system_world_has_plausible_time_and_fresh_randomness() {
+fn system_clock_is_plausible_and_system_randomness_varies() {
     let world = World::system();
     let year = 31_556_952_000_000;
     assert!((55 * year..500 * year).contains(&world.now()), "{}", world.now());

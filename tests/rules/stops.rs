@@ -67,7 +67,7 @@ const fn at_second(second: i64) -> Micros {
 }
 
 #[test]
-fn r43_tournament_level_excludes_pauses_and_outages() {
+fn r43_pauses_and_outages_do_not_count_towards_tournament_level_time() {
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).ok();
     let levels = [stakes, None, stakes, stakes].map(|stakes| Level { stakes, length_ms: 60_000 });
     let schedule = Tournament::new(at_second(100), levels.to_vec()).expect("a schedule");

@@ -11,7 +11,7 @@ const SHORT_TIMEOUT: Duration = Duration::from_millis(20);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn faulty_store_forwards_signed_log_and_durability_check() {
+async fn faulty_store_forwards_log_access_and_confirm_to_inner_store() {
     let db = TestDb::postgres().await;
     let store = FaultyStore::new(db.store().await, Fault::Block, 0);
     let log = store.log().expect("the signed log");

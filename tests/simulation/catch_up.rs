@@ -45,11 +45,11 @@ impl CatchUpChecker {
 
 #[async_trait]
 impl CatchUp for SimulatedStore {
-    async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
+    async fn read_progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
         let read = async {
             let stored = self.store.table(table).await?;
             let latest = stored.as_ref().and_then(|stored| stored.latest).map_or(hand, |latest| latest.id);
-            Ok((self.store.progress(table, hand, seen).await?, stored.zip(Some(self.store.hand(latest).await?))))
+            Ok((self.store.read_progress(table, hand, seen).await?, stored.zip(Some(self.store.hand(latest).await?))))
         };
         let (mut progress, rows) = self.read(read).await?;
         *self.checker.rows.lock().expect("no panic") = rows;
@@ -95,7 +95,7 @@ fn run_with_failovers(seed: u64, drops_age: bool) -> (u64, usize) {
 }
 
 #[test]
-fn caught_up_table_equals_full_load_despite_lossy_failovers() {
+fn incrementally_updated_table_matches_full_reload_after_failovers_lose_commits() {
     for seed in 1..=support::sample::size("RAZZ_SIMULATION_FAILOVER_RUNS", 1, 5) {
         let (compared, lost) = run_with_failovers(seed, false);
         assert!(compared > 100 && lost > 20, "seed {seed} has only {compared} catch-ups and {lost} lost commits");

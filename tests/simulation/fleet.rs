@@ -156,7 +156,7 @@ impl Fleet {
     pub async fn run_log_job(&self, number: u64) {
         loop {
             self.slot(number).log_tick.notified().await;
-            let result = self.call(number, async |dealer| Ok(dealer.log().turn().await)).await;
+            let result = self.call(number, async |dealer| Ok(dealer.log().run_once().await)).await;
             assert!(!matches!(result, Some(Ok(Err(LogError::Forked(_))))), "{result:?}");
         }
     }

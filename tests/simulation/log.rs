@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use async_trait::async_trait;
 use razz_dealer::evidence::{Checkpoint, Frontier, Leaf, Signer, Subject, Subtree};
-use razz_dealer::store::{Advance, LinkedRecord, LogStore, StoreError, StoredLeaf, StoredLog};
+use razz_dealer::store::{HeadUpdate, LinkedRecord, LogStore, StoreError, StoredLeaf, StoredLog};
 
 use crate::memory::Data;
 use crate::scheduler::SimulatedStore;
@@ -28,11 +28,11 @@ impl LogStore for SimulatedStore {
         .await
     }
 
-    async fn append(&self, limit: u32) -> Result<u64, StoreError> {
+    async fn append_queued(&self, limit: u32) -> Result<u64, StoreError> {
         self.write(async { Ok(self.store.data().log.append(limit)) }).await
     }
 
-    async fn advance(&self, from: &StoredLog, to: &Advance) -> Result<bool, StoreError> {
+    async fn update_head(&self, from: &StoredLog, to: &HeadUpdate) -> Result<bool, StoreError> {
         self.write(async {
             let Data { epoch, log, .. } = &mut *self.store.data();
             let now = (*epoch, log.hashed.head, &log.hashed.checkpoint);
@@ -67,7 +67,7 @@ impl LogStore for SimulatedStore {
         unreachable!("a turn repairs nothing")
     }
 
-    async fn find(&self, _: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
+    async fn find_leaves(&self, _: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
         unreachable!("a turn looks up no leaf")
     }
 

@@ -205,8 +205,8 @@ impl Store for SimulatedStore {
         .await
     }
 
-    async fn oldest_dealer(&self) -> Result<i64, StoreError> {
-        self.read(self.store.oldest_dealer()).await
+    async fn oldest_dealer_schema(&self) -> Result<i64, StoreError> {
+        self.read(self.store.oldest_dealer_schema()).await
     }
 
     fn log(&self) -> Option<&dyn LogStore> {

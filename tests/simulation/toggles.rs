@@ -20,7 +20,7 @@ fn context(id: &str) -> RequestContext {
 /// A retry or a proof must not read the table records that were written after its hand was dealt.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn retry_and_proofs_do_not_reread_30000_table_changes() {
+async fn retries_and_proofs_do_not_read_table_records_written_after_the_deal() {
     let chips = |units| Chips::new(units).expect("chips");
     let store = Arc::new(MemoryStore::default());
     let start = || {

@@ -114,10 +114,10 @@ impl FaultyStore {
 
 #[async_trait]
 impl CatchUp for FaultyStore {
-    async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
+    async fn read_progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
         self.position_reads.fetch_add(1, Ordering::Relaxed);
         self.check_readable()?;
-        self.store.parts().catch_up.expect("a store that can catch up").progress(table, hand, seen).await
+        self.store.parts().catch_up.expect("a store that can catch up").read_progress(table, hand, seen).await
     }
 }
 
@@ -252,8 +252,8 @@ impl Store for FaultyStore {
         self.store.deck(hand).await
     }
 
-    async fn oldest_dealer(&self) -> Result<i64, StoreError> {
-        self.store.oldest_dealer().await
+    async fn oldest_dealer_schema(&self) -> Result<i64, StoreError> {
+        self.store.oldest_dealer_schema().await
     }
 
     async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {

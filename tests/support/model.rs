@@ -85,7 +85,7 @@ pub fn settings() -> Settings {
 
 /// Builds the next transfer of `wallet`, without checking that the balance covers it.
 pub fn transfer(wallet: &PlayedWallet, request: &RequestKey, amount: Chips, kind: TransferKind) -> NewTransfer {
-    let transfer = Transfer::of_wallet(&wallet.player, amount, kind);
+    let transfer = Transfer::for_wallet(&wallet.player, amount, kind);
     let balance = transfer.balance_after(wallet.balance).unwrap_or(Chips::ZERO);
     let bytes = WalletRecord { origin: origin(request), transfer: transfer.clone(), balance }.encode();
     let record = Sealed::next(&Stream::Wallet(wallet.player.clone()), wallet.tip, bytes);

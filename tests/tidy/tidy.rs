@@ -313,7 +313,7 @@ fn modules_follow_the_dependency_rules() {
 
 #[test]
 #[ignore = "needs a clean checkout: tests/run"]
-fn top_level_has_only_listed_files() {
+fn repository_root_contains_only_allowed_files() {
     let unlisted: Vec<String> = names_in(root()).into_iter().filter(|name| !TOP.contains(&name.as_str())).collect();
     assert!(unlisted.is_empty(), "these do not belong at the top level: {unlisted:?}");
 }

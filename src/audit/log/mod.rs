@@ -62,35 +62,35 @@ impl Fingerprint {
 /// A sequence of leaves, numbered from 1: those of a table's hands, of a table's records, or of a wallet's records. The
 /// lookup keys of a series all begin with the same type letter and ID.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Series {
+pub(super) enum LeafSeries {
     Hands(TableId),
     Table(TableId),
     Wallet(PlayerId),
 }
 
-impl Series {
+impl LeafSeries {
     /// Returns the series that `subject` belongs to, and its number in that series.
-    fn from_subject(subject: &Subject) -> (Series, u64) {
+    fn from_subject(subject: &Subject) -> (LeafSeries, u64) {
         match subject {
-            Subject::Hand { table, number, .. } => (Series::Hands(*table), *number),
-            Subject::Table { table, seq } => (Series::Table(*table), seq.0),
-            Subject::Wallet { player, seq } => (Series::Wallet(player.clone()), seq.0),
+            Subject::Hand { table, number, .. } => (LeafSeries::Hands(*table), *number),
+            Subject::Table { table, seq } => (LeafSeries::Table(*table), seq.0),
+            Subject::Wallet { player, seq } => (LeafSeries::Wallet(player.clone()), seq.0),
         }
     }
 
     const fn table(&self) -> Option<TableId> {
         match self {
-            Series::Hands(table) | Series::Table(table) => Some(*table),
-            Series::Wallet(_) => None,
+            LeafSeries::Hands(table) | LeafSeries::Table(table) => Some(*table),
+            LeafSeries::Wallet(_) => None,
         }
     }
 
     /// Returns the lookup key of the leaf with the given number.
     fn leaf_key(&self, number: u64) -> Vec<u8> {
         let subject = match self {
-            Series::Hands(table) => Subject::Hand { table: *table, number, hand: HandId::default() },
-            Series::Table(table) => Subject::Table { table: *table, seq: Seq(number) },
-            Series::Wallet(player) => Subject::Wallet { player: player.clone(), seq: Seq(number) },
+            LeafSeries::Hands(table) => Subject::Hand { table: *table, number, hand: HandId::default() },
+            LeafSeries::Table(table) => Subject::Table { table: *table, seq: Seq(number) },
+            LeafSeries::Wallet(player) => Subject::Wallet { player: player.clone(), seq: Seq(number) },
         };
         subject.key()
     }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::tree::LEAVES_PER_PAGE;
-use super::{Series, place_of};
+use super::{LeafSeries, place_of};
 use crate::audit::Place;
 use crate::audit::context::Audit;
 use crate::evidence::Leaf;
@@ -14,11 +14,11 @@ use crate::store::{StoreError, StoredTable};
 impl Audit<'_> {
     /// Checks that every queued leaf has a record. A leaf is committed with its record, so any table or wallet row that
     /// is read afterwards must include that record.
-    pub(in crate::audit) async fn check_queue(&mut self) -> Result<(), StoreError> {
+    pub(in crate::audit) async fn check_queued_leaves(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log.filter(|log| log.state.has_queued) else { return Ok(()) };
         let mut after = i64::MIN;
         loop {
-            let page = log.reads.queued(after, LEAVES_PER_PAGE).await?;
+            let page = log.reads.queued_leaves(after, LEAVES_PER_PAGE).await?;
             let mut lengths = BTreeMap::new();
             for (id, bytes) in &page {
                 after = *id;
@@ -29,7 +29,7 @@ impl Audit<'_> {
                     );
                     continue;
                 };
-                let (series, number) = Series::from_subject(&subject);
+                let (series, number) = LeafSeries::from_subject(&subject);
                 if !self.is_in_scope(&series) {
                     continue;
                 }
@@ -62,8 +62,8 @@ impl Audit<'_> {
             let page = log.reads.first_leaves(next..log.state.leaves, LEAVES_PER_PAGE).await?;
             next = page.last().map_or(log.state.leaves, |last| last.index + 1);
             for leaf in page.iter().filter_map(|stored| Leaf::decode(&stored.bytes).ok()) {
-                let (series, number) = Series::from_subject(&leaf.subject);
-                let done = self.start_marks().map_or(0, |start| start.last_logged(&series).link.number);
+                let (series, number) = LeafSeries::from_subject(&leaf.subject);
+                let done = self.start_baselines().map_or(0, |start| start.last_logged_entry(&series).link.number);
                 if (1..=done).contains(&number) {
                     self.add_log_finding(place_of(&leaf.subject), "it is logged again since the last check".to_owned());
                 } else if number.checked_sub(1) == Some(done) && !self.was_compared(&series).await? {
@@ -81,8 +81,8 @@ impl Audit<'_> {
     }
 
     /// Whether a table or wallet check has compared the leaves of `series`.
-    async fn was_compared(&self, series: &Series) -> Result<bool, StoreError> {
-        Ok(if self.start_marks().is_some() {
+    async fn was_compared(&self, series: &LeafSeries) -> Result<bool, StoreError> {
+        Ok(if self.start_baselines().is_some() {
             self.was_replayed(series)
         } else {
             self.expected_leaf_count(series).await?.is_some()
@@ -90,18 +90,18 @@ impl Audit<'_> {
     }
 
     /// Whether `series` is within the scope of this audit.
-    pub(super) fn is_in_scope(&self, series: &Series) -> bool {
+    pub(super) fn is_in_scope(&self, series: &LeafSeries) -> bool {
         self.scope.only.is_none() || self.scope.only == series.table()
     }
 
     /// Returns the number of leaves that `series` should have, according to the current row of its table or wallet.
     /// Returns `None` if there is no row.
-    async fn expected_leaf_count(&self, series: &Series) -> Result<Option<u64>, StoreError> {
+    async fn expected_leaf_count(&self, series: &LeafSeries) -> Result<Option<u64>, StoreError> {
         let ended = |row: StoredTable| row.hands.saturating_sub(row.latest.is_some_and(|hand| hand.is_open).into());
         let length = match series {
-            Series::Hands(table) => self.store.table(*table).await.map(|row| row.map(ended)),
-            Series::Table(table) => self.store.table(*table).await.map(|row| row.map(|row| row.record.seq.0)),
-            Series::Wallet(player) => {
+            LeafSeries::Hands(table) => self.store.table(*table).await.map(|row| row.map(ended)),
+            LeafSeries::Table(table) => self.store.table(*table).await.map(|row| row.map(|row| row.record.seq.0)),
+            LeafSeries::Wallet(player) => {
                 self.store.wallet(player).await.map(|(_, row)| (row.tip.seq != Seq(0)).then_some(row.tip.seq.0))
             }
         };

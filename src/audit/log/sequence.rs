@@ -2,17 +2,17 @@
 
 use std::collections::VecDeque;
 
-use super::{LogSnapshot, Series, place_of};
+use super::{LeafSeries, LogSnapshot, place_of};
 use crate::audit::Place;
+use crate::audit::baselines::{ChainLink, LoggedEntry};
 use crate::audit::context::Audit;
-use crate::audit::marks::{Link, Logged};
 use crate::audit::rows::PAGE;
 use crate::evidence::{Leaf, Subject};
 use crate::store::{KnownLeaf, StoreError};
 
 /// A cursor over the leaves of one series, in the order of their numbers.
 pub(in crate::audit) struct LeafSequence {
-    series: Series,
+    series: LeafSeries,
     page: VecDeque<NumberedLeaf>,
     /// The number at which the next page begins. `None` after the last page.
     next_page: Option<u64>,
@@ -21,11 +21,11 @@ pub(in crate::audit) struct LeafSequence {
     with_queue: bool,
     /// The log index of the previous record's leaf.
     previous: Option<u64>,
-    pub logged: Logged,
+    pub logged: LoggedEntry,
     /// The last record or hand whose leaf an earlier audit checked, if the replay has not reached it yet. The replay is
     /// compared with the hash saved here, not with the leaves up to this point. This audit does not hash those leaves
     /// again, so they would prove nothing.
-    pending_link: Option<Link>,
+    pending_link: Option<ChainLink>,
 }
 
 struct NumberedLeaf {
@@ -55,7 +55,7 @@ impl LeafSequence {
         // Skip unreadable leaves, because the tree check reports them.
         let entry = |stored: KnownLeaf| {
             let leaf = Leaf::decode(&stored.bytes).ok()?;
-            let (series, number) = Series::from_subject(&leaf.subject);
+            let (series, number) = LeafSeries::from_subject(&leaf.subject);
             (series == self.series).then_some(NumberedLeaf { number, leaf, stored })
         };
         let mut entries: Vec<NumberedLeaf> = rows.into_iter().filter_map(entry).collect();
@@ -72,10 +72,10 @@ impl LeafSequence {
 
 impl Audit<'_> {
     /// Creates a cursor over the leaves of `series`, for a replay that starts after number `done`.
-    pub(in crate::audit) fn leaf_sequence(&self, series: Series, done: u64) -> LeafSequence {
-        let logged = self.start_marks().map_or_else(Logged::default, |start| start.last_logged(&series));
-        if self.start_marks().is_some() {
-            self.with_next_marks(|reached| reached.replayed.insert(series.clone()));
+    pub(in crate::audit) fn leaf_sequence(&self, series: LeafSeries, done: u64) -> LeafSequence {
+        let logged = self.start_baselines().map_or_else(LoggedEntry::default, |start| start.last_logged_entry(&series));
+        if self.start_baselines().is_some() {
+            self.with_next_baselines(|reached| reached.replayed.insert(series.clone()));
         }
         let next_page = logged.leaf.map_or(Some(0), |_| logged.link.number.checked_add(1));
         let pending_link = Some(logged.link).filter(|link| link.number > done);
@@ -98,17 +98,17 @@ impl Audit<'_> {
         sequence: &mut LeafSequence,
         record: &Leaf,
     ) -> Result<Option<u64>, StoreError> {
-        let (_, number) = Series::from_subject(&record.subject);
-        let link = Link { number, hash: record.hash.0 };
+        let (_, number) = LeafSeries::from_subject(&record.subject);
+        let link = ChainLink { number, hash: record.hash.0 };
         if sequence.pending_link.is_some_and(|due| number <= due.number) {
             sequence.pending_link.take_if(|due| *due == link);
             return Ok(None);
         }
-        let mut leaves = self.leaves_up_to(sequence, number).await?;
+        let mut leaves = self.take_leaves_with_number(sequence, number).await?;
         if leaves.is_empty() && !sequence.with_queue {
             (sequence.with_queue, sequence.next_page) = (true, Some(number));
             sequence.page.clear();
-            leaves = self.leaves_up_to(sequence, number).await?;
+            leaves = self.take_leaves_with_number(sequence, number).await?;
         }
         let Some(first) = leaves.first() else {
             if self.log.is_some() {
@@ -145,8 +145,8 @@ impl Audit<'_> {
             _ => {}
         }
         sequence.previous = first.stored.index;
-        if first.stored.index.is_some_and(|index| index < self.boundary()) {
-            sequence.logged = Logged { link, leaf: first.stored.index };
+        if first.stored.index.is_some_and(|index| index < self.next_audit_first_leaf()) {
+            sequence.logged = LoggedEntry { link, leaf: first.stored.index };
         }
         Ok(first.stored.index)
     }
@@ -157,8 +157,8 @@ impl Audit<'_> {
         mut sequence: LeafSequence,
         open: Option<u64>,
     ) -> Result<(), StoreError> {
-        if let Some(Link { number, .. }) = sequence.pending_link {
-            let step = if matches!(sequence.series, Series::Hands(_)) { "hand" } else { "record" };
+        if let Some(ChainLink { number, .. }) = sequence.pending_link {
+            let step = if matches!(sequence.series, LeafSeries::Hands(_)) { "hand" } else { "record" };
             let at = sequence.series.table().map(Place::table).unwrap_or_default();
             self.add_log_finding(at, format!("{step} {number} is missing, or has changed since an earlier check"));
         }
@@ -175,7 +175,7 @@ impl Audit<'_> {
 
     /// Returns the leaves with the given number. Reports any remaining leaves with lower numbers, because they have no
     /// record.
-    async fn leaves_up_to(
+    async fn take_leaves_with_number(
         &mut self,
         sequence: &mut LeafSequence,
         number: u64,

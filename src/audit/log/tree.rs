@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{LogSnapshot, Series};
+use super::{LeafSeries, LogSnapshot};
 use crate::audit::context::Audit;
 use crate::audit::rows::PAGE;
 use crate::audit::{LogFinding, Place, Witness};
@@ -40,7 +40,7 @@ impl Audit<'_> {
     pub(in crate::audit) async fn check_tree(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log else { return Ok(()) };
         self.check_surplus_hashes(log).await?;
-        let mut tree = self.start_marks().map_or_else(Frontier::default, |start| start.log.clone());
+        let mut tree = self.start_baselines().map_or_else(Frontier::default, |start| start.log.clone());
         let first = tree.size();
         let size = log.state.head.size.min(log.state.leaves);
         if size < first {
@@ -52,7 +52,7 @@ impl Audit<'_> {
         let mut claims = self.collect_heads(log);
         let older = verify_older_heads(log, &mut claims, tree.head()).await?;
         let mut undecided = claims[older..].iter_mut().peekable();
-        let boundary = self.boundary();
+        let boundary = self.next_audit_first_leaf();
         let mut at_boundary = None;
         let mut decide = |tree: &Frontier| {
             if tree.size() == boundary {
@@ -87,7 +87,7 @@ impl Audit<'_> {
         // Advance the log's resume point only if the tree has no findings. Each job has a separate report, so the
         // findings of other jobs do not count here.
         if self.report.log.is_empty() && self.report.records.findings.is_empty() {
-            self.with_next_marks(|reached| reached.log = at_boundary);
+            self.with_next_baselines(|reached| reached.log = at_boundary);
         }
         Ok(())
     }
@@ -116,7 +116,7 @@ impl Audit<'_> {
 
     fn fingerprint_leaf(&mut self, StoredLeaf { index, bytes }: &StoredLeaf) {
         match Leaf::decode(bytes) {
-            Ok(leaf) if self.is_in_scope(&Series::from_subject(&leaf.subject).0) => {
+            Ok(leaf) if self.is_in_scope(&LeafSeries::from_subject(&leaf.subject).0) => {
                 self.hashed.add(self.scope.salt, *index, bytes);
             }
             Ok(_) => {}

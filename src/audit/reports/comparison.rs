@@ -67,7 +67,7 @@ impl Comparison {
 
     /// Adds the log entry at `index` to the expected totals. `add` writes the entry to a batch. Entries can arrive in
     /// any order.
-    pub fn count_entry(&mut self, index: u64, add: impl FnOnce(&mut Batch)) {
+    pub fn add_log_entry(&mut self, index: u64, add: impl FnOnce(&mut Batch)) {
         if index >= self.head.size {
             return;
         }
@@ -87,12 +87,12 @@ impl Comparison {
         if is_common && batch.sums.len() < PAGE as usize {
             self.common = batch;
         } else {
-            self.count_sums(index, batch);
+            self.add_expected_sums(index, batch);
         }
     }
 
     /// Adds an entry to the expected totals, but only for the stored sums that already included it when they were read.
-    fn count_sums(&mut self, index: u64, batch: Batch) {
+    fn add_expected_sums(&mut self, index: u64, batch: Batch) {
         for row in batch.sums.into_iter().map(|(key, sum)| StoredSum { id: key.into(), sum }) {
             if self.sizes.range(..&row.id).next_back().is_some_and(|(_, size)| index < *size) {
                 self.counted.add_sum(&row);
@@ -109,7 +109,7 @@ impl Comparison {
     ) -> Result<Option<Vec<String>>, StoreError> {
         let common = std::mem::take(&mut self.common);
         // Index 0 makes the common entries count towards every sum, because every sum includes the log's first entry.
-        self.count_sums(0, common);
+        self.add_expected_sums(0, common);
         self.read_hands(reads).await?;
         self.read_seats(reads).await?;
         let after = store.report_cursor().await?;
@@ -127,7 +127,7 @@ impl Comparison {
                 } else if let (Some((currency, row)), Ok(facts)) = (stored.decode(), Facts::decode(&stored.facts[..])) {
                     let mut batch = Batch::default();
                     count::add_settled_hand(&mut batch, &currency, row.stamp, row.hand, row.number, &facts);
-                    self.count_sums(row.stamp.index, batch);
+                    self.add_expected_sums(row.stamp.index, batch);
                 }
             }
             page = reads.stored_hands(Some(last), self.head.size, PAGE).await?;

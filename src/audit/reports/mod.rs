@@ -51,11 +51,11 @@ impl Audit<'_> {
 
     /// Adds the log entry at `index` to the expected report totals. Does nothing if `index` is `None`, as for an entry
     /// that is still queued.
-    pub(super) fn count_for_reports(&self, index: Option<u64>, add: impl FnOnce(&mut Batch, u64)) {
+    pub(super) fn add_to_expected_reports(&self, index: Option<u64>, add: impl FnOnce(&mut Batch, u64)) {
         if let Some((comparison, index)) = self.comparison.zip(index)
             && let Some(comparison) = &mut *comparison.lock()
         {
-            comparison.count_entry(index, |batch| add(batch, index));
+            comparison.add_log_entry(index, |batch| add(batch, index));
         }
     }
 
@@ -64,7 +64,7 @@ impl Audit<'_> {
     pub(super) async fn check_reports(&mut self) -> Result<(), StoreError> {
         let parts = self.store.parts();
         let (Some(store), Some(reads)) = (parts.reports, parts.report_audit) else { return Ok(()) };
-        if let Some(size) = self.confirm_reports(store, reads).await {
+        if let Some(size) = self.entry_count_if_reports_match(store, reads).await {
             self.report.coverage.report_leaves = Some(size);
             return Ok(());
         }
@@ -90,7 +90,7 @@ impl Audit<'_> {
     }
 
     /// Returns the number of log entries in the reports, if the reports match the totals from the table checks.
-    async fn confirm_reports(&self, store: &dyn ReportStore, reads: &dyn ReportAudit) -> Option<u64> {
+    async fn entry_count_if_reports_match(&self, store: &dyn ReportStore, reads: &dyn ReportAudit) -> Option<u64> {
         let (comparison, log) = (self.comparison?.lock().take()?, self.log?);
         let head = comparison.head;
         // If there are no findings, each leaf was counted exactly once with the right records, and the stored hashes
@@ -115,7 +115,7 @@ impl Audit<'_> {
         for _ in 0..MAX_ATTEMPTS {
             let comparison = Comparison::begin(store, reads, self.scope.salt).await?;
             let mut comparison = comparison.ok_or(SkipReason::Other("another version of the dealer wrote them"))?;
-            self.count_log(&mut comparison).await?;
+            self.add_log_to_comparison(&mut comparison).await?;
             let size = comparison.head.size;
             if let Some(differences) = comparison.finish(store, reads).await? {
                 return Ok((size, differences));
@@ -125,7 +125,7 @@ impl Audit<'_> {
     }
 
     /// Adds the log's entries to `comparison`, up to the reports' cursor.
-    async fn count_log(&self, comparison: &mut Comparison) -> Result<(), SkipReason> {
+    async fn add_log_to_comparison(&self, comparison: &mut Comparison) -> Result<(), SkipReason> {
         let head = comparison.head;
         let mut tree = Frontier::default();
         while tree.size() < head.size {
@@ -143,7 +143,7 @@ impl Audit<'_> {
                 };
                 for (leaf, content) in page.iter().zip(&contents) {
                     let index = tree.size();
-                    comparison.count_entry(index, |batch| count::add_entry(batch, index, content));
+                    comparison.add_log_entry(index, |batch| count::add_entry(batch, index, content));
                     tree.push(leaf);
                 }
             }

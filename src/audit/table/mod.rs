@@ -1,23 +1,23 @@
 //! Checks a table: replays its records, hands and transfers in order, and compares the result with the table's row.
 
+mod baseline;
 mod columns;
-mod mark;
 mod row;
 
 pub(super) use columns::cap_millis;
 
+use super::baselines::TableBaseline;
 use super::conduct::{ActivitySinceDeal, check_same_request};
 use super::context::{Audit, format_list};
 use super::deck::PendingDeck;
-use super::hand_columns::WakeTimes;
-use super::log::{LeafSequence, Series};
-use super::marks::TableMark;
+use super::hand_columns::ExpectedWakeTimes;
+use super::log::{LeafSequence, LeafSeries};
 use super::resume::{table_after_invalid_hand, table_after_invalid_record};
 use super::rows::{PAGE, Rows};
 use super::{Finding, Place};
 use crate::engine::Currency;
 use crate::evidence::{Leaf, Subject};
-use crate::ledger::{HandId, PlayerResult, TableId, Transfer, transfer_in};
+use crate::ledger::{HandId, PlayerResult, TableId, Transfer, currency_transfer};
 use crate::record::{HandRecord, Hash, Seq, Stream, TableRecord, Tip};
 use crate::replay::{PlayedHand, PlayedTable};
 use crate::reports::count;
@@ -62,12 +62,12 @@ struct TableReplay<'a> {
     /// Recently replayed hands, whose decks are read in one batch.
     pending_decks: Vec<PendingDeck>,
     since_deal: ActivitySinceDeal,
-    wake_times: WakeTimes,
+    wake_times: ExpectedWakeTimes,
     /// The position at which the next audit will resume.
-    mark: TableMark,
-    /// Whether `mark` is still advancing with the replay. It stops at the first record or hand that has no leaf under
-    /// the log's stored head.
-    is_at_mark: bool,
+    baseline: TableBaseline,
+    /// Whether `baseline` is still advancing with the replay. It stops at the first record or hand that has no leaf
+    /// under the log's stored head.
+    is_at_baseline: bool,
 }
 
 impl TableReplay<'_> {
@@ -87,8 +87,8 @@ impl TableReplay<'_> {
             pending_decks,
             since_deal,
             wake_times,
-            mark: TableMark::default(),
-            is_at_mark: true,
+            baseline: TableBaseline::default(),
+            is_at_baseline: true,
         }
     }
 }
@@ -98,18 +98,19 @@ impl Audit<'_> {
     /// unreadable, everything is still replayed, but the result is not compared.
     pub(super) async fn check_table(&mut self, id: TableId, row: Option<&StoredTable>) -> Result<Hash, StoreError> {
         let mut replay = TableReplay::new(id, row);
-        if let Some(mark) = self.start_marks().and_then(|start| start.tables.get(&id)).filter(|it| it.record.number > 0)
+        if let Some(baseline) =
+            self.start_baselines().and_then(|start| start.tables.get(&id)).filter(|it| it.record.number > 0)
         {
             if let Some(row) = row
-                && replay.restore_if_idle(mark, row)
+                && replay.restore_if_idle(baseline, row)
             {
                 self.compare_with_row(&replay, row).await?;
                 return Ok(self.finish_table(replay));
             }
-            self.resume_from_mark(&mut replay, mark).await?;
+            self.resume_from_baseline(&mut replay, baseline).await?;
         }
-        let seq = replay.mark.record.number;
-        let number = replay.mark.hand.number;
+        let seq = replay.baseline.record.number;
+        let number = replay.baseline.hand.number;
         let store = self.store;
         let all = TransferQuery::all(TransfersOf::Table(id));
         // In a store that is not shared, reading hands blocks commits, so use smaller pages and do not prefetch.
@@ -135,11 +136,11 @@ impl Audit<'_> {
         mut replay: TableReplay<'_>,
         readers: &mut TableReaders<'_>,
     ) -> Result<Hash, StoreError> {
-        let TableReplay { id, row, mark: start, .. } = replay;
+        let TableReplay { id, row, baseline: start, .. } = replay;
         let at = Place::table(id);
         let (last_seq, last_number) = row.map_or((u64::MAX, u64::MAX), |row| (row.record.seq.0, row.hands));
-        let mut record_leaves = self.leaf_sequence(Series::Table(id), start.record.number);
-        let mut hand_leaves = self.leaf_sequence(Series::Hands(id), start.hand.number);
+        let mut record_leaves = self.leaf_sequence(LeafSeries::Table(id), start.record.number);
+        let mut hand_leaves = self.leaf_sequence(LeafSeries::Hands(id), start.hand.number);
         while let Some(record) = self.next_row(&at, &mut readers.records, |next| record_seq(next) <= last_seq).await? {
             let is_earlier = |hand: &AuditedHand| hand.number <= last_number && begins_before(hand, &record);
             while let Some(hand) = self.next_row(&at, &mut readers.hands, is_earlier).await? {
@@ -154,11 +155,11 @@ impl Audit<'_> {
             let subject = Subject::Table { table: id, seq: record.record.seq };
             let index = self.compare_with_leaf(&mut record_leaves, &Leaf { subject, hash: record.record.hash }).await?;
             if let Some(applied) = applied {
-                self.count_for_reports(index, |batch, index| {
+                self.add_to_expected_reports(index, |batch, index| {
                     count::add_table_record(batch, index, id, record.record.seq, &applied);
                 });
             }
-            replay.advance_mark(record_leaves.is_logged(record_seq(&record)));
+            replay.advance_baseline(record_leaves.is_logged(record_seq(&record)));
         }
         while let Some(hand) = self.next_row(&at, &mut readers.hands, |hand| hand.number <= last_number).await? {
             self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
@@ -167,12 +168,12 @@ impl Audit<'_> {
             self.observe_newer_records(&mut replay.since_deal, id, played.tip.seq).await?;
         }
         self.check_suspect_timeouts(&mut replay.since_deal);
-        replay.mark.opened_decks += self.check_decks(id, std::mem::take(&mut replay.pending_decks)).await?;
-        (replay.mark.logged_record, replay.mark.logged_hand) = (record_leaves.logged, hand_leaves.logged);
+        replay.baseline.opened_decks += self.check_decks(id, std::mem::take(&mut replay.pending_decks)).await?;
+        (replay.baseline.logged_record, replay.baseline.logged_hand) = (record_leaves.logged, hand_leaves.logged);
         self.finish_sequence(record_leaves, None).await?;
         self.finish_sequence(hand_leaves, replay.open).await?;
         if let Some(row) = row {
-            self.check_newer_data(&mut replay, row, readers).await?;
+            self.check_data_beyond_row(&mut replay, row, readers).await?;
             self.compare_with_row(&replay, row).await?;
         }
         self.check_hand_columns(id, start.hand.number, &replay.wake_times).await?;
@@ -182,7 +183,7 @@ impl Audit<'_> {
     /// Saves the table's resume point for the next audit, and returns the table's last hash.
     fn finish_table(&mut self, replay: TableReplay<'_>) -> Hash {
         self.unreported.tables += 1;
-        self.with_next_marks(|reached| reached.tables.insert(replay.id, replay.mark));
+        self.with_next_baselines(|reached| reached.tables.insert(replay.id, replay.baseline));
         let table = replay.table.map_or(Hash::default(), |table| table.tip.hash);
         replay.latest.map_or(table, |latest| latest.1)
     }
@@ -213,19 +214,21 @@ impl Audit<'_> {
             replay.open = Some(number);
             self.report.coverage.open_hands += 1;
         } else if let Some(last) = stored.records.last() {
-            self.with_next_marks(|reached| reached.first_hand = reached.first_hand.into_iter().chain([id]).min());
+            self.with_next_baselines(|reached| reached.first_hand = reached.first_hand.into_iter().chain([id]).min());
             let subject = Subject::Hand { table, number, hand: id };
             let index = self.compare_with_leaf(leaves, &Leaf { subject, hash: last.record.hash }).await?;
             if let Some((played, events)) = played.as_ref().zip(events) {
-                self.count_for_reports(index, |batch, index| count::add_finished_hand(batch, index, played, &events));
+                self.add_to_expected_reports(index, |batch, index| {
+                    count::add_finished_hand(batch, index, played, &events);
+                });
             }
         }
-        replay.advance_mark(leaves.is_logged(number));
+        replay.advance_baseline(leaves.is_logged(number));
         if self.deck_reader().is_some() {
-            replay.pending_decks.push(PendingDeck { stored, bond, is_marked: replay.is_at_mark });
+            replay.pending_decks.push(PendingDeck { stored, bond, is_in_baseline: replay.is_at_baseline });
         }
         if replay.pending_decks.len() >= HANDS_PER_PAGE as usize {
-            replay.mark.opened_decks += self.check_decks(table, std::mem::take(&mut replay.pending_decks)).await?;
+            replay.baseline.opened_decks += self.check_decks(table, std::mem::take(&mut replay.pending_decks)).await?;
         }
         self.yield_periodically().await;
         Ok(())
@@ -256,7 +259,7 @@ impl Audit<'_> {
                 self.compare_currency(&at, "its currency", named.as_str(), currency);
                 // Comparing the transfers as text also compares their currencies. A stored transfer gets its currency
                 // from its wallet's key.
-                let expected = transfer_in(currency, replay.id, sealed.seq, &record.event);
+                let expected = currency_transfer(currency, replay.id, sealed.seq, &record.event);
                 self.compare(&at, "its transfer", &format_list(&moved), &format_list(&expected));
                 self.warn_if_out_of_order(&at, replay.since_deal.order.check_table_time(table.table.hand(), &record));
                 let before = replay.table.replace(table).map(|before| before.table);

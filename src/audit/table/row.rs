@@ -11,7 +11,7 @@ use crate::store::{StoreError, StoredTable};
 impl Audit<'_> {
     /// Checks that any records, transfers and hands that `row` does not cover were stored after `row` was read. To do
     /// so, reads the table's row again.
-    pub(super) async fn check_newer_data(
+    pub(super) async fn check_data_beyond_row(
         &mut self,
         replay: &mut TableReplay<'_>,
         row: &StoredTable,

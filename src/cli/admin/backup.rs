@@ -16,7 +16,7 @@ use crate::evidence::{Checkpoint, Signer};
 use crate::keyfile;
 use crate::store::sqlite::{self, BackupSummary, Schema, SqliteStore};
 use crate::store::{Store, StoreError};
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 use crate::world::World;
 
 /// Options of `backup`.
@@ -152,7 +152,7 @@ fn describe_log_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &BackupSummar
     let default = DefaultKeyFiles::for_database(url).map(|default| default.secret);
     let mut files = read_keys(args.log_keys.files().map(Path::to_owned), default, keyfile::log::load);
     files.retain(|(_, keys)| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok());
-    let line = |file: &str| format!("{file}: the key of the log {}", for_terminal(checkpoint.origin()));
+    let line = |file: &str| format!("{file}: the key of the log {}", escape_for_terminal(checkpoint.origin()));
     if files.is_empty() {
         return vec![line("NO FILE FOUND (see --tlog-key-file)")];
     }

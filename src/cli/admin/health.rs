@@ -6,7 +6,7 @@ use anyhow::{Context, anyhow};
 use clap::builder::FalseyValueParser;
 
 use crate::cli::args::access::CertificateArgs;
-use crate::cli::args::error_hints::{self, OptionSet, Target};
+use crate::cli::args::error_hints::{self, ConnectionOptionSet, Target};
 use crate::cli::exit::{CLEAN, UNAVAILABLE};
 use crate::cli::output::{in_words, warn};
 use crate::client::{Address, Health, check_health};
@@ -41,7 +41,7 @@ pub(in crate::cli) async fn run(args: &HealthArgs) -> u8 {
         let health = if args.live { Health::Live } else { Health::Ready };
         let has_tls = args.tls || args.connect.has_tls();
         let tls = has_tls.then(|| args.certificate.read()).transpose()?;
-        let target = Target::select(args.connect.clone(), tls, OptionSet::Health)?;
+        let target = Target::select(args.connect.clone(), tls, ConnectionOptionSet::Health)?;
         check_health(&target.address, None, health).await.with_context(|| args.connect.to_string())
     };
     let result = tokio::time::timeout(TIMEOUT, Box::pin(error_hints::with_error_hints(check))).await;

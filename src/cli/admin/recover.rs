@@ -10,7 +10,7 @@ use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, Decks, Waits};
 use crate::fairness::SealingKey;
 use crate::record::Micros;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 use crate::world::World;
 
 /// Options of `recover`.
@@ -89,7 +89,7 @@ async fn recover_hands(dealer: &Dealer, dry_run: bool, clock: impl Fn() -> Micro
                     format!("cannot be read: {error}")
                 }
             };
-            say!("{}  table {} hand {}: {}", hand.id, hand.table, hand.hand, for_terminal(&text));
+            say!("{}  table {} hand {}: {}", hand.id, hand.table, hand.hand, escape_for_terminal(&text));
         }
         after = next;
         if after.is_none() {
@@ -114,7 +114,7 @@ async fn recover_hands(dealer: &Dealer, dry_run: bool, clock: impl Fn() -> Micro
         say!(
             "table {} hand {hand}: cannot be settled: {}",
             Uuid::from_bytes(table.0),
-            for_terminal(&error.to_string())
+            escape_for_terminal(&error.to_string())
         );
     }
     say!("{} settled", round.settled);

@@ -6,7 +6,7 @@ use crate::cli::args::access::AccessArgs;
 use crate::cli::exit::CLEAN;
 use crate::client::Address;
 use crate::pb;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 use crate::world::World;
 
 /// Options of `void`.
@@ -46,6 +46,6 @@ pub async fn run(args: &VoidArgs) -> anyhow::Result<u8> {
     let request = pb::VoidHandRequest { hand_id, reason, request_id };
     let mut client = args.access.connect(&args.connect).await?;
     let hand = client.dealer.void_hand(request).await?.into_inner().hand.unwrap_or_default();
-    say!("hand {} is void: {}", for_terminal(&hand.hand_id), for_terminal(&hand.void_reason));
+    say!("hand {} is void: {}", escape_for_terminal(&hand.hand_id), escape_for_terminal(&hand.void_reason));
     Ok(CLEAN)
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 
-use super::error_hints::{OptionSet, Target, check_before_retrying};
+use super::error_hints::{ConnectionOptionSet, Target, check_before_retrying};
 use super::shell_quote;
 use crate::client::{Address, Client, Tls};
 use crate::config::TokenConfig;
@@ -45,7 +45,7 @@ impl AccessArgs {
     /// # Errors
     /// If the service cannot be reached, or a certificate, key or token file cannot be used.
     pub async fn connect(&self, address: &Address) -> anyhow::Result<Client> {
-        Box::pin(Client::connect(self.to(address)?)).await.with_context(|| format!("address {address}"))
+        Box::pin(Client::connect(self.with_credentials(address)?)).await.with_context(|| format!("address {address}"))
     }
 
     /// Formats the connection options as a user would type them, so that another command can reach the same service.
@@ -65,7 +65,7 @@ impl AccessArgs {
     ///
     /// # Errors
     /// If a certificate or key file cannot be used.
-    pub fn to(&self, address: &Address) -> anyhow::Result<Address> {
+    pub fn with_credentials(&self, address: &Address) -> anyhow::Result<Address> {
         Ok(self.target(address)?.address)
     }
 
@@ -82,7 +82,7 @@ impl AccessArgs {
     pub(in crate::cli) fn target(&self, address: &Address) -> anyhow::Result<Target> {
         let files = || anyhow::Ok(Tls { ca: self.ca.as_deref().map(read).transpose()?, ..self.certificate.read()? });
         let tls = (address.has_tls() || self.ca.is_some()).then(files).transpose()?;
-        Target::select(address.clone().with_token(self.token.token_file.clone()), tls, OptionSet::Standard)
+        Target::select(address.clone().with_token(self.token.token_file.clone()), tls, ConnectionOptionSet::Standard)
     }
 }
 
@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn command_line_quotes_each_given_file() {
+    fn generated_command_line_quotes_file_paths() {
         let certificate = CertificateArgs { certificate: None, certificate_key: None };
         let token = TokenConfig { token_file: Some("ada's token".into()) };
         let access = AccessArgs { ca: Some("ca.pem".into()), certificate, token };

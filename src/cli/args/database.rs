@@ -75,7 +75,7 @@ pub(in crate::cli) fn warn_about_url(url: &DatabaseUrl) {
         DatabaseUrl::Sqlite(_) => None,
     };
     let has_log = tracing::dispatcher::get_default(|log| !log.is::<NoSubscriber>());
-    for warning in ignored.into_iter().flatten().chain(url.name_warning()) {
+    for warning in ignored.into_iter().flatten().chain(url.file_name_warning()) {
         if has_log {
             tracing::warn!("{warning}");
         } else {

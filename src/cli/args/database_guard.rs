@@ -25,7 +25,7 @@ fn append_suffix(path: &Path, suffix: &str) -> PathBuf {
 }
 
 /// Fails if an SQLite database is missing or blank although a marker file or key file shows that it was once in use.
-pub(in crate::cli) fn check_not_lost(url: &DatabaseUrl, has_configured_keys: bool) -> anyhow::Result<()> {
+pub(in crate::cli) fn check_database_not_lost(url: &DatabaseUrl, has_configured_keys: bool) -> anyhow::Result<()> {
     let DatabaseUrl::Sqlite(path) = url else { return Ok(()) };
     let has_key_file = url.key_path().is_some_and(|key| key.exists());
     let marker = append_suffix(path, MARKER_SUFFIX);

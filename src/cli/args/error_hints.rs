@@ -5,8 +5,8 @@ use std::cell::RefCell;
 use tokio_rustls::rustls::CertificateError;
 
 use crate::cli::output::{in_words, reword, warn};
-use crate::client::{Address, Diagnosis, Tls, call_failure, diagnose};
-use crate::text::for_message;
+use crate::client::{Address, Diagnosis, Tls, as_failed_call, diagnose};
+use crate::text::escape_line;
 use crate::trust::SIGNATURE_ADVICE;
 
 const PORT_HINT: &str = "give --connect the address of the dealer's --listen (port 50051 by default)";
@@ -20,7 +20,7 @@ tokio::task_local! {
 
 /// The set of connection options that a command accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::cli) enum OptionSet {
+pub(in crate::cli) enum ConnectionOptionSet {
     Standard,
     /// The options of `health`, which has `--tls` instead of `--ca`.
     Health,
@@ -33,7 +33,7 @@ pub(in crate::cli) enum OptionSet {
 pub(in crate::cli) struct Target {
     pub address: Address,
     tls: Tls,
-    options: OptionSet,
+    options: ConnectionOptionSet,
 }
 
 /// Runs a command. If it fails in a call to the most recently selected [`Target`], adds advice to the error.
@@ -50,7 +50,7 @@ pub(in crate::cli) async fn with_error_hints<T>(command: impl Future<Output = an
 /// Adds advice to an error's message, keeping its exit code. Call this only within [`with_error_hints`].
 pub(in crate::cli) async fn add_hint(error: anyhow::Error) -> anyhow::Error {
     let target = TARGET.try_with(|target| target.borrow().clone()).ok().flatten();
-    let Some((target, failed)) = target.zip(error.chain().find_map(call_failure)) else { return error };
+    let Some((target, failed)) = target.zip(error.chain().find_map(as_failed_call)) else { return error };
     let message = match failed.reason.as_str() {
         "NOT_AUTHENTICATED" => target.format_message(&target.credentials_hint(&failed.message)),
         "NOT_ALLOWED" if failed.message.contains("role") => {
@@ -86,10 +86,10 @@ pub(in crate::cli) async fn check_before_retrying(targets: &[Target]) -> anyhow:
 
 impl Target {
     /// Applies the TLS settings, if any, and records this service as the one that later errors refer to.
-    pub fn select(address: Address, tls: Option<Tls>, options: OptionSet) -> anyhow::Result<Target> {
+    pub fn select(address: Address, tls: Option<Tls>, options: ConnectionOptionSet) -> anyhow::Result<Target> {
         let address = match &tls {
             None => Ok(address),
-            Some(tls) if options == OptionSet::Health => address.with_unverified_tls(tls),
+            Some(tls) if options == ConnectionOptionSet::Health => address.with_unverified_tls(tls),
             Some(tls) => address.over(tls),
         };
         let tls = tls.unwrap_or_default();
@@ -100,7 +100,7 @@ impl Target {
     }
 
     fn format_message(&self, text: &str) -> String {
-        format!("the service at {} {}", self.address, for_message(text))
+        format!("the service at {} {}", self.address, escape_line(text))
     }
 
     fn credentials_hint(&self, why: &str) -> String {
@@ -125,18 +125,18 @@ impl Target {
             (Diagnosis::Unreachable(why), _) => {
                 return format!("cannot be reached ({why}): check --connect, the network and any firewall");
             }
-            (Diagnosis::NeedsTls, OptionSet::Health) => "uses TLS: add --tls",
+            (Diagnosis::NeedsTls, ConnectionOptionSet::Health) => "uses TLS: add --tls",
             (Diagnosis::NeedsTls, _) => {
                 return format!("uses TLS: use --connect https://{}, and add --ca FILE for a private CA", self.address);
             }
-            (Diagnosis::HasNoTls, OptionSet::Health) => {
+            (Diagnosis::HasNoTls, ConnectionOptionSet::Health) => {
                 "does not use TLS: connect without --tls, RAZZ_TLS_CERTIFICATE and https://"
             }
             (Diagnosis::HasNoTls, _) => {
                 "does not use TLS: connect without --ca, RAZZ_CA and https://, or start it with --tls-certificate"
             }
             (Diagnosis::ServerCertificate(why), _) => return self.certificate_hint(why),
-            (Diagnosis::NeedsClientCertificate, OptionSet::Console) => {
+            (Diagnosis::NeedsClientCertificate, ConnectionOptionSet::Console) => {
                 "requires a client certificate, which the console never sends: start the dealer with --token-keys too"
             }
             (Diagnosis::NeedsClientCertificate, _) => {

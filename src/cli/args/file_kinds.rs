@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 use crate::cli::exit::{UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{in_words, reword, warn};
 use crate::evidence::{EVIDENCE_FORMAT, Verifier, saved};
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 /// The number of bytes read from the start of a file to detect its type.
 const HEAD_BYTES: u16 = 32 * 1024;
@@ -230,7 +230,7 @@ impl InputFiles {
             let FileKind { name, usage, .. } = kinds.next()?;
             let path = path.to_string_lossy();
             let expected = FILE_KINDS.iter().find(|kind| kind.readers.contains(reader))?.name;
-            Some(format!("`{reader}` expects {expected}. {} is {name}: {usage}", for_terminal(&path)))
+            Some(format!("`{reader}` expects {expected}. {} is {name}: {usage}", escape_for_terminal(&path)))
         })
     }
 }

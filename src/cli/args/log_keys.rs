@@ -81,12 +81,12 @@ impl DefaultKeyFiles {
     }
 
     /// Returns whether `serve` created these keys and has not yet started the log.
-    pub fn may_start(&self, keys: &[Signer]) -> bool {
+    pub fn may_start_log(&self, keys: &[Signer]) -> bool {
         input::read_text(&self.permit).is_ok_and(|permit| !keys.is_empty() && permit == verifier_lines(keys))
     }
 
     /// Removes the permit file, if it exists, to record that the log has started.
-    pub fn mark_started(&self) -> anyhow::Result<()> {
+    pub fn mark_log_started(&self) -> anyhow::Result<()> {
         match fs::remove_file(&self.permit) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             removed => removed.and_then(|()| files::sync_parent_folder(&self.permit)).with_context(|| {

@@ -30,7 +30,7 @@ pub(in crate::cli) fn load<'a>(
 ) -> anyhow::Result<Vec<Verifier>> {
     let keys: Result<Vec<_>, _> = values.into_iter().map(|value| parse_keys_or_file(value)).collect();
     // Drop the error chain, so that a missing file counts as a usage error rather than an outage.
-    Ok(deduplicate(keys.map_err(|why| anyhow::anyhow!("{option}: {}", text::for_terminal(&why)))?.concat()))
+    Ok(deduplicate(keys.map_err(|why| anyhow::anyhow!("{option}: {}", text::escape_for_terminal(&why)))?.concat()))
 }
 
 fn parse_keys_or_file(value: &str) -> Result<Vec<Verifier>, String> {

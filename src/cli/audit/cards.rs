@@ -14,7 +14,7 @@ use crate::engine::Seat;
 use crate::evidence::saved;
 use crate::fairness::{CardSecret, HandRef, Revealed, take_over};
 use crate::input;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 use crate::world::World;
 
 /// The subcommands of `cards`.
@@ -72,7 +72,7 @@ fn new_key(path: &Path) -> anyhow::Result<u8> {
     let written = AtomicFile::with_contents(path, PRIVATE_MODE, text.as_bytes()).and_then(AtomicFile::publish);
     written.with_context(|| format!("key file {}", path.display()))?;
     let public = CardSecret::new(*bytes).card_key();
-    say!("{}: card_key {public:?}", for_terminal(&path.to_string_lossy()));
+    say!("{}: card_key {public:?}", escape_for_terminal(&path.to_string_lossy()));
     say!("in JSON: {}", encode_base64(public.bytes()));
     Ok(CLEAN)
 }

@@ -10,7 +10,7 @@ use crate::cli::output::in_words;
 use crate::evidence::Checkpoint;
 use crate::evidence::saved::{self, RecoveredCheckpoint};
 use crate::input;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 /// The extension of checkpoint files. This constant and the next three define the layout of a log watcher's folder.
 pub(super) const EXTENSION: &str = "checkpoint";
@@ -62,7 +62,7 @@ pub(super) fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
         }
         let is_watcher_file =
             name == KEYS_FILE || name == COMPARED_FILE || name.as_encoded_bytes().starts_with(b".razz-dealer-");
-        if !is_watcher_file || read_listed(&path).iter().any(Result::is_ok) {
+        if !is_watcher_file || read_regular_file(&path).iter().any(Result::is_ok) {
             paths.push(path);
         }
     }
@@ -85,7 +85,7 @@ pub(super) fn read_checkpoints(path: &Path) -> Vec<anyhow::Result<SavedCheckpoin
 
 /// Like [`read_checkpoints`], but for a path from [`list_files`]. Rejects anything but a regular file, because reading
 /// a pipe or a device could block forever.
-pub(super) fn read_listed(path: &Path) -> Vec<anyhow::Result<SavedCheckpoint>> {
+pub(super) fn read_regular_file(path: &Path) -> Vec<anyhow::Result<SavedCheckpoint>> {
     match fs::metadata(path) {
         Ok(found) if found.is_dir() && path.is_symlink() => vec![Err(anyhow!("it is a link to a folder"))],
         Ok(found) if found.is_dir() => vec![Err(anyhow!("the folder cannot be listed"))],
@@ -95,13 +95,13 @@ pub(super) fn read_listed(path: &Path) -> Vec<anyhow::Result<SavedCheckpoint>> {
 }
 
 /// Returns the checkpoints in a file that pass `check`, and a one-line warning if anything in the file was skipped.
-pub(super) fn read_valid(
+pub(super) fn read_valid_checkpoints(
     path: &Path,
     check: impl Fn(&Checkpoint) -> anyhow::Result<()>,
 ) -> (Vec<SavedCheckpoint>, Option<String>) {
     let mut passed = Vec::new();
     let mut error = None;
-    for found in read_listed(path) {
+    for found in read_regular_file(path) {
         match found.and_then(|saved| check(&saved.checkpoint).map(|()| saved)) {
             Ok(saved) => passed.push(saved),
             Err(why) => error = error.or(Some(why)),
@@ -112,5 +112,5 @@ pub(super) fn read_valid(
 }
 
 pub(super) fn describe_file(path: &Path) -> String {
-    format!("file {}", for_terminal(&path.to_string_lossy()))
+    format!("file {}", escape_for_terminal(&path.to_string_lossy()))
 }

@@ -9,7 +9,7 @@ use crate::cli::args::database::Mode;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::warn;
 use crate::pb;
-use crate::text::{for_history, for_message};
+use crate::text::{escape_for_history, escape_line};
 
 /// Options of `openings`.
 #[derive(Clone, Debug, clap::Args)]
@@ -55,7 +55,7 @@ async fn print_openings(args: &OpeningsArgs, source: &mut HandSource) -> anyhow:
     loop {
         let page = source.list_deck_openings(request.clone()).await?;
         for opening in &page.openings {
-            say!("{}", for_message(&format_opening(opening)));
+            say!("{}", escape_line(&format_opening(opening)));
         }
         count += page.openings.len();
         damaged.extend(page.damaged_table_ids);
@@ -79,5 +79,5 @@ fn format_opening(opening: &pb::DeckOpening) -> String {
 }
 
 fn quoted(text: &str) -> String {
-    format!("\"{}\"", for_history(text, |rest| rest.starts_with('"')))
+    format!("\"{}\"", escape_for_history(text, |rest| rest.starts_with('"')))
 }

@@ -18,7 +18,7 @@ use crate::ledger::{HandId, TableId};
 use crate::pb;
 use crate::replay::HandCards;
 use crate::store::{Store, months};
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 use crate::world::World;
 
 /// Options of `proof`.
@@ -114,7 +114,7 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
     for draft in drafts.collect::<anyhow::Result<Vec<_>>>()? {
         let path = draft.path().display().to_string();
         draft.publish().with_context(|| format!("file {path}"))?;
-        say!("{}", for_terminal(&path));
+        say!("{}", escape_for_terminal(&path));
     }
     if proofs.is_empty() {
         say!("there are no proofs: the hand is not finished, or it was voided without its key");

@@ -128,7 +128,7 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     let scratch = match args.scratch.clone() {
         Some(url) => {
             let config = args.postgres.clone();
-            Some(threads.run(async move { open_scratch(&url, &config).await }).await?)
+            Some(threads.run(async move { open_scratch_store(&url, &config).await }).await?)
         }
         None => None,
     };
@@ -248,7 +248,7 @@ async fn start_embedded_service(args: &LoadArgs, clock: World) -> anyhow::Result
     Embedded::start_with_reports(store, clock).await
 }
 
-async fn open_scratch(url: &str, config: &PostgresConfig) -> anyhow::Result<Arc<dyn Store>> {
+async fn open_scratch_store(url: &str, config: &PostgresConfig) -> anyhow::Result<Arc<dyn Store>> {
     let url = DatabaseUrl::parse(url)?;
     if let DatabaseUrl::Postgres(_) = url {
         database::migrate_schema(&url).await?;

@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use super::names::TableNames;
 use super::options::{CurrencyArgs, Format, ListArgs, PeriodArgs};
-use super::printer::Frame;
+use super::printer::ListLayout;
 use super::service::{Service, ServiceArgs};
 use crate::cli::args::{parse_player, zone};
 use crate::client::Failed;
@@ -35,10 +35,10 @@ impl FilterArgs {
         (!self.all_currencies).then(|| self.currency.name())
     }
 
-    fn frame(&self, noun: &str, currency: Option<&str>) -> Frame {
+    fn list_layout(&self, noun: &str, currency: Option<&str>) -> ListLayout {
         match &self.player {
-            Some(player) => Frame::new(&format!("{noun} of {player}"), currency).with_player_hints(),
-            None => Frame::new(noun, currency),
+            Some(player) => ListLayout::new(&format!("{noun} of {player}"), currency).with_player_hints(),
+            None => ListLayout::new(noun, currency),
         }
     }
 }
@@ -96,8 +96,8 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
         service.check_currency(filter.currency.name(), &settings.currency).map(|()| (settings, table))
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    let frame = filter.frame("Tables", filter.selected_currency());
-    frame.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(row).collect()).await
+    let layout = filter.list_layout("Tables", filter.selected_currency());
+    layout.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(row).collect()).await
 }
 
 /// Options of `hands`.
@@ -139,8 +139,8 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let row = |hand: pb::HandSummary| service.check_currency(filter.currency.name(), &hand.currency).map(|()| hand);
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let (_, pages) = service.list(request, args.list.hand_limit()).await?;
-    let frame = filter.frame("Hands", currency).period(&period).names(names);
-    frame.print(args.list.format(), records::HANDS, pages, |page| page.into_iter().map(row).collect()).await
+    let layout = filter.list_layout("Hands", currency).period(&period).names(names);
+    layout.print(args.list.format(), records::HANDS, pages, |page| page.into_iter().map(row).collect()).await
 }
 
 /// Options of `wallets`.
@@ -166,7 +166,10 @@ pub(in crate::cli) async fn list_wallets(args: &WalletsArgs) -> anyhow::Result<u
         ..Default::default()
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    filter.frame("Wallets", filter.selected_currency()).print(args.list.format(), records::WALLETS, pages, Ok).await
+    filter
+        .list_layout("Wallets", filter.selected_currency())
+        .print(args.list.format(), records::WALLETS, pages, Ok)
+        .await
 }
 
 /// Options of `transfers`.
@@ -208,8 +211,8 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     };
     let row = |row: pb::Transfer| service.check_currency(filter.currency.name(), &row.currency).map(|()| row);
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    let frame = filter.frame("Transfers", currency).period(&period).names(names);
-    frame.print(args.list.format(), records::TRANSFERS, pages, |page| page.into_iter().map(row).collect()).await
+    let layout = filter.list_layout("Transfers", currency).period(&period).names(names);
+    layout.print(args.list.format(), records::TRANSFERS, pages, |page| page.into_iter().map(row).collect()).await
 }
 
 /// Options of `table-history`.
@@ -232,11 +235,11 @@ pub(in crate::cli) struct TableHistoryArgs {
 pub(in crate::cli) async fn list_table_history(args: &TableHistoryArgs) -> anyhow::Result<u8> {
     let service = args.service.connect().await?;
     let (table_id, names) = find_table(&service, Some(&args.table), None).await?;
-    let frame = Frame::new(&format!("History of table {}", names.label(&table_id)), None)
+    let layout = ListLayout::new(&format!("History of table {}", names.label(&table_id)), None)
         .time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
     let request = pb::ListTableChangesRequest { table_id, ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    frame.print(args.list.format(), records::TABLE_CHANGES, pages, Ok).await
+    layout.print(args.list.format(), records::TABLE_CHANGES, pages, Ok).await
 }
 
 /// Options of `staff-records`.
@@ -264,16 +267,16 @@ pub(in crate::cli) struct StaffRecordsArgs {
 
 /// Prints the staff records.
 pub(in crate::cli) async fn list_staff_records(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
-    let frame = match &args.subject {
-        Some(subject) => Frame::new(&format!("Staff records of {subject}"), None)
+    let layout = match &args.subject {
+        Some(subject) => ListLayout::new(&format!("Staff records of {subject}"), None)
             .hint("the spelling of the subject (case matters, and a pause's subject is its table ID)"),
-        None => Frame::new("Staff records", None),
+        None => ListLayout::new("Staff records", None),
     };
     let service = args.service.connect().await?;
     let request =
         pb::ListStaffRecordsRequest { subject: args.subject.clone().unwrap_or_default(), ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    let frame = frame.time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
+    let layout = layout.time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
     let columns = records::staff_record_columns(args.with_cases || !matches!(args.list.format(), Format::Csv));
-    frame.print(args.list.format(), columns, pages, Ok).await
+    layout.print(args.list.format(), columns, pages, Ok).await
 }

@@ -7,7 +7,7 @@ use anyhow::bail;
 use super::options::NO_LIMIT;
 use super::service::Service;
 use crate::pb;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 /// How many of the newest tables are shown by name rather than by ID. The limit bounds the number of calls needed to
 /// look up names.
@@ -73,7 +73,7 @@ impl TableNames {
         let wanted = name.trim().to_lowercase();
         let found = self.by_id.iter().filter(|(_, known)| known.trim().to_lowercase() == wanted);
         let ids: Vec<&str> = found.map(|(id, _)| id.as_str()).collect();
-        let name = for_terminal(name);
+        let name = escape_for_terminal(name);
         match ids[..] {
             [id] => Ok(id.to_owned()),
             [] => bail!(

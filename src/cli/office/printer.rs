@@ -11,10 +11,10 @@ use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{warn, write};
 use crate::lists::{Cell, Column, csv_line};
-use crate::text::{self, for_json, for_message, for_terminal, isolate_rtl};
+use crate::text::{self, escape_for_terminal, escape_json, escape_line, isolate_rtl};
 
 /// Everything that is printed around the rows of a list, such as its title and totals.
-pub(super) struct Frame {
+pub(super) struct ListLayout {
     title: String,
     /// The top-level fields of the JSON output, other than the rows.
     fields: Vec<(&'static str, Value)>,
@@ -27,10 +27,10 @@ pub(super) struct Frame {
     hints: Vec<&'static str>,
 }
 
-impl Frame {
+impl ListLayout {
     /// Creates a list's frame with the title `subject`. Pass `None` as the currency if the rows can be in different
     /// currencies.
-    pub fn new(subject: &str, currency: Option<&str>) -> Frame {
+    pub fn new(subject: &str, currency: Option<&str>) -> ListLayout {
         let title = match currency {
             None => subject.to_owned(),
             Some("") => format!("{subject}, default currency"),
@@ -39,30 +39,30 @@ impl Frame {
         let fields = vec![("currency", currency.into())];
         let hints =
             currency.filter(|name| !name.is_empty()).map(|_| "the spelling of the currency").into_iter().collect();
-        Frame { title, fields, hints, totals: Vec::new(), zone: TimeZone::UTC, names: TableNames::default() }
+        ListLayout { title, fields, hints, totals: Vec::new(), zone: TimeZone::UTC, names: TableNames::default() }
     }
 
-    pub fn period(self, period: &Period) -> Frame {
+    pub fn period(self, period: &Period) -> ListLayout {
         let [from, until] = period.bounds().map(|time| Cell::time(time).to_json(&period.zone, &self.names.by_id));
-        let frame = Frame { title: format!("{}, {period}", self.title), zone: period.zone.clone(), ..self };
-        frame.field("time_zone", zone::name(&period.zone)).field("from", from).field("until", until)
+        let layout = ListLayout { title: format!("{}, {period}", self.title), zone: period.zone.clone(), ..self };
+        layout.field("time_zone", zone::name(&period.zone)).field("from", from).field("until", until)
     }
 
     /// Sets the time zone of a list that shows times but has no period.
-    pub fn time_zone(self, zone: TimeZone) -> Frame {
+    pub fn time_zone(self, zone: TimeZone) -> ListLayout {
         let title = format!("{}, times in {}", self.title, zone::name(&zone));
-        let frame = self.field("time_zone", zone::name(&zone));
-        Frame { title, zone, ..frame }
+        let layout = self.field("time_zone", zone::name(&zone));
+        ListLayout { title, zone, ..layout }
     }
 
     /// Adds a hint to print if the list is empty.
-    pub fn hint(mut self, hint: &'static str) -> Frame {
+    pub fn hint(mut self, hint: &'static str) -> ListLayout {
         self.hints.push(hint);
         self
     }
 
     /// Adds the hints for a list that is filtered by player.
-    pub fn with_player_hints(mut self) -> Frame {
+    pub fn with_player_hints(mut self) -> ListLayout {
         self.hints.insert(0, "the spelling of each player's ID (case matters)");
         if self.fields.contains(&("currency", "".into())) {
             self.hints.push("the currency (without --currency, only the default currency is included)");
@@ -70,18 +70,18 @@ impl Frame {
         self
     }
 
-    pub fn names(self, names: TableNames) -> Frame {
-        Frame { names, ..self }
+    pub fn names(self, names: TableNames) -> ListLayout {
+        ListLayout { names, ..self }
     }
 
     /// Adds a field to the JSON object.
-    pub fn field(mut self, key: &'static str, value: impl Into<Value>) -> Frame {
+    pub fn field(mut self, key: &'static str, value: impl Into<Value>) -> ListLayout {
         self.fields.push((key, value.into()));
         self
     }
 
     /// Adds a total to the text and JSON output. A CSV list omits totals, so that its columns can be summed.
-    pub fn total(mut self, key: &'static str, label: &str, value: i64) -> Frame {
+    pub fn total(mut self, key: &'static str, label: &str, value: i64) -> ListLayout {
         self.totals.push(vec![Cell::text(label), Cell::Integer(value)]);
         self.field(key, value)
     }
@@ -89,7 +89,7 @@ impl Frame {
     /// Prints the title, then `lines`, then the totals.
     pub fn print_text(&self, lines: Vec<String>) {
         let blocks = [vec![self.title.clone()], lines, align_rows(&self.totals, &self.zone, &self.names)];
-        let escape = |block: &Vec<String>| block.iter().map(|line| for_message(line)).collect::<Vec<_>>().join("\n");
+        let escape = |block: &Vec<String>| block.iter().map(|line| escape_line(line)).collect::<Vec<_>>().join("\n");
         say!("{}", blocks.iter().filter(|block| !block.is_empty()).map(escape).collect::<Vec<_>>().join("\n\n"));
     }
 
@@ -140,11 +140,11 @@ pub(super) fn warn_if_truncated<L: ListCall>(pages: &Pages<'_, L>) {
 /// Formats `fields` in order as the members of a JSON object, without the braces.
 fn json_members(fields: &[(&str, Value)]) -> String {
     let members: Vec<String> = fields.iter().map(|(key, value)| format!("\"{key}\":{value}")).collect();
-    for_json(&members.join(",")).into_owned()
+    escape_json(&members.join(",")).into_owned()
 }
 
 struct Printer<'a, R> {
-    frame: Frame,
+    layout: ListLayout,
     format: Format,
     columns: Vec<&'a Column<R>>,
     /// CSV or JSON output that has not been written yet.
@@ -155,22 +155,22 @@ struct Printer<'a, R> {
 }
 
 impl<'a, R> Printer<'a, R> {
-    fn new(frame: Frame, format: Format, columns: &'a [Column<R>]) -> Self {
+    fn new(layout: ListLayout, format: Format, columns: &'a [Column<R>]) -> Self {
         // In text output, show the currency column only if the title does not state a currency.
-        let is_in_title = frame.fields.iter().any(|(key, value)| *key == "currency" && !value.is_null());
+        let is_in_title = layout.fields.iter().any(|(key, value)| *key == "currency" && !value.is_null());
         let is_shown = |column: &Column<R>| column.heading.is_some() && !(is_in_title && column.key == "currency");
         let columns: Vec<_> = columns.iter().filter(|column| format != Format::Text || is_shown(column)).collect();
         let buffer = match format {
             Format::Text => String::new(),
             Format::Csv => csv_line(&columns.iter().map(|column| column.key).collect::<Vec<_>>()),
-            Format::Json => format!("{{{},\"rows\":[", json_members(&frame.fields)),
+            Format::Json => format!("{{{},\"rows\":[", json_members(&layout.fields)),
         };
         let headings = columns.iter().filter_map(|column| column.heading).map(Cell::text).collect();
-        Printer { frame, format, columns, buffer, table: vec![headings], is_empty: true }
+        Printer { layout, format, columns, buffer, table: vec![headings], is_empty: true }
     }
 
     fn add(&mut self, row: &R) {
-        let Frame { zone, names, .. } = &self.frame;
+        let ListLayout { zone, names, .. } = &self.layout;
         let cells = self.columns.iter().map(|column| (column.key, (column.cell)(row)));
         match self.format {
             Format::Text => self.table.push(cells.map(|(_, cell)| cell).collect()),
@@ -194,13 +194,13 @@ impl<'a, R> Printer<'a, R> {
     fn finish(mut self, has_more: bool) {
         self.flush();
         match self.format {
-            Format::Text if self.is_empty => self.frame.print_text(vec!["Nothing was found.".to_owned()]),
-            Format::Text => self.frame.print_text(align_rows(&self.table, &self.frame.zone, &self.frame.names)),
+            Format::Text if self.is_empty => self.layout.print_text(vec!["Nothing was found.".to_owned()]),
+            Format::Text => self.layout.print_text(align_rows(&self.table, &self.layout.zone, &self.layout.names)),
             Format::Csv => {}
             Format::Json => say!("\n],\"has_more\":{has_more}}}"),
         }
-        if self.is_empty && !self.frame.hints.is_empty() {
-            warn(&format!("if you expected rows, check {}", self.frame.hints.join(" and ")));
+        if self.is_empty && !self.layout.hints.is_empty() {
+            warn(&format!("if you expected rows, check {}", self.layout.hints.join(" and ")));
         }
     }
 }
@@ -238,7 +238,7 @@ pub(super) fn align_rows(rows: &[Vec<Cell>], zone: &TimeZone, names: &TableNames
         let width = cells.iter().map(|cell| text::display_width(cell)).max().unwrap_or_default();
         for (line, cell) in lines.iter_mut().zip(&cells) {
             let padding = " ".repeat(width - text::display_width(cell));
-            let cell = for_terminal(cell);
+            let cell = escape_for_terminal(cell);
             line.extend(if has_numbers { [&*padding, &*cell, "  "] } else { [&*cell, &*padding, "  "] });
         }
     }

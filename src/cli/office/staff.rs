@@ -11,7 +11,7 @@ use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::engine::PlayerId;
 use crate::pb;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 use crate::world::World;
 
 fn build_help(effect: &str, roles: &str) -> String {
@@ -44,7 +44,7 @@ const RESTORE_HELP: &str = "\
 Revoked tokens with an `iat` claim, such as those from `tokens issue`, stay revoked. Issue a new token instead.";
 
 #[derive(Clone, Debug, clap::Args)]
-pub(in crate::cli) struct StopArgs {
+pub(in crate::cli) struct RequiredReasonArgs {
     /// The reason, up to 200 characters. Only staff can read it.
     #[arg(long, value_name = "TEXT")]
     reason: String,
@@ -53,7 +53,7 @@ pub(in crate::cli) struct StopArgs {
 }
 
 #[derive(Clone, Debug, clap::Args)]
-pub(in crate::cli) struct UndoArgs {
+pub(in crate::cli) struct OptionalReasonArgs {
     /// The reason, up to 200 characters. Only staff can read it.
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     reason: String,
@@ -80,7 +80,7 @@ pub(in crate::cli) enum StaffCommand {
         #[arg(long)]
         allow_no_wallet: bool,
         #[command(flatten)]
-        args: StopArgs,
+        args: RequiredReasonArgs,
     },
     /// End a player's suspension.
     #[command(after_help = build_help(REINSTATE_HELP, "operator or platform"))]
@@ -92,7 +92,7 @@ pub(in crate::cli) enum StaffCommand {
         #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
         case_id: Option<String>,
         #[command(flatten)]
-        args: UndoArgs,
+        args: OptionalReasonArgs,
     },
     /// Pause a tournament: stop its clock and deal no new hands.
     #[command(after_help = build_help(PAUSE_HELP, "table-manager or platform"))]
@@ -100,7 +100,7 @@ pub(in crate::cli) enum StaffCommand {
         /// The ID or name of any table in the tournament.
         table: String,
         #[command(flatten)]
-        args: StopArgs,
+        args: RequiredReasonArgs,
     },
     /// Resume a paused tournament.
     #[command(after_help = build_help(RESUME_HELP, "table-manager or platform"))]
@@ -108,7 +108,7 @@ pub(in crate::cli) enum StaffCommand {
         /// The ID or name of any table in the tournament.
         table: String,
         #[command(flatten)]
-        args: UndoArgs,
+        args: OptionalReasonArgs,
     },
 }
 
@@ -120,7 +120,7 @@ pub(in crate::cli) enum RevocationCommand {
         /// The caller's name. For a player, use the player ID.
         name: String,
         #[command(flatten)]
-        args: StopArgs,
+        args: RequiredReasonArgs,
     },
     /// Make a running service accept a revoked caller's certificates again, as well as their tokens without `iat`.
     #[command(after_help = build_help(RESTORE_HELP, "operator"))]
@@ -128,7 +128,7 @@ pub(in crate::cli) enum RevocationCommand {
         /// The caller's name. For a player, use the player ID.
         name: String,
         #[command(flatten)]
-        args: UndoArgs,
+        args: OptionalReasonArgs,
     },
 }
 
@@ -140,7 +140,7 @@ pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
             block_withdrawals,
             case_id,
             allow_no_wallet,
-            args: StopArgs { reason, service },
+            args: RequiredReasonArgs { reason, service },
         } => {
             let player_id = player.to_string();
             let case_id = case_id.unwrap_or_default();
@@ -148,19 +148,19 @@ pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
                 pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
             suspend(&service.connect().await?, request).await?
         }
-        StaffCommand::Reinstate { player, case_id, args: UndoArgs { reason, service } } => {
+        StaffCommand::Reinstate { player, case_id, args: OptionalReasonArgs { reason, service } } => {
             let player_id = player.to_string();
             let case_id = case_id.unwrap_or_default();
             let request = pb::ReinstatePlayerRequest { player_id, reason, request_id, case_id };
             reinstate(&service.connect().await?, request).await?
         }
-        StaffCommand::Pause { table, args: StopArgs { reason, service } } => {
+        StaffCommand::Pause { table, args: RequiredReasonArgs { reason, service } } => {
             let service = service.connect().await?;
             let table_id = resolve_table_id(&service, &table).await?;
             let response = service.call(pb::PauseTournamentRequest { table_id, reason, request_id }).await?;
             print_outcome(response.record, &format!("the tournament of table {table} is paused"))
         }
-        StaffCommand::Resume { table, args: UndoArgs { reason, service } } => {
+        StaffCommand::Resume { table, args: OptionalReasonArgs { reason, service } } => {
             let service = service.connect().await?;
             let table_id = resolve_table_id(&service, &table).await?;
             let response = service.call(pb::ResumeTournamentRequest { table_id, reason, request_id }).await?;
@@ -172,13 +172,13 @@ pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
 pub(in crate::cli) async fn run_revocation(change: RevocationCommand) -> anyhow::Result<u8> {
     let request_id = new_request_id()?;
     Ok(match change {
-        RevocationCommand::Revoke { name, args: StopArgs { reason, service } } => {
+        RevocationCommand::Revoke { name, args: RequiredReasonArgs { reason, service } } => {
             let outcome =
                 format!("any tokens and certificates of exactly the name \"{name}\" are revoked; new tokens work");
             let request = pb::RevokeTokensRequest { name, reason, request_id };
             print_outcome(service.connect().await?.call(request).await?.record, &outcome)
         }
-        RevocationCommand::Restore { name, args: UndoArgs { reason, service } } => {
+        RevocationCommand::Restore { name, args: OptionalReasonArgs { reason, service } } => {
             let outcome =
                 format!("\"{name}\" may use certificates and tokens without `iat`; other revoked tokens stay revoked");
             let request = pb::RestoreTokensRequest { name, reason, request_id };
@@ -245,7 +245,7 @@ fn print_cases(open: &[pb::OpenCase]) {
     for case in open {
         let id = if case.case_id.is_empty() { "(shared)" } else { &case.case_id };
         let block = if case.block_withdrawals { ", blocks withdrawals" } else { "" };
-        say!("  open case {}{block}: {}", for_terminal(id), for_terminal(&case.reason));
+        say!("  open case {}{block}: {}", escape_for_terminal(id), escape_for_terminal(&case.reason));
     }
 }
 
@@ -262,6 +262,6 @@ async fn resolve_table_id(service: &Service, id_or_name: &str) -> anyhow::Result
 }
 
 fn print_outcome(record: Option<pb::StaffRecord>, outcome: &str) -> u8 {
-    say!("staff record {}: {}", record.unwrap_or_default().number, for_terminal(outcome));
+    say!("staff record {}: {}", record.unwrap_or_default().number, escape_for_terminal(outcome));
     CLEAN
 }

@@ -44,23 +44,23 @@ struct ConfigErrors(Vec<ConfigError>);
 
 impl ConfigErrors {
     /// Returns the value on success. Otherwise records an error that would occur on any machine.
-    fn record_invalid<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
+    fn record_error<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
         checked.map_err(|error| self.0.push(ConfigError { error: error.into(), depends_on_machine: false })).ok()
     }
 
     /// Returns the value on success. Otherwise records a machine-specific error, such as a missing file or option.
-    fn record_missing<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
-        checked.map_err(|error| self.add_missing(error.into())).ok()
+    fn record_machine_error<T, E: Into<anyhow::Error>>(&mut self, checked: Result<T, E>) -> Option<T> {
+        checked.map_err(|error| self.add_machine_error(error.into())).ok()
     }
 
     /// Checks that neither the service nor its console is accidentally exposed to other machines.
     fn check_addresses(&mut self, config: &ServeConfig) {
-        self.record_invalid(process::check_trust(config));
-        self.record_missing(process::check_listen(config));
-        self.record_missing(console::check(config));
+        self.record_error(process::check_trust_callers(config));
+        self.record_machine_error(process::check_listen_address(config));
+        self.record_machine_error(console::check(config));
     }
 
-    fn add_missing(&mut self, error: anyhow::Error) {
+    fn add_machine_error(&mut self, error: anyhow::Error) {
         self.0.push(ConfigError { error, depends_on_machine: true });
     }
 }
@@ -109,53 +109,54 @@ pub(in crate::cli) fn run_all_checks(config: &ServeConfig) -> Result<ValidatedCo
         errors.0.push(ConfigError { error: error.into(), depends_on_machine });
     }
     errors.check_addresses(config);
-    let database = errors.record_invalid(DatabaseUrl::parse(&config.database));
+    let database = errors.record_error(DatabaseUrl::parse(&config.database));
     let owner = match config.owner_database.as_deref() {
-        Some(url) => errors.record_invalid(DatabaseUrl::parse(url)),
+        Some(url) => errors.record_error(DatabaseUrl::parse(url)),
         None => database.clone(),
     };
     if let (true, Some(DatabaseUrl::Postgres(_)), Some(DatabaseUrl::Sqlite(_))) = (config.migrate, &database, &owner) {
-        errors.record_invalid::<(), _>(Err(anyhow!(
+        errors.record_error::<(), _>(Err(anyhow!(
             "--owner-database must be a Postgres URL (postgres://...), not an SQLite file"
         )));
     }
     for url in [database.as_ref(), config.owner_database.as_ref().and(owner.as_ref())].into_iter().flatten() {
         if let DatabaseUrl::Postgres(servers) = url {
             let checked = check_urls(&database::postgres_settings(servers, &config.postgres));
-            errors.record_missing(checked.with_context(|| format!("database {url}")));
+            errors.record_machine_error(checked.with_context(|| format!("database {url}")));
         }
     }
-    let keys = errors.record_missing(deck_keys::configured_keys(&config.keys));
+    let keys = errors.record_machine_error(deck_keys::configured_keys(&config.keys));
     if let (Some(DatabaseUrl::Postgres(_)), Some(None)) = (&database, &keys) {
         // Do not create a key automatically, because dealers that share the database would each create their own.
-        errors.add_missing(anyhow!(deck_keys::NEEDS_KEY_FILE));
+        errors.add_machine_error(anyhow!(deck_keys::NEEDS_KEY_FILE));
     }
     if let (Some(path), Some(None)) = (database.as_ref().and_then(DatabaseUrl::key_path), &keys) {
         // A missing file is not an error, because it is created later.
-        errors.record_missing(keyfile::load(&path));
+        errors.record_machine_error(keyfile::load(&path));
     }
-    let log_keys = errors.record_missing(log_keys::load_configured(&config.log_keys)).unwrap_or_default();
+    let log_keys = errors.record_machine_error(log_keys::load_configured(&config.log_keys)).unwrap_or_default();
     let old = config.old_verifier_key.iter().filter(|value| !value.trim().is_empty());
-    let old_verifier_keys = errors.record_missing(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
+    let old_verifier_keys =
+        errors.record_machine_error(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
     if let Some(url) = &database {
-        errors.record_missing(database_guard::check_not_lost(url, !matches!(keys, Some(None))));
+        errors.record_machine_error(database_guard::check_database_not_lost(url, !matches!(keys, Some(None))));
     }
     if config.owner_database.is_some() && !config.migrate {
-        errors.add_missing(anyhow!(
+        errors.add_machine_error(anyhow!(
             "--owner-database (RAZZ_OWNER_DATABASE) is only for --migrate: remove it, or add --migrate"
         ));
     }
     let proxy = Proxy::new(&config.proxy.https_proxy, &config.proxy.no_proxy);
-    let proxy = errors.record_invalid(proxy.map_err(anyhow::Error::msg));
+    let proxy = errors.record_error(proxy.map_err(anyhow::Error::msg));
     // Skip the token keys if the proxy setting is invalid, rather than fetching them without the proxy.
-    let route = errors.record_invalid(check_key_url(config)).and(proxy.as_ref());
-    let callers = route.and_then(|proxy| errors.record_missing(build_authenticator(config, proxy.as_ref())));
+    let route = errors.record_error(check_key_url(config)).and(proxy.as_ref());
+    let callers = route.and_then(|proxy| errors.record_machine_error(build_authenticator(config, proxy.as_ref())));
     let tls = connections::tls_files(config).map(|files| files.check()).unwrap_or_default();
     for error in config.tls.missing().map(anyhow::Error::msg).into_iter().chain(tls) {
-        errors.add_missing(error);
+        errors.add_machine_error(error);
     }
     let receivers = errors
-        .record_missing(webhooks::build_receivers(&config.webhooks, proxy.flatten().as_ref()))
+        .record_machine_error(webhooks::build_receivers(&config.webhooks, proxy.flatten().as_ref()))
         .unwrap_or_default();
     match (database, owner, keys, callers, errors.0.len()) {
         (Some(database), Some(owner), Some(keys), Some(callers), 0) => {
@@ -172,7 +173,7 @@ pub(in crate::cli) fn run_all_checks(config: &ServeConfig) -> Result<ValidatedCo
 pub(super) fn check_sandbox(config: &ServeConfig) -> anyhow::Result<Callers> {
     let mut errors = ConfigErrors::default();
     errors.check_addresses(config);
-    let callers = errors.record_invalid(check_key_url(config).and_then(|()| build_authenticator(config, None)));
+    let callers = errors.record_error(check_key_url(config).and_then(|()| build_authenticator(config, None)));
     callers.filter(|_| errors.0.is_empty()).ok_or_else(|| combine_errors(errors.0))
 }
 
@@ -188,7 +189,13 @@ fn build_authenticator(config: &ServeConfig, proxy: Option<&Proxy>) -> anyhow::R
         (Some(keys), _) => {
             let issuer = Some(token_issuer).filter(|issuer| !issuer.is_empty());
             let claims = ClaimRules::new(&token_roles_claim, &token_client_id);
-            Callers::with_claims(&keys, TokenRules { audience: token_audience, issuer }, claims, proxy, World::system())
+            Callers::with_claim_rules(
+                &keys,
+                TokenRules { audience: token_audience, issuer },
+                claims,
+                proxy,
+                World::system(),
+            )
         }
         (None, Some(_)) => Ok(Callers::with_certificates(World::system())),
         (None, None) => Ok(Callers::anybody()),

@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 use tokio::net::TcpListener;
 
 use super::{connections, process};
-use crate::cli::args::error_hints::{OptionSet, Target};
+use crate::cli::args::error_hints::{ConnectionOptionSet, Target};
 use crate::cli::args::{VerifierKeys, zone};
 use crate::cli::console_server;
 use crate::cli::exit::CLEAN;
@@ -18,7 +18,7 @@ use crate::client::{Address, Pool, Problem, ProblemKind, Tls};
 use crate::config::{ServeConfig, parse_listen_address, parse_switch};
 use crate::console::{Access, Console};
 use crate::evidence::Verifier;
-use crate::grpc::{ROLES, Site, TlsFiles};
+use crate::grpc::{PageServer, ROLES, TlsFiles};
 use crate::input;
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
@@ -76,7 +76,7 @@ impl ConsoleArgs {
     fn dealer_address(&self) -> anyhow::Result<Address> {
         let ca = self.ca.as_deref().map(|path| input::read(path).with_context(|| format!("--ca {}", path.display())));
         let tls = (self.connect.has_tls() || self.ca.is_some()).then_some(Tls { ca: ca.transpose()?, identity: None });
-        Ok(Target::select(self.connect.clone(), tls, OptionSet::Console)?.address)
+        Ok(Target::select(self.connect.clone(), tls, ConnectionOptionSet::Console)?.address)
     }
 
     fn tls_files(&self) -> Option<TlsFiles> {
@@ -157,7 +157,7 @@ pub(super) async fn bind(config: &ServeConfig, dealer: SocketAddr, limit: u32) -
 /// A console that has bound its port but is not serving requests yet.
 pub(super) struct BoundConsole {
     pub url: String,
-    site: Site,
+    site: PageServer,
     pool: Pool,
     access: Access,
 }
@@ -179,7 +179,7 @@ impl BoundConsole {
         }
         let scheme = if tls.is_some() { "https" } else { "http" };
         let url = format!("{scheme}://{}/", Address::from(listener.local_addr()?));
-        Ok(BoundConsole { url, site: Site::new(listener, max_connections).with_tls(tls)?, pool, access })
+        Ok(BoundConsole { url, site: PageServer::new(listener, max_connections).with_tls(tls)?, pool, access })
     }
 
     pub async fn serve(self, verifier_keys: Vec<Verifier>, zone: Option<TimeZone>, stop: impl Future<Output = ()>) {

@@ -65,10 +65,10 @@ async fn set_up_default_key(
     if keys.is_empty() {
         keys.push(create_default_key(default, store, world).await?);
     }
-    if default.may_start(&keys) {
+    if default.may_start_log(&keys) {
         let log = Log::new(Arc::clone(store), keys.clone());
         log.start().await.context("the log cannot be started; the dealer will retry when it next starts")?;
-        default.mark_started()?;
+        default.mark_log_started()?;
         tracing::info!(key_file = %default.secret.display(), "started the signed log with a new key: back it up");
     }
     publish_verifier_keys(default, &keys);

@@ -47,7 +47,7 @@ pub(super) fn exit_on_panic() {
         let location = info.location().map(ToString::to_string);
         let backtrace = Some(Backtrace::capture()).filter(|trace| trace.status() == BacktraceStatus::Captured);
         let backtrace = backtrace.map(|trace| trace.to_string());
-        if panics::is_contained() {
+        if panics::will_be_caught() {
             tracing::error!(panic, location, backtrace, "a single call or task panicked; the dealer keeps running");
             return;
         }
@@ -68,7 +68,7 @@ fn has_authentication(config: &ServeConfig) -> bool {
 ///
 /// # Errors
 /// If `--trust-callers` is set together with `--token-keys` or `--client-ca`.
-pub(super) fn check_trust(config: &ServeConfig) -> anyhow::Result<()> {
+pub(super) fn check_trust_callers(config: &ServeConfig) -> anyhow::Result<()> {
     let is_both = has_authentication(config) && config.trust_callers;
     ensure!(!is_both, "--trust-callers conflicts with --token-keys and --client-ca: remove --trust-callers");
     Ok(())
@@ -78,7 +78,7 @@ pub(super) fn check_trust(config: &ServeConfig) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// If unauthenticated callers could connect from other machines, and the operator has not allowed that.
-pub(super) fn check_listen(config: &ServeConfig) -> anyhow::Result<()> {
+pub(super) fn check_listen_address(config: &ServeConfig) -> anyhow::Result<()> {
     let listen = config.listen;
     ensure!(
         has_authentication(config) || config.trust_callers || is_loopback(listen),

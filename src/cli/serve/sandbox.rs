@@ -87,7 +87,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
         output::warn("warning: the sandbox ignores --config");
     }
     let config = args.serve_config()?;
-    let callers = checks::check_sandbox(&config)?.in_sandbox();
+    let callers = checks::check_sandbox(&config)?.allow_sandbox();
     telemetry::start_local_log(&args.log)?;
     process::exit_on_panic();
     // Install the signal handlers first, so that a signal cannot leave the database's temporary folder behind. That
@@ -115,7 +115,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
 async fn temporary_dealer() -> anyhow::Result<(Arc<Dealer>, Verifier)> {
     let world = World::system();
     let store = temporary_store().await.context("the temporary database cannot be created (check TMPDIR)")?;
-    store.simulate(world.clone()).await?;
+    store.use_simulated_clock(world.clone()).await?;
     let signer = Signer::new("razz-dealer-sandbox", &world.random()?)?;
     let verifier = signer.verifier().clone();
     let deck_key = SealingKey::new(world.random()?);

@@ -43,9 +43,9 @@ fn find_form(page: &PageContext, name: &str) -> PageResult<&'static Form> {
     let form = FORMS.into_iter().find(|form| form.name == name).ok_or_else(http::not_found)?;
     let form = staff::select_variant(page, seats::select_variant(page, &page.params, form));
     if name == game::START.name {
-        page.require("Deposit")?;
+        page.require_permission("Deposit")?;
     }
-    page.require(form.method).map(|()| form)
+    page.require_permission(form.method).map(|()| form)
 }
 
 async fn load_details(page: &PageContext, form: &Form) -> PageResult<subject::SubjectDetails> {

@@ -48,7 +48,7 @@ pub fn input_page(
         || form.fields.iter().zip(&errors).any(|(field, error)| field.is_advanced && error.is_some());
     let content = html! {
         @if let Some(problem) = unplaced { (widgets::error_notice(problem)) }
-        @if !subject.facts.is_empty() { (widgets::facts(&subject.facts)) }
+        @if !subject.facts.is_empty() { (widgets::definition_list(&subject.facts)) }
         (inputs(false))
         @if form.fields.iter().any(|field| field.is_advanced) {
             details open[is_open] { summary { "More" } (inputs(true)) }
@@ -71,14 +71,14 @@ pub fn input_page(
 pub fn confirmation_page(page: &PageContext, form: &Form, subject: &SubjectDetails, values: &Params) -> Response {
     let fact = |field: &Field| match parse_number(values, field.name) {
         Some(number) if field.kind == FieldKind::Number => (field.label, widgets::amount(number)),
-        _ if field.kind == FieldKind::Checkbox => (field.label, widgets::plain("Yes")),
+        _ if field.kind == FieldKind::Checkbox => (field.label, widgets::plain_text("Yes")),
         _ => (field.label, format::text(values.get(field.name))),
     };
     let given = form.fields.iter().filter(|field| values.has(field.name));
     let balance = subject.balance.clone().map(|balance| ("Balance now", balance));
     let facts: Vec<_> = given.clone().map(fact).chain(subject.facts.iter().cloned()).chain(balance).collect();
     let content = html! {
-        (widgets::facts(&facts))
+        (widgets::definition_list(&facts))
         @for field in given { (widgets::hidden_input(field.name, values.get(field.name))) }
         p.buttons { (confirm_button(form)) button name="stage" value="edit" { "Change" } (cancel_link(subject)) }
     };

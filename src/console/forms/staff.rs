@@ -143,7 +143,7 @@ pub async fn describe_case(page: &PageContext, form: &Form, details: &mut Subjec
         details.facts.push(("Case", cases::render_id(id)));
         details.facts.push(match others.iter().position(|case| case.case_id == id) {
             Some(index) => ("Suspended for", format::text(&others.remove(index).reason)),
-            None => ("Status", widgets::plain("This case is not open.")),
+            None => ("Status", widgets::plain_text("This case is not open.")),
         });
     }
     details.warning = (!others.is_empty())

@@ -65,7 +65,7 @@ async fn look_up_subject(page: &PageContext, subject: Subject) -> PageResult<Sub
                 ..SubjectDetails::default()
             })
         }
-        Subject::Wallet => Ok(with_wallet(page, SubjectDetails::default()).await),
+        Subject::Wallet => Ok(with_wallet_balance(page, SubjectDetails::default()).await),
         Subject::BuyIn => look_up_buy_in(page).await,
         Subject::Table => look_up_table(page, page.params.get("table_id")).await,
         Subject::Seat => {
@@ -94,7 +94,7 @@ async fn unknown_name_warning(context: &PageContext) -> Option<Markup> {
 }
 
 async fn look_up_buy_in(page: &PageContext) -> PageResult<SubjectDetails> {
-    let mut details = with_wallet(page, look_up_table(page, page.params.get("table_id")).await?).await;
+    let mut details = with_wallet_balance(page, look_up_table(page, page.params.get("table_id")).await?).await;
     let settings = details.settings.clone().unwrap_or_default();
     let limits = [("Smallest buy-in", settings.min_buy_in), ("Largest buy-in", settings.max_buy_in)];
     details.facts.extend(limits.into_iter().filter(|it| it.1 > 1).map(|(name, chips)| (name, widgets::amount(chips))));
@@ -112,7 +112,7 @@ async fn look_up_table(page: &PageContext, id: &str) -> PageResult<SubjectDetail
     let pb::Table { settings, players, .. } = call!(page, tables.get_table(request))?.table.unwrap_or_default();
     let mut facts = vec![("Table", format::text(&format::table_name(id, settings.as_ref())))];
     facts.extend(
-        settings.iter().filter(|it| !it.currency.is_empty()).map(|it| ("Currency", widgets::plain(&it.currency))),
+        settings.iter().filter(|it| !it.currency.is_empty()).map(|it| ("Currency", widgets::plain_text(&it.currency))),
     );
     let own = players.iter().find(|player| player.player_id == page.caller.player_id);
     facts.extend(own.map(|own| ("Your stack", widgets::amount(own.chips))));
@@ -127,7 +127,7 @@ async fn look_up_table(page: &PageContext, id: &str) -> PageResult<SubjectDetail
 
 /// Adds the player's balance to `details`. The balance is in the table's currency, or in the form's currency if there
 /// is no table.
-async fn with_wallet(page: &PageContext, mut details: SubjectDetails) -> SubjectDetails {
+async fn with_wallet_balance(page: &PageContext, mut details: SubjectDetails) -> SubjectDetails {
     let player_id = form_player_id(page);
     if player_id.is_empty() {
         return details;

@@ -11,7 +11,7 @@ use crate::pb::{self, ActionType, GameEventType};
 
 /// Renders user-supplied text, isolated so that it cannot change the writing direction of the surrounding text.
 pub fn text(text: &str) -> Markup {
-    html! { @if !text.is_empty() { bdi { (crate::text::for_message(text)) } } }
+    html! { @if !text.is_empty() { bdi { (crate::text::escape_line(text)) } } }
 }
 
 /// Renders the display name, or the ID if the name is blank.
@@ -49,7 +49,7 @@ pub fn count(how_many: i64, noun: &str) -> String {
 }
 
 /// Renders a gain or a loss with its sign.
-pub fn gain(chips: i64) -> Markup {
+pub fn gain_or_loss(chips: i64) -> Markup {
     html! { span.gain[chips > 0].loss[chips < 0] { @if chips > 0 { "+" } (number(chips)) } }
 }
 

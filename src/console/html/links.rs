@@ -9,7 +9,7 @@ use crate::console::http::{encode_query, url};
 
 pub fn player(page: &PageContext, id: &str, currency: &str) -> Markup {
     let to = url("/player", &[("id", id), ("currency", currency)]);
-    html! { @if page.may_see(id) { a href=(to) { (format::text(id)) } } @else { (format::text(id)) } }
+    html! { @if page.may_see_player(id) { a href=(to) { (format::text(id)) } } @else { (format::text(id)) } }
 }
 
 pub fn table(page: &PageContext, id: &str, name: &str) -> Markup {

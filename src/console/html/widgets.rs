@@ -50,21 +50,21 @@ pub fn data_table<const N: usize>(headings: [&str; N], rows: impl Iterator<Item 
     }
 }
 
-pub fn plain(text: &str) -> Markup {
+pub fn plain_text(text: &str) -> Markup {
     html! { (text) }
 }
 
 pub fn amount(number: i64) -> Markup {
-    plain(&format::number(number))
+    plain_text(&format::number(number))
 }
 
 /// Renders labelled figures in large type, side by side.
-pub fn figures(figures: &[(&str, Markup)]) -> Markup {
+pub fn figure_row(figures: &[(&str, Markup)]) -> Markup {
     html! { dl.figures { @for (name, value) in figures { div { dt { (name) } dd { (value) } } } } }
 }
 
 /// Renders a vertical list of labels and values.
-pub fn facts(facts: &[(&str, Markup)]) -> Markup {
+pub fn definition_list(facts: &[(&str, Markup)]) -> Markup {
     html! { dl.facts { @for (name, value) in facts { div { dt { (name) } dd { (value) } } } } }
 }
 

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::buy_in::{Offer, OfferKind};
 use super::play;
-use super::table::{has_free_seat, is_open, open_hand, own_seat, paused_level};
+use super::table::{hand_in_progress, has_free_seat, is_open, own_seat, paused_level};
 use crate::console::context::PageContext;
 use crate::console::html::format::{self, number};
 use crate::console::html::widgets::hidden_input;
@@ -14,7 +14,7 @@ use crate::pb::{self, ActionType};
 
 pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings, offer: Option<&Offer>) -> Markup {
     let own = own_seat(page, table);
-    let hand = open_hand(table);
+    let hand = hand_in_progress(table);
     if let Some((hand, turn)) = hand.and_then(|hand| Some((hand, hand.turn.as_ref()?)))
         && turn.player_id == page.player()
     {
@@ -26,7 +26,7 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
         && dealt.status() == pb::HandPlayerStatus::In
         && own.is_some_and(|own| !own.sitting_out)
     {
-        return advance_buttons(hand, dealt);
+        return pre_action_buttons(hand, dealt);
     }
     let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out && (own.chips > 0 || offer.is_none()));
     let offer = offer.filter(|offer| !may_sit_in || offer.advice.is_none());
@@ -80,7 +80,7 @@ fn turn_buttons(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
     html! {
         b.prompt.explains[!why.is_empty()] { "Your turn" (why) }
         (hidden_input("hand_id", &hand.hand_id)) (hidden_input("seq", &hand.seq.to_string()))
-        div.moves.three data-round=(round_key(hand, turn.seat)) data-price=(bet_to_match(hand)) {
+        div.moves.three data-round=(betting_round_key(hand, turn.seat)) data-price=(bet_to_match(hand)) {
             @for legal in &turn.legal_actions {
                 button class=(class(legal.action())) data-chips=(legal.chips)
                     name="move" value=(legal.action().as_str_name()) {
@@ -93,11 +93,11 @@ fn turn_buttons(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
 
 /// Renders the buttons for choosing an action ahead of one's turn. They submit nothing themselves, and are handled by
 /// `advance.js`. Each is in the same position as the matching button during the turn.
-fn advance_buttons(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
+fn pre_action_buttons(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
     let to_call = (bet_to_match(hand) - own.bet).min(own.stack);
     html! {
         span.prompt { "Waiting for the others." }
-        div.moves.three data-round=(round_key(hand, own.seat)) data-price=(bet_to_match(hand)) {
+        div.moves.three data-round=(betting_round_key(hand, own.seat)) data-price=(bet_to_match(hand)) {
             @if own.stack > 0 && !felt::has_showdown(hand) {
                 button.quit type="button" data-advance="fold" { "Check/fold" }
                 @if to_call > 0 {
@@ -113,7 +113,7 @@ fn advance_buttons(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
 
 /// Returns a key for the current betting round. The key changes with each hand and street, and whenever this seat puts
 /// in chips, even from another device.
-fn round_key(hand: &pb::Hand, seat: i32) -> String {
+fn betting_round_key(hand: &pb::Hand, seat: i32) -> String {
     let paid = hand.players.iter().find(|player| player.seat == seat).map_or(0, |player| player.paid_in);
     format!("{} {} {paid}", hand.hand_id, hand.street)
 }
@@ -140,7 +140,7 @@ fn halt_reason(table: &pb::Table) -> Option<&'static str> {
 }
 
 fn status_text(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> String {
-    match (own_seat(page, table), open_hand(table)) {
+    match (own_seat(page, table), hand_in_progress(table)) {
         (_, None) if !is_open(table) => "The table is closed.",
         (Some(own), _) if own.sitting_out && table.level.is_some() => "You are sitting out, and still pay antes.",
         (Some(own), _) if own.sitting_out && own.chips > 0 => "You are sitting out. Sit in to get cards.",

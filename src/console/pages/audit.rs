@@ -18,7 +18,7 @@ use crate::pb;
 const MAX_FINDINGS: usize = 200;
 
 pub async fn page(page: &PageContext) -> PageResult {
-    page.require("Reconcile")?;
+    page.require_permission("Reconcile")?;
     let check = html! {
         p { "Replays every hand, and checks the records, the chips and the log against each other. Play goes on." }
         form.buttons id="run" method="post" action="/audit/reconcile" {

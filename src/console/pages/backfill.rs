@@ -17,7 +17,7 @@ fn is_delayed(page: &PageContext, table: &pb::Table) -> bool {
 /// `None` if the hand has changed since `table` was read.
 pub async fn fetch_events(page: &PageContext, table: &pb::Table) -> Option<Vec<pb::GameEvent>> {
     let may_read =
-        |hand: &&pb::Hand| !is_delayed(page, table) && hand.players.iter().any(|it| page.may_see(&it.player_id));
+        |hand: &&pb::Hand| !is_delayed(page, table) && hand.players.iter().any(|it| page.may_see_player(&it.player_id));
     let Some(hand) = table.hand.as_ref().filter(may_read) else { return Some(Vec::new()) };
     let request = pb::GetHandHistoryRequest { hand_id: hand.hand_id.clone(), as_player: page.as_player() };
     let Ok(mut history) = call!(page, histories.get_hand_history(request)) else { return Some(Vec::new()) };

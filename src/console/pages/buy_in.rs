@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::play;
-use super::table::{has_free_seat, is_open, open_hand, own_seat};
+use super::table::{hand_in_progress, has_free_seat, is_open, own_seat};
 use crate::console::context::PageContext;
 use crate::console::html::format::number;
 use crate::console::html::widgets::hidden_input;
@@ -18,7 +18,7 @@ const SHORT_STACK_BETS: i64 = 10;
 const BALANCE_TTL_US: i64 = 3_000_000;
 
 /// Returns whether the visitor can buy in and rebuy at this table without staff.
-pub fn can_self_serve(page: &PageContext, settings: &pb::TableSettings) -> bool {
+pub fn can_buy_in_without_staff(page: &PageContext, settings: &pb::TableSettings) -> bool {
     !page.player().is_empty() && settings.tournament.is_none() && (settings.self_service || page.is_demo())
 }
 
@@ -32,9 +32,10 @@ pub enum OfferKind {
 }
 
 fn offer_kind(page: &PageContext, table: &pb::Table) -> Option<OfferKind> {
-    let settings = table.settings.as_ref().filter(|settings| can_self_serve(page, settings) && is_open(table))?;
+    let settings =
+        table.settings.as_ref().filter(|settings| can_buy_in_without_staff(page, settings) && is_open(table))?;
     let Some(own) = own_seat(page, table) else { return has_free_seat(table, settings).then_some(OfferKind::Seat) };
-    let dealt = open_hand(table).and_then(|hand| hand.players.iter().find(|it| it.player_id == own.player_id));
+    let dealt = hand_in_progress(table).and_then(|hand| hand.players.iter().find(|it| it.player_id == own.player_id));
     // Offer no rebuy during a hand. If the player's turn began just as they tapped, they could hit a bet button
     // instead.
     let is_in_hand = dealt.is_some_and(|dealt| dealt.status() != pb::HandPlayerStatus::Folded);
@@ -143,7 +144,7 @@ async fn fetch_recent_cash_out(page: &PageContext, table_id: &str, settings: &pb
 /// Renders a "Sit down with 1,000" button for a table in a list, if the visitor can sit down there. The button works
 /// without JavaScript, and leads to the table.
 pub async fn sit_down_button(page: &PageContext, table: &pb::TableSummary, balance: Option<i64>) -> Option<Markup> {
-    let settings = table.settings.as_ref().filter(|settings| can_self_serve(page, settings))?;
+    let settings = table.settings.as_ref().filter(|settings| can_buy_in_without_staff(page, settings))?;
     let has_room = i32::try_from(table.player_ids.len()).is_ok_and(|taken| taken < settings.seat_count);
     let is_seated = table.player_ids.iter().any(|id| id == page.player());
     if !has_room || is_seated || table.closing || table.status() != pb::TableStatus::Open {

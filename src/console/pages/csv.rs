@@ -65,17 +65,17 @@ lists! {
     "opened-decks": records::DECK_OPENINGS, audits.list_deck_openings(pb::ListDeckOpeningsRequest::default())
         => (page.openings, page.damaged_table_ids.is_empty());
     "sessions": reports::SESSIONS, reports.list_sessions(player::sessions_request(visit))
-        => (page.sessions, is_fully_covered(page.coverage));
+        => (page.sessions, is_report_complete(page.coverage));
     "rake": reports::RAKE_BY_DAY, reports.get_rake_report(room::rake_request(visit))
-        => (page.rows, is_fully_covered(page.coverage));
+        => (page.rows, is_report_complete(page.coverage));
     "results": reports::RESULTS, reports.list_results(results::list_request(visit)?)
-        => (page.results, is_fully_covered(page.coverage));
+        => (page.results, is_report_complete(page.coverage));
     "pair": reports::SHARED_HANDS, reports.get_pair_report(pairs::pair_request(visit)?)
-        => (page.hands, is_fully_covered(page.coverage));
+        => (page.hands, is_report_complete(page.coverage));
     "suspicious": reports::SUSPICIONS, reports.list_suspicious_pairs(pairs::search_request(visit)?)
-        => (page.pairs.into_iter().flat_map(reports::suspicion_rows), is_fully_covered(page.coverage));
+        => (page.pairs.into_iter().flat_map(reports::suspicion_rows), is_report_complete(page.coverage));
     "quick-losses": reports::QUICK_LOSSES, reports.list_quick_losses(quick_losses::list_request(visit)?)
-        => (page.losses, is_fully_covered(page.coverage));
+        => (page.losses, is_report_complete(page.coverage));
 }
 
 fn hands_request(page: &PageContext) -> PageResult<pb::ListHandsRequest> {
@@ -94,7 +94,7 @@ fn with_settings(mut table: pb::TableSummary) -> (pb::TableSettings, pb::TableSu
     (table.settings.take().unwrap_or_default(), table)
 }
 
-fn is_fully_covered(coverage: Option<pb::ReportCoverage>) -> bool {
+fn is_report_complete(coverage: Option<pb::ReportCoverage>) -> bool {
     coverage.is_some_and(|it| it.pending_count == 0 && it.unreadable_count == 0)
 }
 

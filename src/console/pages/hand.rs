@@ -158,8 +158,8 @@ fn render_results(page: &PageContext, hand: &pb::Hand) -> Markup {
         [
             who,
             cards::render_hand(player, &hand.common_card),
-            widgets::plain(&low),
-            format::gain(player.won - player.paid_in),
+            widgets::plain_text(&low),
+            format::gain_or_loss(player.won - player.paid_in),
         ]
     };
     widgets::data_table(["Player", "Cards", "Low", "#Result"], hand.players.iter().map(row), "")

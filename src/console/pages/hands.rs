@@ -12,7 +12,7 @@ use crate::identity::Role;
 use crate::pb::{self, HandStatus};
 
 pub async fn page(page: &PageContext) -> PageResult {
-    page.require("ListHands")?;
+    page.require_permission("ListHands")?;
     let names = TableNames::load(page).await;
     let table = page.params.get("table");
     let hands = async { render_list(page, &names, parse_filter(page)?, 30).await };
@@ -45,7 +45,7 @@ pub async fn render_list(
     let page = call!(context, histories.list_hands(request))?;
     let row = |hand: &pb::HandSummary| {
         let own = hand.players.iter().find(|dealt| dealt.player_id == player);
-        let last = own.map_or_else(|| widgets::amount(hand.rake), |own| format::gain(own.won - own.paid_in));
+        let last = own.map_or_else(|| widgets::amount(hand.rake), |own| format::gain_or_loss(own.won - own.paid_in));
         let if_settled = |figure| {
             if hand.status() == HandStatus::Settled {
                 figure

@@ -17,7 +17,7 @@ const FILTER: [(&str, &str); 5] =
 const DEFAULT_DAYS: usize = 30;
 
 pub async fn pair_page(page: &PageContext) -> PageResult {
-    page.require("GetPairReport")?;
+    page.require_permission("GetPairReport")?;
     let content = html! {
         h1 { "Two players" }
         (filter::render(page, &FILTER, &[]).await)
@@ -39,7 +39,12 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
     let pair = report.pair.unwrap_or_default();
     let row = |hand: &pb::SharedHand| {
         let link = links::hand(&hand.hand_id, hand.hand_number);
-        [link, format::time(page, hand.end_time), names.link(page, &hand.table_id), format::gain(-hand.net_flow)]
+        [
+            link,
+            format::time(page, hand.end_time),
+            names.link(page, &hand.table_id),
+            format::gain_or_loss(-hand.net_flow),
+        ]
     };
     let result = format!("#{} against {}", pair.player_id, pair.other_player_id);
     Ok(html! {
@@ -58,7 +63,7 @@ fn render_summary(page: &PageContext, pair: &pb::PlayerPair) -> Markup {
     let currency = page.params.get("currency");
     html! {
         h2 { (links::player(page, one, currency)) " and " (links::player(page, other, currency)) }
-        (widgets::figures(&[
+        (widgets::figure_row(&[
             ("Shared hands", amount(pair.hand_count)),
             (&format!("From {one} to {other}"), amount(pair.chips_lost)),
             (&format!("From {other} to {one}"), amount(pair.chips_won)),
@@ -67,7 +72,7 @@ fn render_summary(page: &PageContext, pair: &pb::PlayerPair) -> Markup {
 }
 
 pub async fn suspicious_pairs_page(page: &PageContext) -> PageResult {
-    page.require("ListSuspiciousPairs")?;
+    page.require_permission("ListSuspiciousPairs")?;
     if !page.params.has("from") && !page.params.has("to") {
         // Redirect to a URL with an explicit start date, so that a bookmark keeps that date.
         return Ok(http::redirect(&page.url_with("from", &days::most_recent(page, DEFAULT_DAYS)[0].to_string())));

@@ -83,12 +83,12 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
             amount(session.hand_count),
             amount(session.bought_in),
             amount(session.rake),
-            format::gain(session.result),
+            format::gain_or_loss(session.result),
         ]
     };
     let sum = |of: fn(&pb::PlayerSession) -> i64| page.sessions.iter().map(of).fold(0, i64::saturating_add);
     let figures = [
-        ("Result", format::gain(sum(|session| session.result))),
+        ("Result", format::gain_or_loss(sum(|session| session.result))),
         ("Hands", amount(sum(|session| session.hand_count))),
         ("Rake", amount(sum(|session| session.rake))),
     ];
@@ -97,7 +97,7 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
     Ok(html! {
         (widgets::coverage_warning(page.coverage))
         @if sum(|session| session.hand_count) > 0 {
-            (widgets::figures(&figures))
+            (widgets::figure_row(&figures))
             @let caption = "The figures and the running result are those of the sessions below.";
             (charts::running_total_chart(results, caption))
         }
@@ -123,7 +123,7 @@ async fn render_transfers(context: &PageContext, names: &TableNames) -> PageResu
             format::time(context, transfer.time),
             html! { span.nowrap { (kind) } (format::actor_note(transfer.actor.as_ref())) },
             html! { (names.link(context, &transfer.table_id)) (format::text(&transfer.reference)) },
-            format::gain(transfer.amount),
+            format::gain_or_loss(transfer.amount),
             amount(transfer.balance),
         ]
     };

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::days;
 use crate::console::context::PageContext;
-use crate::console::html::widgets::{self, amount, plain};
+use crate::console::html::widgets::{self, amount, plain_text};
 use crate::console::html::{format, links};
 use crate::console::http::PageResult;
 use crate::pb;
@@ -35,13 +35,13 @@ fn render_loss(page: &PageContext, loss: &pb::QuickLoss) -> Markup {
                 @for (index, id) in loss.receiver_ids.iter().enumerate() { @if index > 0 { " and " } (player(id)) }
                 "."
             }
-            (widgets::figures(&[
+            (widgets::figure_row(&[
                 ("Hands", amount(loss.hand_count)),
                 ("Bought in", amount(loss.bought_in)),
                 ("Lost", amount(loss.chips_lost)),
-                ("In small bets", plain(&format!("{:.0}", loss.small_bets_lost))),
-                ("They got", plain(&format!("{:.0}%", 100.0 * loss.receiver_share))),
-                ("Steadiness", plain(&format!("{:.1}", loss.steadiness))),
+                ("In small bets", plain_text(&format!("{:.0}", loss.small_bets_lost))),
+                ("They got", plain_text(&format!("{:.0}%", 100.0 * loss.receiver_share))),
+                ("Steadiness", plain_text(&format!("{:.1}", loss.steadiness))),
             ]))
             (links::example_hands(&loss.hand_ids))
         }

@@ -15,7 +15,7 @@ const FILTER: [(&str, &str); 3] = [("from", "First day"), ("to", "Last day"), ("
 const DEFAULT_DAYS: usize = 7;
 
 pub async fn page(page: &PageContext) -> PageResult {
-    page.require("ListResults")?;
+    page.require_permission("ListResults")?;
     if !["from", "to", "table"].iter().any(|name| page.params.has(name)) {
         return Ok(http::redirect(&page.url_with("from", &days::most_recent(page, DEFAULT_DAYS)[0].to_string())));
     }
@@ -57,12 +57,12 @@ async fn render_list(page: &PageContext) -> PageResult<Markup> {
     let row = |row: &pb::PlayerResult| {
         let [hands, bought, cashed, rake] = [row.hand_count, row.bought_in, row.cashed_out, row.rake].map(amount);
         let player = links::player(page, &row.player_id, &report.currency);
-        [player, format::text(&row.display_name), hands, bought, cashed, rake, format::gain(row.result)]
+        [player, format::text(&row.display_name), hands, bought, cashed, rake, format::gain_or_loss(row.result)]
     };
     let headings = ["Player", "Name", "#Hands", "#Bought in", "#Cashed out", "#Rake", "#Result"];
     Ok(html! {
         (widgets::coverage_warning(report.coverage))
-        (widgets::figures(&[
+        (widgets::figure_row(&[
             ("Hands", amount(report.hand_count)),
             ("Bought in", amount(report.total_bought_in)),
             ("Cashed out", amount(report.total_cashed_out)),

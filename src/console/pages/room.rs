@@ -99,7 +99,7 @@ async fn render_rake(page: &PageContext) -> PageResult<Markup> {
         [("Hands today", today.hand_count), ("Rake today", today.rake), ("Rake in 7 days", report.total_rake)];
     Ok(html! {
         (widgets::coverage_warning(report.coverage))
-        (widgets::figures(&figures.map(|(name, value)| (name, amount(value)))))
+        (widgets::figure_row(&figures.map(|(name, value)| (name, amount(value)))))
         @if report.hand_count > 0 { (charts::bar_chart(&bars)) }
         @else { p.empty { "No hand was played in the last 7 days." } }
         (links::csv_with_params(page, "rake", &["currency"]))
@@ -122,7 +122,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
         }
         @else if books.deposits == 0 { p.notice { "Nothing was deposited yet." } }
         @else { p.notice.good { "Every chip is accounted for." } }
-        div.sums { (widgets::facts(&facts.map(|(name, value)| (name, amount(value))))) }
+        div.sums { (widgets::definition_list(&facts.map(|(name, value)| (name, amount(value))))) }
     })
 }
 

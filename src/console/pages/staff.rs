@@ -43,7 +43,7 @@ pub async fn page(context: &PageContext) -> PageResult {
 fn render_row(page: &PageContext, names: &TableNames, record: &pb::StaffRecord) -> [Markup; 7] {
     [
         format::time(page, record.time),
-        widgets::plain(kind_label(record)),
+        widgets::plain_text(kind_label(record)),
         match record.kind() {
             Kind::TournamentPaused | Kind::TournamentResumed => names.link(page, &record.subject),
             _ if is_about_player(record) => links::player(page, &record.subject, ""),

@@ -125,7 +125,7 @@ pub fn own_seat<'a>(page: &PageContext, table: &'a pb::Table) -> Option<&'a pb::
     table.players.iter().find(|player| player.player_id == page.player())
 }
 
-pub fn open_hand(table: &pb::Table) -> Option<&pb::Hand> {
+pub fn hand_in_progress(table: &pb::Table) -> Option<&pb::Hand> {
     table.hand.as_ref().filter(|hand| hand.end_time.is_none())
 }
 
@@ -139,7 +139,7 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
             div.about {
                 h1 { (format::text(&format::table_name(id, Some(settings)))) }
                 p.muted {
-                    @if table.closing && open_hand(table).is_some() { span.tag.warn { "last hand" } " " }
+                    @if table.closing && hand_in_progress(table).is_some() { span.tag.warn { "last hand" } " " }
                     @if settings.guests.is_some() { span.tag { "private" } " " }
                     "Razz " (format::stakes_and_level(settings, level))
                     @if let Some(stakes) = level.map_or(settings.stakes, |level| level.stakes) {
@@ -191,10 +191,10 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
                 @if is_own && !player.sitting_out {
                     (play::form(page, table, &html! { button name="move" value="sit-out" { "Sit out" } }))
                 }
-                @if is_open(table) && (is_staff || is_own && buy_in::can_self_serve(page, settings)) {
+                @if is_open(table) && (is_staff || is_own && buy_in::can_buy_in_without_staff(page, settings)) {
                     (links::form(page, "AddChips", "add-chips", "Add chips", &values))
                 }
-                @if page.may_see(&player.player_id) && (!player.leaving || page.may_call("Act")) {
+                @if page.may_see_player(&player.player_id) && (!player.leaving || page.may_call("Act")) {
                     (links::form(page, "LeaveSeat", "remove", if is_own { "Leave" } else { "Remove" }, &values))
                 }
             }
@@ -212,7 +212,7 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
             @if is_staff && has_free_seat(table, settings) {
                 (links::form(page, "TakeSeat", "seat", "Seat a player", &[("table_id", id)]))
             }
-            @if let Some(hand) = open_hand(table) {
+            @if let Some(hand) = hand_in_progress(table) {
                 (links::form(page, "VoidHand", "void", "Void this hand", &[("hand_id", &hand.hand_id)]))
             }
         }

@@ -13,7 +13,7 @@ use crate::pb;
 const PAGE_SIZE: i32 = 100;
 
 pub async fn page(context: &PageContext, id: &str) -> PageResult {
-    context.require("ListTableChanges")?;
+    context.require_permission("ListTableChanges")?;
     let request = pb::ListTableChangesRequest {
         table_id: id.to_owned(),
         page_size: PAGE_SIZE,
@@ -24,7 +24,7 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
     let row = |change: &pb::TableChange| {
         [
             format::time(context, change.time),
-            widgets::plain(&records::change_type(change).replace('_', " ")),
+            widgets::plain_text(&records::change_type(change).replace('_', " ")),
             html! {
                 @if !change.player_id.is_empty() { (links::player(context, &change.player_id, &change.currency)) }
             },

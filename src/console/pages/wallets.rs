@@ -28,7 +28,7 @@ pub async fn render_list(context: &PageContext, request: pb::ListWalletsRequest)
     let page = call!(context, wallets.list_wallets(request))?;
     let row = |wallet: &pb::Wallet| {
         let player = links::player(context, &wallet.player_id, &wallet.currency);
-        [player, widgets::plain(format::currency(&wallet.currency)), widgets::amount(wallet.balance)]
+        [player, widgets::plain_text(format::currency(&wallet.currency)), widgets::amount(wallet.balance)]
     };
     let none = "No wallet yet. A player's first deposit makes one.";
     Ok(html! {

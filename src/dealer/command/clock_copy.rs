@@ -68,7 +68,7 @@ fn with_required_heartbeats(schedule: &Tournament, clock: TournamentClock, now: 
 
 /// Copies the shared clock to a table, if the table's copy is older. The caller must hold the table's lock. Returns
 /// whether `cached` is stale afterwards.
-pub(super) async fn copy_clock(
+pub(super) async fn copy_clock_to_table(
     dealer: &Dealer,
     slot: &Arc<Slot>,
     cached: &Arc<CachedTable>,
@@ -83,7 +83,7 @@ pub(super) async fn copy_clock(
     }
     let context = RequestContext::for_dealer(&format!("tournament clock {}", cached.tip.seq.0));
     let origin = context.origin(request_hash("CopyClock", &[&stops.version.to_be_bytes()]), state.now());
-    let event = TableEvent::SettingsChanged(table.settings.with_stops(stops));
+    let event = TableEvent::SettingsChanged(table.settings.with_clock_stops(stops));
     let prepared = prepare_table(state, cached, &context, origin, event, None).await?;
     match commit(dealer, slot, cached, prepared).await {
         Ok(_) | Err(StoreError::Conflict | StoreError::DuplicateRequest) => Ok(true),
@@ -97,7 +97,7 @@ pub(super) async fn sync_table_clock(dealer: &Dealer, table: TableId) -> Result<
     let _guard = lock_with_timeout(&slot.writer).await?;
     for _ in 0..MAX_ATTEMPTS {
         let cached = dealer.state.snapshot_from_slot(table, &slot).await?;
-        if !Box::pin(copy_clock(dealer, &slot, &cached)).await? {
+        if !Box::pin(copy_clock_to_table(dealer, &slot, &cached)).await? {
             return Ok(cached);
         }
     }

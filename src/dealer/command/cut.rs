@@ -25,7 +25,7 @@ pub(super) async fn decide_cut(
 
 /// Returns the events that deal the hand from the cuts received so far. The hand is never restarted, because that would
 /// give the house a second chance at a deal that it prefers.
-pub(super) async fn decide_end_of_wait(state: &State, hand: BorrowedHand<'_>) -> Result<Vec<Event>, DealerError> {
+pub(super) async fn decide_end_of_cutting(state: &State, hand: BorrowedHand<'_>) -> Result<Vec<Event>, DealerError> {
     let positions = positions_of(&hand.log.opening.0, hand.cuts());
     Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::EndCut { positions })?)
 }

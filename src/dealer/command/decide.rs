@@ -118,7 +118,7 @@ async fn decide_effect(
             Box::pin(cut::decide_cut(state, latest_hand(cached, *hand)?, player, *cut, next_pledge.clone())).await?,
         ),
         TableRequest::EndCut { hand } => {
-            hand_effect(Box::pin(cut::decide_end_of_wait(state, latest_hand(cached, *hand)?)).await?)
+            hand_effect(Box::pin(cut::decide_end_of_cutting(state, latest_hand(cached, *hand)?)).await?)
         }
         TableRequest::Settle { hand } => hand_effect(table.end(*hand, &Command::Settle)?),
         TableRequest::Void { hand, reason } => {

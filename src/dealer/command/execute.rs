@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::MAX_ATTEMPTS;
-use super::clock_copy::copy_clock;
+use super::clock_copy::copy_clock_to_table;
 use super::commit::commit;
 use super::context::RequestContext;
 use super::decide::{Effect, decide};
@@ -70,7 +70,7 @@ pub(super) async fn execute_with_rights(
     };
     let _admitted = admitted
         .await
-        .inspect_err(|error| timely_actions::record_unadmitted_action(state, table, request, arrived, error))?;
+        .inspect_err(|error| timely_actions::record_overload_delay(state, table, request, arrived, error))?;
     let mut was_locked = false;
     for _ in 0..MAX_ATTEMPTS {
         match command.attempt(&mut was_locked).await {
@@ -117,7 +117,9 @@ impl Command<'_> {
         if let Some(hand) = self.retried_or_mismatched_hand(&cached) {
             return Box::pin(self.handle_retry_or_wrong_hand(&cached, hand)).await;
         }
-        if self.needs_tournament_clock(&cached) && Box::pin(copy_clock(self.dealer, self.slot, &cached)).await? {
+        if self.needs_tournament_clock(&cached)
+            && Box::pin(copy_clock_to_table(self.dealer, self.slot, &cached)).await?
+        {
             return Ok(None);
         }
         let (mut effect, at) = match decide(self.state, &cached, self.context, self.request, self.arrived).await {
@@ -127,7 +129,7 @@ impl Command<'_> {
         if let Err(refusal) = self.check_rights(&cached, &effect) {
             return Box::pin(self.handle_no_effect(cached, Some(refusal))).await;
         }
-        if depends_on_connection(&cached, &effect) && Box::pin(self.is_stale(&cached)).await? {
+        if depends_on_connection_state(&cached, &effect) && Box::pin(self.is_stale(&cached)).await? {
             return Ok(None);
         }
         let settles = timely_actions::defer_settlement(self.state, &cached, self.request, &mut effect, *was_locked);
@@ -209,7 +211,7 @@ impl Command<'_> {
             return Ok(None);
         }
         self.context.check_hand(hand.log.id)?;
-        self.find_original(RequestIdScope::Hand(hand), cached).await
+        self.find_original_result(RequestIdScope::Hand(hand), cached).await
     }
 
     /// Handles a request that was rejected or has nothing to change. In both cases it may be a retry of a request that
@@ -261,16 +263,16 @@ impl Command<'_> {
         if self.request.hand().is_some() {
             Ok(None)
         } else {
-            self.find_original(RequestIdScope::Table(self.table), current).await
+            self.find_original_result(RequestIdScope::Table(self.table), current).await
         }
     }
 
-    async fn find_original(
+    async fn find_original_result(
         &self,
         scope: RequestIdScope<'_>,
         current: &Arc<CachedTable>,
     ) -> Result<Option<CommandResult>, DealerError> {
-        let Some(original) = retry::find_original(self.state, scope, self.context, self.hash).await? else {
+        let Some(original) = retry::find_original_request(self.state, scope, self.context, self.hash).await? else {
             return Ok(None);
         };
         let event = original.confirm_durable(self.state, current.epoch).await?;
@@ -281,7 +283,7 @@ impl Command<'_> {
 /// Whether the effect depends on the player's connection status. It does if it charges the time bank at a table with
 /// `reconnect_time`, because a disconnected player uses that time first (R38). The commit would not notice a
 /// disconnection that another dealer recorded, because an action never conflicts with a table record.
-fn depends_on_connection(cached: &CachedTable, effect: &Effect) -> bool {
+fn depends_on_connection_state(cached: &CachedTable, effect: &Effect) -> bool {
     matches!(effect, Effect::Hand(events) if matches!(events[..], [Event::TimeBankUsed { .. }, ..]))
         && cached.table.hand().opening().settings.clock.reconnect_ms > 0
 }

@@ -35,7 +35,7 @@ impl Dealer {
             }) => {
                 return Box::pin(self.respond_for_ended_hand(table, hand, context, request, viewer)).await;
             }
-            Err(refusal) if guests::reveals_table(&refusal) => {
+            Err(refusal) if guests::leaks_table_details(&refusal) => {
                 return check(AccessCheck::GuestList).await.and(Err(refusal));
             }
             done => done?,
@@ -104,7 +104,7 @@ impl Dealer {
         context.check_hand(ended.log.id)?;
         delay::check_hand(&self.state, ended, viewer).await?;
         if let Some(original) =
-            retry::find_original(&self.state, RequestIdScope::Hand(ended), context, request.hash()).await?
+            retry::find_original_request(&self.state, RequestIdScope::Hand(ended), context, request.hash()).await?
         {
             original.confirm_durable(&self.state, epoch).await?;
             return show::hand_view(&self.state, ended, viewer).await.map_err(DealerError::after_commit);

@@ -8,7 +8,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedHand, CachedTable, NextDeck, State};
 use crate::engine::{Chips, Event, PlayerId, TableEvent};
 use crate::fairness::DeckSecret;
-use crate::ledger::{HandId, Transfer, results, transfer_in};
+use crate::ledger::{HandId, Transfer, currency_transfer, results};
 use crate::record::{HandRecord, HandStart, Origin, Sealed, Stream, TableRecord, WalletRecord};
 use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange, wake_after_ms};
 
@@ -117,7 +117,7 @@ pub(super) async fn prepare_table(
         None => None,
     };
     next.tip = sealed.tip();
-    if !record.event.is_quiet() {
+    if !record.event.is_quiet_deck_opening() {
         next.public_tip = next.tip;
     }
     let change = build_table_change(next, cached, sealed, context, transfer);
@@ -164,7 +164,7 @@ fn end_hand(next: &mut CachedTable, hand: HandId, record: Sealed) -> End {
 
 /// Returns the wallet transfer that a table event causes, if any.
 pub(super) fn transfer_for_event(cached: &CachedTable, event: &TableEvent) -> Option<Transfer> {
-    transfer_in(&cached.table.state().settings.currency, cached.id, cached.tip.seq.next(), event)
+    currency_transfer(&cached.table.state().settings.currency, cached.id, cached.tip.seq.next(), event)
 }
 
 /// Builds the wallet record for a transfer. Fails if the new balance would be out of range.

@@ -41,7 +41,7 @@ pub(super) fn original_seq(hand: BorrowedHand<'_>, context: &RequestContext) -> 
 ///
 /// # Errors
 /// [`DealerError::RequestIdReused`] if such a record exists but belongs to a different request.
-pub(super) async fn find_original(
+pub(super) async fn find_original_request(
     state: &State,
     scope: RequestIdScope<'_>,
     context: &RequestContext,

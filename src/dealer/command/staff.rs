@@ -54,7 +54,7 @@ impl Dealer {
         check_player_and_case_exist(state, player, request, allow_no_wallet).await?;
         let record = add_staff_record_once(state, request, state.staff_store()?.add_staff_record(request)).await?;
         self.finish_suspensions(Some(player)).await.map_err(DealerError::after_commit)?;
-        let open = state.open_cases(player.as_str()).await.map_err(DealerError::from);
+        let open = state.read_open_cases(player.as_str()).await.map_err(DealerError::from);
         Ok((record, open.map_err(DealerError::after_commit)?))
     }
 

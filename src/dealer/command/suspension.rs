@@ -28,8 +28,8 @@ impl Dealer {
     async fn finish_suspension(&self, staff: &dyn StaffStore, pending: &PendingSuspension) -> Result<(), DealerError> {
         // Read the player's tables before their cases. In the other order, a player who is reinstated in between could
         // lose a seat that they have just taken.
-        let tables = self.open_tables_of(&pending.player).await?;
-        if let Some(suspension) = self.state.open_cases(pending.player.as_str()).await?.first() {
+        let tables = self.list_open_tables_of(&pending.player).await?;
+        if let Some(suspension) = self.state.read_open_cases(pending.player.as_str()).await?.first() {
             // All dealers use the same request ID, so a slow dealer does not repeat the work. Players can see the ID,
             // so it must not reveal the suspension.
             let context = RequestContext::for_staff(&pending.id, &suspension.request.caller);
@@ -41,7 +41,7 @@ impl Dealer {
             }
             result?;
         }
-        Ok(staff.remove_pending(&pending.id).await?)
+        Ok(staff.clear_pending_suspension(&pending.id).await?)
     }
 
     async fn suspend_at_table(
@@ -60,7 +60,7 @@ impl Dealer {
         execute(self, table, context, &TableRequest::Table(sit_out)).await.map(drop)
     }
 
-    async fn open_tables_of(&self, player: &PlayerId) -> Result<Vec<TableId>, DealerError> {
+    async fn list_open_tables_of(&self, player: &PlayerId) -> Result<Vec<TableId>, DealerError> {
         let filter =
             LobbyFilter { player: Some(player.clone()), currencies: Currencies::All, ..LobbyFilter::default() };
         let mut tables = Vec::new();

@@ -32,12 +32,12 @@ impl Dealer {
         settings: TableSettings,
         context: &RequestContext,
     ) -> Result<TableAnswer, DealerError> {
-        self.create_table_hashed_as(id, &settings, &settings, context).await
+        self.create_with_hashed_settings(id, &settings, &settings, context).await
     }
 
     /// Like `create_table`, but the request hash is computed from `hashed` instead of `settings`, so that it can match
     /// the hash of earlier versions.
-    pub(crate) async fn create_table_hashed_as(
+    pub(crate) async fn create_with_hashed_settings(
         &self,
         id: TableId,
         settings: &TableSettings,
@@ -45,7 +45,7 @@ impl Dealer {
         context: &RequestContext,
     ) -> Result<TableAnswer, DealerError> {
         let _permit = self.state.permits.try_acquire_command()?;
-        let [settings, hashed] = [settings, hashed].map(|given| given.with_stops(Stops::default()));
+        let [settings, hashed] = [settings, hashed].map(|given| given.with_clock_stops(Stops::default()));
         let hash = request_hash("CreateTable", &[&settings_bytes(&hashed)]);
         let created = Box::pin(self.commit_new_table(id, settings, hash, context)).await?;
         let joined = Box::pin(self.attach_to_tournament_clock(created)).await.map_err(DealerError::after_commit)?;
@@ -72,7 +72,8 @@ impl Dealer {
         match self.state.store.commit(new.epoch, Commit::Table(Box::new(change))).await {
             Ok(()) => Ok(Arc::new(new)),
             Err(StoreError::Conflict | StoreError::DuplicateRequest) => {
-                let original = retry::find_original(&self.state, RequestIdScope::NewTable(id), context, hash).await?;
+                let original =
+                    retry::find_original_request(&self.state, RequestIdScope::NewTable(id), context, hash).await?;
                 let original = original.ok_or(DealerError::TableExists(id))?;
                 let now = self.state.snapshot_from_slot(id, &slot).await.map_err(DealerError::after_commit)?;
                 original.confirm_durable(&self.state, now.epoch).await?;
@@ -119,7 +120,7 @@ impl Dealer {
         let caller = context.player().unwrap_or(Viewer::Public);
         check_command(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
         let done = execute_with_rights(rights, self, table, context, request).await;
-        if done.as_ref().map_or_else(guests::reveals_table, |done| !done.is_new) {
+        if done.as_ref().map_or_else(guests::leaks_table_details, |done| !done.is_new) {
             check_command(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
         }
         let mut done = done?;

@@ -69,7 +69,7 @@ pub(super) fn record_slow_turn_start(state: &State, before: &CachedTable, after:
 }
 
 /// Records a delay for an action that was rejected because of overload, or abandoned in its table's queue.
-pub(super) fn record_unadmitted_action(
+pub(super) fn record_overload_delay(
     state: &State,
     table: TableId,
     request: &TableRequest,

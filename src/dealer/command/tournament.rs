@@ -60,7 +60,7 @@ impl Dealer {
             }
         }
         result?;
-        Ok(self.state.clock_store()?.mark_copied(key, version).await?)
+        Ok(self.state.clock_store()?.mark_clock_copied(key, version).await?)
     }
 
     /// Stops a clock's heartbeats, unless an open table has `stops_in_outage`.

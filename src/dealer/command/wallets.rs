@@ -28,7 +28,7 @@ impl Dealer {
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
-        self.execute_transfer(&Transfer::of_wallet(&player, chips, TransferKind::Deposit), context).await
+        self.execute_transfer(&Transfer::for_wallet(&player, chips, TransferKind::Deposit), context).await
     }
 
     /// Withdraws chips from the wallet whose key is `player`.
@@ -41,7 +41,7 @@ impl Dealer {
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
-        self.execute_transfer(&Transfer::of_wallet(&player, chips, TransferKind::Withdrawal), context).await
+        self.execute_transfer(&Transfer::for_wallet(&player, chips, TransferKind::Withdrawal), context).await
     }
 
     /// Executes a deposit or a withdrawal.
@@ -78,8 +78,9 @@ impl Dealer {
                 Err(error) => return Err(error),
             };
             // The request may be a retry of one that already moved the chips.
-            let original =
-                retry::find_original(state, RequestIdScope::Wallet(player), context, hash).await?.ok_or(error)?;
+            let original = retry::find_original_request(state, RequestIdScope::Wallet(player), context, hash)
+                .await?
+                .ok_or(error)?;
             original.confirm_durable(state, epoch).await?;
             let (_, current) =
                 state.store.wallet(player).await.map_err(|error| DealerError::from(error).after_commit())?;

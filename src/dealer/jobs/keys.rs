@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pages_are_consecutive_then_sampled_up_to_newest_hand() {
+    fn page_cursor_advances_in_order_then_skips_ahead_to_newest_hand() {
         let at = |second: i64| HandId::first_at(Micros(second * 1_000_000));
         for (left, expected) in [(5, 10), (4, 35), (2, 60), (1, 110)] {
             assert_eq!(next_page_cursor(at(10), at(110), left, 4), at(expected), "{left} left");

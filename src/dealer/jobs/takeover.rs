@@ -137,7 +137,7 @@ impl Dealer {
             let Some(last) = page.last() else { break };
             after = Some(last.table);
             for open in &page {
-                if idle.can_skip(open, now, round) || self.has_timer(open) || self.is_reported_early(open) {
+                if idle.can_skip(open, now, round) || self.has_timer(open) || self.is_reported_overdue_too_soon(open) {
                     continue;
                 }
                 match catch_panic(self.check_idle_hand(open.table, open.number)).await {
@@ -212,7 +212,7 @@ impl Dealer {
 
     /// Returns whether the store reported the hand as overdue too early. The store reports any hand with pledges after
     /// it has been idle for `cut_time`, but that time limit applies only until the deck is cut.
-    fn is_reported_early(&self, open: &OpenHand) -> bool {
+    fn is_reported_overdue_too_soon(&self, open: &OpenHand) -> bool {
         self.state.cache.peek(open.table).is_some_and(|cached| {
             let cut = cached.latest().filter(|hand| hand.log.id == open.hand && hand.positions().is_some());
             // After a failover, the store can be behind the cache.

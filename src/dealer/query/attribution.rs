@@ -133,16 +133,21 @@ impl TableReader<'_> {
         let before = seq.0.saturating_sub(1);
         match record.event {
             TableEvent::SeatLeft { seat, cause: LeaveCause::Asked, .. } => {
-                self.find_cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.leaving)).await
+                self.find_causing_request(table, before, |state| {
+                    state.seats[seat].as_ref().is_some_and(|it| it.leaving)
+                })
+                .await
             }
             // A player without chips would have lost the seat anyway, so only look for a cause if they had chips.
             TableEvent::SeatLeft { seat, cause: LeaveCause::Idle, chips, .. } if !chips.is_zero() => {
-                self.find_cause(table, before, |state| state.seats[seat].as_ref().is_some_and(|it| it.sitting_out))
-                    .await
+                self.find_causing_request(table, before, |state| {
+                    state.seats[seat].as_ref().is_some_and(|it| it.sitting_out)
+                })
+                .await
             }
             TableEvent::SeatLeft { cause: LeaveCause::Closed, .. }
             | TableEvent::RakeCollected { .. }
-            | TableEvent::TableClosed => self.find_cause(table, before, |state| state.closing).await,
+            | TableEvent::TableClosed => self.find_causing_request(table, before, |state| state.closing).await,
             _ => Ok(Attribution::Dealer),
         }
     }
@@ -176,7 +181,9 @@ impl TableReader<'_> {
                 }
                 None if !self.ends_before(start.table, seq) => break,
                 _ => match last_away {
-                    Some(away) => return self.find_cause(start.table, away, |state| state.is_away(seat)).await,
+                    Some(away) => {
+                        return self.find_causing_request(start.table, away, |state| state.is_away(seat)).await;
+                    }
                     None if has_missed_turns => return Ok(Attribution::Dealer),
                     None => break,
                 },
@@ -186,7 +193,7 @@ impl TableReader<'_> {
     }
 
     /// Finds the request that most recently made `holds` true, by searching backwards from record `last`.
-    async fn find_cause(
+    async fn find_causing_request(
         &mut self,
         table: TableId,
         last: u64,

@@ -90,7 +90,7 @@ const fn is_hand_corruption(error: &DealerError) -> bool {
 
 impl Export {
     /// Sets the predicate that decides whether to look up a hand's table. Each lookup can cost a read from the store.
-    pub(crate) fn with_tables(self, needs_table: fn(&HandHistory) -> bool) -> Export {
+    pub(crate) fn with_table_lookup(self, needs_table: fn(&HandHistory) -> bool) -> Export {
         Export { needs_table, ..self }
     }
 

@@ -50,7 +50,9 @@ impl LogWatch {
         mut self,
         with_actors: bool,
     ) -> Result<(Vec<Entry>, Vec<Option<Attribution>>, LogWatch), DealerError> {
-        if std::mem::replace(&mut self.has_begun, true) && timeout(HEARTBEAT, self.feed.ready()).await.is_err() {
+        if std::mem::replace(&mut self.has_begun, true)
+            && timeout(HEARTBEAT, self.feed.wait_until_ready()).await.is_err()
+        {
             return Ok((Vec::new(), Vec::new(), self));
         }
         to_the_end(async move {

@@ -68,7 +68,7 @@ impl Dealer {
         }
         let latest = cached.as_ref().and_then(|cached| cached.latest()).filter(|latest| latest.log.id == hand);
         let found = latest.or(stored).ok_or(DealerError::HandUnknown(hand))?;
-        let Some(part) = delay::visible_part(&self.state, found, viewer).await? else {
+        let Some(part) = delay::visible_prefix(&self.state, found, viewer).await? else {
             return show::hand_view(&self.state, found, viewer).await;
         };
         show::hand_view(&self.state, self.state.replay_hand(hand, &part, Duration::ZERO)?.as_borrowed(), viewer).await

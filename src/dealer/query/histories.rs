@@ -177,7 +177,7 @@ impl Dealer {
             // A spectator gets only the part of the hand whose delay has passed.
             Err(DealerError::HandUnknown(_)) => {
                 let whole = self.state.replay_hand(id, &stored.records, stored.idle)?;
-                let part = delay::visible_part(&self.state, whole.as_borrowed(), viewer).await?;
+                let part = delay::visible_prefix(&self.state, whole.as_borrowed(), viewer).await?;
                 self.build_history(id, &part.unwrap_or(stored.records), Duration::ZERO, viewer).await
             }
             history => history,
@@ -185,7 +185,7 @@ impl Dealer {
     }
 
     /// Returns the public history of a hand, and who is responsible for each event.
-    pub(crate) async fn attributed_history(&self, id: HandId) -> Result<(HandHistory, HandActors), DealerError> {
+    pub(crate) async fn history_with_actors(&self, id: HandId) -> Result<(HandHistory, HandActors), DealerError> {
         let _permit = self.state.permits.acquire_hand_read(id, self.state.store.now()).await?;
         let stored = self.state.read_hand_records(id).await?;
         let history = self.build_history(id, &stored.records, stored.idle, &Viewer::Public).await?;

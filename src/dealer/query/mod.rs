@@ -26,7 +26,7 @@ pub(crate) use openings::{DeckOpening, OpeningFilter, OpeningPage};
 pub use proofs::CardProofs;
 pub(crate) use proofs::RecordPage;
 pub(crate) use reports::{ReportPage, ReportQuery};
-pub(crate) use results::NamedResults;
+pub(crate) use results::ResultsWithNames;
 pub(crate) use table_changes::{ChangePage, ListedChange};
 pub use tables::{Lobby, Place};
 pub use wallets::TransferPage;

@@ -85,7 +85,7 @@ impl Dealer {
     ) -> Result<OpeningPage, DealerError> {
         let (SearchRange { table, number, cursors }, allows_quiet) = {
             let _permit = self.state.permits.acquire_list().await?;
-            (self.search_range(filter, before).await?, self.state.allows_quiet_openings().await?)
+            (self.search_range(filter, before).await?, self.state.allows_quiet_deck_openings().await?)
         };
         let mut openings = Vec::new();
         let mut end = cursors.end.min(before.unwrap_or(u64::MAX));
@@ -133,7 +133,7 @@ impl Dealer {
             (None, Some(table)) => (table, None, Seq(0)),
             (None, None) => {
                 if before.is_none() {
-                    self.append_queued().await?;
+                    self.append_queued_leaves().await?;
                 }
                 let leaves = self.log().log_store()?.state().await?.leaves;
                 return Ok(SearchRange { table: None, number: None, cursors: 0..leaves });
@@ -145,14 +145,14 @@ impl Dealer {
     }
 
     /// Appends all queued leaves to the log, so that an opening is listed as soon as it is committed.
-    async fn append_queued(&self) -> Result<(), DealerError> {
+    async fn append_queued_leaves(&self) -> Result<(), DealerError> {
         let log = self.log().log_store()?;
         let (tries, pause) = APPEND_TRIES;
         for _ in 0..tries {
             if !log.state().await?.has_queued {
                 return Ok(());
             }
-            match log.append(APPEND_BATCH).await? {
+            match log.append_queued(APPEND_BATCH).await? {
                 0 => sleep(pause).await,
                 moved if moved < APPEND_BATCH.into() => return Ok(()),
                 _ => {}

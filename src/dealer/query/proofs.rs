@@ -42,7 +42,7 @@ impl Dealer {
 
     async fn build_proofs(&self, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<CardProofs, DealerError> {
         let id = hand.log.id;
-        let part = delay::visible_part(&self.state, hand, viewer).await?;
+        let part = delay::visible_prefix(&self.state, hand, viewer).await?;
         let released = part.map(|part| self.state.replay_hand(id, &part, Duration::ZERO)).transpose()?;
         let hand = released.as_ref().map_or(hand, LoadedHand::as_borrowed);
         let mut records = self.state.read_hand_records(id).await?.records;

@@ -80,14 +80,14 @@ impl Dealer {
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.acquire_report().await?;
         let mut sessions = snapshot.sessions(&query.currency, player, &query.period).await?;
-        snapshot.add_hands(player, query.page_rows(&mut sessions)).await?;
+        snapshot.fill_in_results(player, query.page_rows(&mut sessions)).await?;
         Ok((sessions, self.finish_report(snapshot).await?))
     }
 
     pub(crate) async fn pair_report(&self, query: &ReportQuery, players: [&PlayerId; 2]) -> WithCoverage<PairReport> {
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.acquire_report().await?;
-        Ok((snapshot.pair(&query.currency, players, &query.period).await?, self.finish_report(snapshot).await?))
+        Ok((snapshot.pair_report(&query.currency, players, &query.period).await?, self.finish_report(snapshot).await?))
     }
 
     pub(crate) async fn suspicious_pairs(&self, query: &ReportQuery) -> WithCoverage<Verdict> {

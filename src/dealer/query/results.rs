@@ -16,7 +16,7 @@ use crate::store::reports::Selection;
 /// state.
 const NAMES_PER_READ: usize = 100;
 
-pub(crate) struct NamedResults {
+pub(crate) struct ResultsWithNames {
     pub currency: Currency,
     pub results: Arc<Results>,
     /// The names of the players on this page, keyed by player ID.
@@ -24,7 +24,7 @@ pub(crate) struct NamedResults {
 }
 
 impl Dealer {
-    pub(crate) async fn results(&self, query: &ReportQuery, table: Option<TableId>) -> WithCoverage<NamedResults> {
+    pub(crate) async fn results(&self, query: &ReportQuery, table: Option<TableId>) -> WithCoverage<ResultsWithNames> {
         let currency = self.currency_of_results(&query.currency, table).await?;
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.acquire_report().await?;
@@ -39,7 +39,7 @@ impl Dealer {
         }
         let players: Vec<&str> = results.rows[page].iter().map(|row| row.0.as_str()).collect();
         let names = self.player_names(&selection, &players).await?;
-        Ok((NamedResults { currency, results, names }, self.finish_report(snapshot).await?))
+        Ok((ResultsWithNames { currency, results, names }, self.finish_report(snapshot).await?))
     }
 
     async fn currency_of_results(&self, requested: &Currency, table: Option<TableId>) -> Result<Currency, DealerError> {

@@ -23,12 +23,12 @@ impl Dealer {
 
     /// Returns the newest record of each of a player's open cases, newest first. A subject that is not a player has no
     /// cases.
-    pub(crate) async fn open_cases(&self, subject: &str) -> Result<Vec<StaffRecord>, DealerError> {
+    pub(crate) async fn list_open_cases(&self, subject: &str) -> Result<Vec<StaffRecord>, DealerError> {
         if subject.is_empty() {
             return Ok(Vec::new());
         }
         let _permit = self.state.permits.acquire_list().await?;
-        Ok(self.state.open_cases(subject).await?)
+        Ok(self.state.read_open_cases(subject).await?)
     }
 
     /// Returns all records that start or end a revocation, from number `from` onwards, oldest first. No permit is

@@ -74,7 +74,7 @@ impl Dealer {
                 let read = row.map_err(DealerError::from).and_then(|listed: ListedTable| {
                     let record = PlayedTable::read(key, &listed.record, listed.previous);
                     let mut record = record.map_err(|why| DealerError::from_table_error(key, &why))?;
-                    self.state.clocks.apply_uncopied_outage(&mut record.state, now);
+                    self.state.clocks.apply_pending_outage(&mut record.state, now);
                     Ok(record)
                 });
                 match read {

@@ -6,7 +6,8 @@ use crate::dealer::view::WalletAnswer;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::{Seq, TableId};
 use crate::store::{
-    OwnerTransfers, StoreError, StoredTransfer, TransferCursor, TransferQuery, TransfersOf, WalletFilter, WalletLists,
+    PlayerTransferQuery, StoreError, StoredTransfer, TransferCursor, TransferQuery, TransfersOf, WalletFilter,
+    WalletLists,
 };
 
 impl Dealer {
@@ -48,14 +49,14 @@ impl Dealer {
     }
 
     /// Returns a page of a player's transfers in all currencies, and the cursor after which the next page begins.
-    pub(crate) async fn transfers_of_owner(
+    pub(crate) async fn transfers_in_all_currencies(
         &self,
-        query: &OwnerTransfers,
+        query: &PlayerTransferQuery,
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<(Vec<StoredTransfer>, Option<TransferCursor>), DealerError> {
         let _permit = self.state.permits.acquire_list().await?;
-        let transfers = self.wallet_lists()?.transfers_of_owner(query, after, limit).await?;
+        let transfers = self.wallet_lists()?.player_transfers(query, after, limit).await?;
         let next = last_of_full_page(&transfers, limit).map(TransferCursor::from_transfer);
         Ok((transfers, next))
     }

@@ -32,7 +32,7 @@ pub(crate) struct HiddenHistory {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Backlog {
+pub(crate) struct SpectatorBacklog {
     /// The epoch in which the backlog was read. After a failover, different hands can have the same numbers.
     epoch: Epoch,
     /// The longest delay that a hidden hand can have, according to the table records up to `read_up_to`. It bounds the
@@ -69,10 +69,10 @@ impl HandSummary {
     }
 }
 
-impl Backlog {
+impl SpectatorBacklog {
     /// Whether it is certain that no hand up to this snapshot has a spectator delay. The backlog need not have read the
     /// table's last record, because the snapshot has those settings.
-    fn is_without_delay(&self, table: &CachedTable) -> bool {
+    fn has_no_delayed_hands(&self, table: &CachedTable) -> bool {
         let is_read = self.epoch == table.epoch && table.tip.seq <= self.read_up_to.next();
         is_read && self.max_delay_ms == 0 && current_max_delay_ms(table) == 0
     }
@@ -80,7 +80,7 @@ impl Backlog {
     /// Adds the hidden hands that precede this snapshot's latest hand, and drops the hands whose delay has passed.
     async fn update(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
         if self.epoch != table.epoch {
-            *self = Backlog { epoch: table.epoch, ..Backlog::default() };
+            *self = SpectatorBacklog { epoch: table.epoch, ..SpectatorBacklog::default() };
         }
         self.read_delays(state, table, now).await?;
         let before_latest = table.table.next_number().saturating_sub(2);
@@ -143,10 +143,10 @@ fn current_max_delay_ms(table: &CachedTable) -> u32 {
 
 impl State {
     /// Whether the cache alone shows that spectators may see this whole snapshot. Does not read from the store.
-    pub fn hides_nothing(&self, table: &CachedTable) -> bool {
+    pub fn is_known_fully_released(&self, table: &CachedTable) -> bool {
         let slot = self.cache.slot(table.id);
         let Ok(mut backlog) = slot.backlog.try_lock() else { return false };
-        let is_without_delay = backlog.is_without_delay(table);
+        let is_without_delay = backlog.has_no_delayed_hands(table);
         if is_without_delay {
             backlog.read_up_to = backlog.read_up_to.max(table.tip.seq);
         }
@@ -155,7 +155,7 @@ impl State {
 
     /// Returns the hidden part of this snapshot, or `None` if spectators may see all of it.
     pub async fn hidden_history(&self, table: &CachedTable) -> Result<Option<HiddenHistory>, DealerError> {
-        let Some(latest) = table.latest().filter(|_| !self.hides_nothing(table)) else { return Ok(None) };
+        let Some(latest) = table.latest().filter(|_| !self.is_known_fully_released(table)) else { return Ok(None) };
         let slot = self.cache.slot(table.id);
         let mut backlog = lock_with_timeout(&slot.backlog).await?;
         let now = self.now_for_comparison();

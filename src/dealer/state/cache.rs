@@ -7,7 +7,7 @@ use std::sync::Arc;
 use lru::LruCache;
 use parking_lot::Mutex;
 
-use super::backlog::Backlog;
+use super::backlog::SpectatorBacklog;
 use super::cursor::TablePlace;
 use super::table::CachedTable;
 use crate::dealer::error::Crowd;
@@ -34,7 +34,7 @@ pub(crate) struct Slot {
     /// Held while the dealer records whether a player is connected.
     pub reporting: tokio::sync::Mutex<()>,
     /// The hands that are hidden from spectators. Held while the backlog is updated.
-    pub(super) backlog: tokio::sync::Mutex<Backlog>,
+    pub(super) backlog: tokio::sync::Mutex<SpectatorBacklog>,
     snapshot: Mutex<Snapshot>,
 }
 
@@ -125,7 +125,7 @@ impl Slot {
 
     /// Returns how many checks against the store have started. Any check with a higher number is recent enough for the
     /// calling reader to reuse.
-    pub(super) fn checks_begun(&self) -> u64 {
+    pub(super) fn started_check_count(&self) -> u64 {
         self.snapshot.lock().checks
     }
 
@@ -229,7 +229,7 @@ impl TableCache {
         if entries.slots.peek(&table).is_some_and(|entry| Arc::strong_count(&entry.slot) <= 2)
             && let Some(entry) = entries.slots.pop(&table)
         {
-            entries.release(&entry);
+            entries.forget_entry(&entry);
         }
     }
 
@@ -241,7 +241,7 @@ impl TableCache {
 
 impl Entries {
     /// Updates the byte count and the hand index for an entry that was removed from `slots`.
-    fn release(&mut self, entry: &Entry) {
+    fn forget_entry(&mut self, entry: &Entry) {
         self.bytes -= entry.bytes;
         if let Some(hand) = entry.hand {
             self.hands.remove(&hand);
@@ -259,7 +259,7 @@ impl Entries {
             if Arc::strong_count(&entry.slot) > 1 {
                 self.slots.put(table, entry);
             } else {
-                self.release(&entry);
+                self.forget_entry(&entry);
             }
         }
     }
@@ -279,7 +279,7 @@ mod tests {
 
     /// A reader and a command load the table concurrently, and then the command's caller stops waiting.
     #[test]
-    fn invalidate_drops_snapshot_and_rejects_earlier_loads() {
+    fn invalidation_drops_snapshot_and_discards_loads_in_progress() {
         let slot = Slot::default();
         let by_command = new_cached_table();
         let generation = slot.generation();

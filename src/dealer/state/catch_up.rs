@@ -18,7 +18,7 @@ impl State {
     pub(super) async fn read_progress(&self, cached: &CachedTable) -> Result<Option<Progress>, StoreError> {
         let open = cached.latest().filter(|latest| latest.is_open());
         if let Some((reads, hand)) = self.store.parts().catch_up.zip(open) {
-            return reads.progress(cached.id, hand.log.id, hand.log.tip.seq).await;
+            return reads.read_progress(cached.id, hand.log.id, hand.log.tip.seq).await;
         }
         let position = self.store.position(cached.id, cached.stored.map(|latest| latest.id)).await?;
         Ok(position.map(|position| Progress { position, added: StoredHand::default() }))

@@ -20,12 +20,12 @@ impl ActiveClocks {
 
     /// Updates the clock in the table's settings with any outage that has not been copied to the table yet. Pauses are
     /// left out, because a pause is shown only once the table has recorded it.
-    pub fn apply_uncopied_outage(&self, table: &mut TableState, now: Micros) {
+    pub fn apply_pending_outage(&self, table: &mut TableState, now: Micros) {
         let Some(clock) = table.clock_key().and_then(|key| Some(self.0.lock().get(&key)?.clock)) else { return };
         let copy = table.settings.stops();
         let stops = clock.after_heartbeat(now).stops;
         if stops.version > copy.version && stops.pause_time.or(copy.pause_time).is_none() {
-            table.settings = table.settings.with_stops(stops);
+            table.settings = table.settings.with_clock_stops(stops);
         }
     }
 }

@@ -34,7 +34,7 @@ impl State {
         {
             return Ok(latest);
         }
-        let arrived = slot.checks_begun();
+        let arrived = slot.started_check_count();
         let mut last = lock_with_timeout(&slot.checking).await?;
         if last.number > arrived {
             if let Some(outage) = &last.outage {
@@ -160,7 +160,8 @@ impl State {
             _ => (Hand::default(), None),
         };
         let tip = stored.record.tip();
-        let public_tip = if record.event.is_quiet() { Box::pin(self.find_public_tip(table, tip)).await? } else { tip };
+        let public_tip =
+            if record.event.is_quiet_deck_opening() { Box::pin(self.find_public_tip(table, tip)).await? } else { tip };
         Ok(Some(CachedTable {
             id: table,
             table: Table::restore(record.state, stored.chips, stored.hands, hand),

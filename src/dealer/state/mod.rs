@@ -87,7 +87,7 @@ impl State {
     }
 
     /// Returns the newest record of each of a player's open cases, newest first.
-    pub async fn open_cases(&self, player: &str) -> Result<Vec<StaffRecord>, StoreError> {
+    pub async fn read_open_cases(&self, player: &str) -> Result<Vec<StaffRecord>, StoreError> {
         let mut cases = self.staff_store()?.staff_records(StaffQuery::Cases(player), u32::MAX).await?;
         cases.retain(|case| case.request.kind.is_suspension());
         Ok(cases)

@@ -25,7 +25,7 @@ impl Stacks {
         }
     }
 
-    fn complete(&mut self, seat: Seat, chips: Chips) {
+    fn add_starting_stack(&mut self, seat: Seat, chips: Chips) {
         self.add(seat, chips);
         self.incomplete.retain(|other| *other != seat);
     }
@@ -33,7 +33,7 @@ impl Stacks {
     fn add_hand(&mut self, hand: &Hand) {
         let brought = hand.players().map(|(seat, player)| (seat, player.brought));
         for (seat, chips) in if hand.outcome() == Some(&Outcome::Settled) { hand.stacks() } else { brought.collect() } {
-            self.complete(seat, chips);
+            self.add_starting_stack(seat, chips);
         }
     }
 }
@@ -82,7 +82,7 @@ impl State {
                 for stored in page.iter().rev().filter(|stored| stored.record.seq <= last) {
                     match TableRecord::decode(&stored.record.bytes)?.event {
                         TableEvent::ChipsAdded { seat, chips, .. } => stacks.add(seat, chips),
-                        TableEvent::SeatTaken { seat, chips, .. } => stacks.complete(seat, chips),
+                        TableEvent::SeatTaken { seat, chips, .. } => stacks.add_starting_stack(seat, chips),
                         _ => {}
                     }
                 }

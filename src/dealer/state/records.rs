@@ -5,7 +5,7 @@ use super::cursor::TablePlace;
 use super::table::LoadedHand;
 use crate::dealer::error::DealerError;
 use crate::engine::{Hand, TableEvent, TableState};
-use crate::history::{GameEvent, of_hand, of_table_after};
+use crate::history::{GameEvent, of_hand, table_event};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{HandStart, Micros, Sealed, TableRecord, Tip};
 use crate::replay::{PlayedHand, PlayedTable, Wrong};
@@ -74,9 +74,9 @@ impl State {
                     before = self.read_table_state_at(table, read.seq).await?;
                 }
                 read = stored.record.tip();
-                if !record.event.is_quiet() {
+                if !record.event.is_quiet_deck_opening() {
                     tip = read;
-                    events.extend(of_table_after(before.as_ref(), &record));
+                    events.extend(table_event(before.as_ref(), &record));
                 }
                 before = Some(record.state);
             }
@@ -92,7 +92,9 @@ impl State {
 
     /// Finds the table's last record at or before `tip`, skipping quiet deck openings.
     pub async fn find_public_tip(&self, table: TableId, tip: Tip) -> Result<Tip, DealerError> {
-        let is_quiet = |sealed: &Sealed| TableRecord::decode(&sealed.bytes).is_ok_and(|record| record.event.is_quiet());
+        let is_quiet = |sealed: &Sealed| {
+            TableRecord::decode(&sealed.bytes).is_ok_and(|record| record.event.is_quiet_deck_opening())
+        };
         // Start with a short page, because quiet deck openings are rare.
         let mut last = tip.seq;
         let mut limit = 4;

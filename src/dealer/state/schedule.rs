@@ -52,7 +52,7 @@ impl CachedTable {
     /// Returns the earliest task that this dealer should run for a hand that it follows, because the dealer running the
     /// hand might be late with it. Ordinary time-outs are left to that dealer, which announced the deadline and knows
     /// best whether the player could act (R40).
-    pub fn next_follower_task(&self) -> Option<ScheduledTask> {
+    pub fn next_task_for_follower(&self) -> Option<ScheduledTask> {
         self.unsorted_tasks().filter(|scheduled| scheduled.task != Task::TimeOut).min_by_key(|scheduled| scheduled.at)
     }
 
@@ -73,7 +73,7 @@ impl CachedTable {
             Task::AutoCommand(_) => (scheduled.at > now).then_some(scheduled.at),
             _ if !self.is_due(scheduled.at, now) => Some(scheduled.at),
             // A break may have begun since the deal was due (R43).
-            Task::Deal => Some(self.table.next_play(now)).filter(|at| *at > now),
+            Task::Deal => Some(self.table.earliest_deal_time(now)).filter(|at| *at > now),
             _ => None,
         }
     }
@@ -107,7 +107,7 @@ impl CachedTable {
         let pause = i64::from(self.table.auto_deal_delay_ms()?) * 1000;
         self.table.ready_to_deal(self.table.next_number()).ok()?;
         let at = self.latest.as_ref().map_or(IMMEDIATELY, |latest| Micros(latest.moved_at.0.saturating_add(pause)));
-        Some(ScheduledTask { at: self.table.next_play(at), task: Task::Deal })
+        Some(ScheduledTask { at: self.table.earliest_deal_time(at), task: Task::Deal })
     }
 
     /// Whether the latest hand has a time limit for actions.

@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn pruned_scripts_do_not_count_towards_limit() {
+    fn pruning_scripted_decks_makes_room_for_new_ones() {
         let scripts = Scripts::default();
         let deck = Deck::starting_with(&[]).expect("a deck");
         let script = Script { seats: SeatSet::EMPTY, deck };

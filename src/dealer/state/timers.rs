@@ -212,7 +212,7 @@ impl Timers {
         } else {
             queue.followed.remove(&table);
         }
-        let Some(scheduled) = current.next_follower_task() else { return };
+        let Some(scheduled) = current.next_task_for_follower() else { return };
         match queue.by_table.get(&table).copied().filter(|timer| timer.cursor.is_none()) {
             Some(check) => queue.set(table, scheduled.at.min(check.at), None, check.failures),
             None => queue.set(table, scheduled.at, Some(cursor), 0),

@@ -38,7 +38,7 @@ impl State {
 
     /// Whether decks can be opened without notifying watchers. An older dealer cannot read the record of such an
     /// opening.
-    pub async fn allows_quiet_openings(&self) -> Result<bool, DealerError> {
+    pub async fn allows_quiet_deck_openings(&self) -> Result<bool, DealerError> {
         self.all_dealers_support(SCHEMA_OF_QUIET_OPENINGS).await
     }
 
@@ -71,7 +71,7 @@ impl State {
     async fn all_dealers_support(&self, schema: i64) -> Result<bool, DealerError> {
         let oldest = &self.upgrade.oldest_dealer;
         if oldest.load(Ordering::Relaxed) < schema {
-            oldest.fetch_max(self.store.oldest_dealer().await?, Ordering::Relaxed);
+            oldest.fetch_max(self.store.oldest_dealer_schema().await?, Ordering::Relaxed);
         }
         Ok(oldest.load(Ordering::Relaxed) >= schema)
     }

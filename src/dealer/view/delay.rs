@@ -18,7 +18,7 @@ use crate::record::{HandRecord, Sealed, Seq, Tip};
 use crate::replay::PlayedHand;
 
 /// The state of a table that spectators may see while its newest records are hidden from them.
-pub(super) struct VisiblePast {
+pub(super) struct SpectatorState {
     /// The chips in front of each player.
     pub chips: PerSeat<Chips>,
     /// The part of the last visible hand whose delay has passed, or `None` if there is no such hand or it is missing.
@@ -71,7 +71,7 @@ pub(crate) fn released_records(
 }
 
 /// Returns the records of a hand that spectators may see, or `None` if they may see the whole hand.
-pub(crate) async fn released_part(
+pub(crate) async fn released_prefix(
     state: &State,
     table: &CachedTable,
     hand: BorrowedHand<'_>,
@@ -92,7 +92,7 @@ pub(crate) async fn released_part(
 ///
 /// # Errors
 /// [`DealerError::HandUnknown`] if the viewer may see no records, which includes having no access to a private table.
-pub(crate) async fn visible_part(
+pub(crate) async fn visible_prefix(
     state: &State,
     hand: BorrowedHand<'_>,
     viewer: &Viewer,
@@ -106,13 +106,13 @@ pub(crate) async fn visible_part(
     if !is_spectator(&table, viewer) || remaining_delay(state.now_for_comparison(), hand.log.at, longest_ms) == 0 {
         return Ok(None);
     }
-    let part = released_part(state, &table, hand).await?;
+    let part = released_prefix(state, &table, hand).await?;
     if part.as_ref().is_some_and(Vec::is_empty) { Err(DealerError::HandUnknown(hand.log.id)) } else { Ok(part) }
 }
 
 /// Checks that the viewer may see the whole hand, and reports the hand as unknown otherwise.
 pub(crate) async fn check_hand(state: &State, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<(), DealerError> {
-    visible_part(state, hand, viewer).await?.map_or(Ok(()), |_| Err(DealerError::HandUnknown(hand.log.id)))
+    visible_prefix(state, hand, viewer).await?.map_or(Ok(()), |_| Err(DealerError::HandUnknown(hand.log.id)))
 }
 
 /// Returns whether the spectator delay would hide the response to a hand command from this viewer.
@@ -122,8 +122,13 @@ pub(super) async fn hides_response(state: &State, table: &CachedTable, viewer: &
 }
 
 /// Returns the cursor just before the first record that is hidden from spectators, or `None` if nothing is hidden.
-pub(crate) async fn first_hidden(state: &State, table: &CachedTable) -> Result<Option<TablePlace>, DealerError> {
-    let Some(VisiblePast { last, hands, began_with, .. }) = visible_past(state, table).await? else { return Ok(None) };
+pub(crate) async fn cursor_before_hidden(
+    state: &State,
+    table: &CachedTable,
+) -> Result<Option<TablePlace>, DealerError> {
+    let Some(SpectatorState { last, hands, began_with, .. }) = spectator_state(state, table).await? else {
+        return Ok(None);
+    };
     let is_latest = began_with.seq >= table.public_tip.seq;
     let table = if is_latest { table.public_tip } else { state.find_public_tip(table.id, began_with).await? };
     let (hand, tip) = last.map(|last| (last.as_borrowed().log.id, last.as_borrowed().log.tip)).unzip();
@@ -131,7 +136,7 @@ pub(crate) async fn first_hidden(state: &State, table: &CachedTable) -> Result<O
 }
 
 /// Returns the table state that spectators may see, or `None` if nothing is hidden from them. Reads at most two hands.
-pub(super) async fn visible_past(state: &State, table: &CachedTable) -> Result<Option<VisiblePast>, DealerError> {
+pub(super) async fn spectator_state(state: &State, table: &CachedTable) -> Result<Option<SpectatorState>, DealerError> {
     let Some(HiddenHistory { hand: number, mut chips }) = state.hidden_history(table).await? else { return Ok(None) };
     let missing = || DealerError::HandArchived { table: table.id, hand: number };
     let (id, last) = match table.latest().filter(|latest| latest.number() == number) {
@@ -147,11 +152,11 @@ pub(super) async fn visible_past(state: &State, table: &CachedTable) -> Result<O
             Err(DealerError::HandArchived { .. }) => None,
             last => Some(last?),
         };
-        return Ok(Some(VisiblePast { chips, last, hands: number - 1, began_with }));
+        return Ok(Some(SpectatorState { chips, last, hands: number - 1, began_with }));
     }
     let begun = state.replay_hand(id, &records, Duration::ZERO)?;
     set_stacks(&mut chips, table, begun.as_borrowed());
-    Ok(Some(VisiblePast { chips, last: Some(begun), hands: number, began_with }))
+    Ok(Some(SpectatorState { chips, last: Some(begun), hands: number, began_with }))
 }
 
 /// Sets each player's entry in `chips` to their stack in `hand`. Players are matched by ID, because they may have

@@ -30,7 +30,7 @@ pub(crate) fn check_hand(table: &CachedTable, hand: BorrowedHand<'_>, viewer: &V
 
 /// Returns whether the error is a rejection that reveals something about a table. Internal failures do not count,
 /// because they must reach the caller unchanged.
-pub(crate) const fn reveals_table(error: &DealerError) -> bool {
+pub(crate) const fn leaks_table_details(error: &DealerError) -> bool {
     use DealerError::{BalanceTooLow, ChipLimit, HandChanged, NotInHand, Rejected, RequestIdReused, Store};
     matches!(
         error,

@@ -114,7 +114,7 @@ impl HandAnswer {
     }
 
     /// Builds a placeholder for a hand before its first record, with only the hand ID, table ID and hand number set.
-    pub(crate) fn unopened(hand: BorrowedHand<'_>) -> HandAnswer {
+    pub(crate) fn placeholder(hand: BorrowedHand<'_>) -> HandAnswer {
         let view = View { number: hand.number(), ..View::of(&Hand::default(), &Viewer::Public, None) };
         let id = hand.log.id;
         let table = hand.table;
@@ -140,7 +140,7 @@ impl TableAnswer {
         let table = &cached.table;
         let now = state.now();
         let mut shown = table.state().clone();
-        state.clocks.apply_uncopied_outage(&mut shown, now);
+        state.clocks.apply_pending_outage(&mut shown, now);
         let level = shown.settings.tournament.as_ref().map(|tournament| tournament.level_at(now));
         TableAnswer {
             id: cached.id,

@@ -110,7 +110,7 @@ pub(crate) async fn delayed_table(
     table: &CachedTable,
     viewer: &Viewer,
 ) -> Result<TableAnswer, DealerError> {
-    let Some(past) = delay::visible_past(state, table).await? else {
+    let Some(past) = delay::spectator_state(state, table).await? else {
         let mut response = table_with_hand(state, table, table.latest(), viewer).await?;
         let open = table.latest().filter(|latest| latest.is_open());
         if delay::delay_ms(table, None).max(delay::delay_ms(table, open.as_ref())) > 0 {

@@ -9,7 +9,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePlace, remaining_delay};
 use crate::dealer::view::{TableAnswer, delay, show};
 use crate::engine::{Hand, Micros, TableState, Viewer};
-use crate::history::{GameEvent, KnownCards, of_hand, of_table_after};
+use crate::history::{GameEvent, KnownCards, of_hand, table_event};
 use crate::record::{HandRecord, Stream, TableRecord};
 use crate::store::Commit;
 
@@ -86,13 +86,13 @@ impl Change {
     }
 
     /// Returns how much longer the first event is hidden from spectators.
-    pub(super) fn time_to_first_event(&self, state: &State) -> Option<Duration> {
+    pub(super) fn time_until_first_event(&self, state: &State) -> Option<Duration> {
         let left = remaining_delay(state.now_for_comparison(), self.events.first()?.at, self.delay_ms());
         Some(Duration::from_micros(left.unsigned_abs()))
     }
 
     /// Returns the time until spectators may see the whole change.
-    pub(super) fn time_left(&self, state: &State) -> Duration {
+    pub(super) fn time_until_released(&self, state: &State) -> Duration {
         let hand = self.hand();
         let delay_ms = self.delay_ms();
         if delay_ms == 0 {
@@ -132,8 +132,11 @@ impl Change {
         let table = if delay::is_spectator(&self.table, viewer) && !is_released {
             // `self.table` can be newer than the events. Its delayed view may then have to read earlier hands, which
             // needs a permit.
-            let _permit =
-                if state.hides_nothing(&self.table) { None } else { Some(state.permits.acquire_read().await?) };
+            let _permit = if state.is_known_fully_released(&self.table) {
+                None
+            } else {
+                Some(state.permits.acquire_read().await?)
+            };
             show::delayed_table(state, &self.table, viewer).await?
         } else {
             show::table_with_hand(state, &self.table, self.table.latest(), viewer).await?
@@ -172,7 +175,7 @@ fn decode_events(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<
             }
             Stream::Table(_) => {
                 let record = TableRecord::decode(&sealed.bytes)?;
-                events.extend(of_table_after(latest.as_ref().or(Some(table)), &record));
+                events.extend(table_event(latest.as_ref().or(Some(table)), &record));
                 latest = Some(record.state);
             }
             Stream::Wallet(_) => {}

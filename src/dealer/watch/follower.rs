@@ -11,7 +11,7 @@ use tokio::sync::broadcast::error::RecvError;
 use super::change::Change;
 use super::departure::table_at_departure;
 use super::hub::Hub;
-use super::missed::{next_change, split_released};
+use super::missed::{next_change, split_off_released};
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePlace};
 use crate::dealer::view::delay::is_spectator;
@@ -155,7 +155,7 @@ impl Follower {
     /// Holds back a spectator's stream until the delay has passed for all hands before `hand`. This is needed because a
     /// stream can start at any hand, and that hand's stacks reveal how earlier hands ended.
     pub async fn hold_until_hand(&mut self, now: &CachedTable, hand: u64) -> Result<(), DealerError> {
-        if is_spectator(now, &self.viewer) && !self.state.hides_nothing(now) {
+        if is_spectator(now, &self.viewer) && !self.state.is_known_fully_released(now) {
             let _permit = self.state.permits.acquire_read().await?;
             let left = self.state.remaining_delay_before(now, hand).await?;
             self.hold = (Stopwatch::start(), Duration::from_micros(left.unsigned_abs()));
@@ -164,7 +164,7 @@ impl Follower {
     }
 
     /// Queues an empty first change that shows `table`, or the hand `earlier` if one is given.
-    pub fn begin_with(&mut self, table: Arc<CachedTable>, earlier: Option<LoadedHand>) {
+    pub fn queue_initial_state(&mut self, table: Arc<CachedTable>, earlier: Option<LoadedHand>) {
         self.pending.push_back(Arc::new(Change::new(self.cursor, self.cursor, table, earlier, Vec::new())));
     }
 
@@ -212,13 +212,14 @@ impl Follower {
         }
         // If the viewer has left, they were still seated during all remaining changes, so no delay applies.
         let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
-        let held = self.hold_left();
-        let time_left =
-            |first: &Arc<Change>| if is_seated { Duration::ZERO } else { first.time_left(&self.state).max(held) };
+        let held = self.remaining_hold_time();
+        let time_left = |first: &Arc<Change>| {
+            if is_seated { Duration::ZERO } else { first.time_until_released(&self.state).max(held) }
+        };
         match self.pending.front().map(time_left) {
             Some(Duration::ZERO) => Step::Deliver { is_seated },
             _ if self.goal.is_some() && self.pending.len() < MAX_PENDING => Step::ReadMissed,
-            Some(delay) => match self.time_to_split(delay, held) {
+            Some(delay) => match self.time_until_split(delay, held) {
                 Some(Duration::ZERO) => Step::Split,
                 until_split => Step::Wait(until_split.unwrap_or(delay)),
             },
@@ -227,7 +228,7 @@ impl Follower {
     }
 
     /// Returns what remains of the wait that [`Follower::hold_until_hand`] began.
-    fn hold_left(&self) -> Duration {
+    fn remaining_hold_time(&self) -> Duration {
         let (start, length) = &self.hold;
         if length.is_zero() { Duration::ZERO } else { length.saturating_sub(start.elapsed()) }
     }
@@ -249,8 +250,8 @@ impl Follower {
 
     /// Returns the time until part of the first pending change can be shown. Returns `None` if a split is not
     /// worthwhile, because the whole change can be shown soon after that.
-    fn time_to_split(&self, time_to_all: Duration, held: Duration) -> Option<Duration> {
-        let time_to_first = self.pending.front()?.time_to_first_event(&self.state)?.max(held);
+    fn time_until_split(&self, time_to_all: Duration, held: Duration) -> Option<Duration> {
+        let time_to_first = self.pending.front()?.time_until_first_event(&self.state)?.max(held);
         let pause = self.last_split.map_or(Duration::ZERO, |last| SPLIT_INTERVAL.saturating_sub(last.elapsed()));
         (time_to_all > time_to_first + SPLIT_INTERVAL).then(|| time_to_first.max(pause))
     }
@@ -259,7 +260,7 @@ impl Follower {
         let Some(first) = self.pending.front() else { return Ok(()) };
         let parts = {
             let _permit = self.state.permits.acquire_read().await?;
-            split_released(&self.state, first).await?
+            split_off_released(&self.state, first).await?
         };
         self.last_split = Some(Stopwatch::start());
         if let Some([released, rest]) = parts {

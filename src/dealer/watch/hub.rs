@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn closing_channel_notifies_watcher() {
+    fn watcher_is_notified_when_its_channel_closes() {
         let hub = Hub::default();
         let table = TableId([1; 16]);
         let mut watcher = hub.subscribe(table, TablePlace::default());

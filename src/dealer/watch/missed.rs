@@ -57,7 +57,7 @@ pub(super) async fn next_change(
 ///
 /// A change read from the store can span a whole hand. Without a split, spectators would see none of that hand until
 /// the delay of its last record had passed.
-pub(super) async fn split_released(state: &State, whole: &Change) -> Result<Option<[Change; 2]>, DealerError> {
+pub(super) async fn split_off_released(state: &State, whole: &Change) -> Result<Option<[Change; 2]>, DealerError> {
     let from = whole.from;
     let table = &whole.table;
     let delay_ms = whole.delay_ms();

@@ -65,16 +65,17 @@ impl Dealer {
         let (mut follower, now) = Follower::start(&self.state, &self.hub, table, None, viewer).await?;
         follower.seek(from.unwrap_or(follower.cursor), &now);
         let now = follower.check_access(now).await?;
-        let hidden = if from.is_none() && delay::is_spectator(&now, viewer) && !self.state.hides_nothing(&now) {
+        let hidden = if from.is_none() && delay::is_spectator(&now, viewer) && !self.state.is_known_fully_released(&now)
+        {
             let _permit = self.state.permits.acquire_read().await?;
-            Box::pin(delay::first_hidden(&self.state, &now)).await?
+            Box::pin(delay::cursor_before_hidden(&self.state, &now)).await?
         } else {
             None
         };
         if let Some(cursor) = hidden {
             follower.seek(cursor, &now);
         } else if follower.cursor == TablePlace::at_public_end_of(&now) {
-            follower.begin_with(Arc::clone(&now), None);
+            follower.queue_initial_state(Arc::clone(&now), None);
         }
         if let Some(from) = from {
             // The cursor is untrusted, so wait until the delay has passed for all earlier hands. If the cursor points
@@ -114,7 +115,7 @@ impl Dealer {
         if sent == tip {
             // Prefer the table's copy of the latest hand, which also has the clock.
             let is_latest = now.latest().is_some_and(|latest| latest.log.tip == tip);
-            follower.begin_with(now, (!is_latest).then_some(loaded));
+            follower.queue_initial_state(now, (!is_latest).then_some(loaded));
         }
         let shows_start = waiting.as_ref().is_some_and(|shown| from.is_none() && shown.tip != Tip::default());
         Ok(HandWatch {
@@ -137,14 +138,14 @@ impl Dealer {
         viewer: &Viewer,
         from: Option<Tip>,
     ) -> Result<Option<HandAnswer>, DealerError> {
-        if !delay::is_spectator(table, viewer) || self.state.hides_nothing(table) {
+        if !delay::is_spectator(table, viewer) || self.state.is_known_fully_released(table) {
             return Ok(None);
         }
         let _permit = self.state.permits.acquire_read().await?;
-        let Some(mut part) = delay::released_part(&self.state, table, hand).await? else { return Ok(None) };
+        let Some(mut part) = delay::released_prefix(&self.state, table, hand).await? else { return Ok(None) };
         part.retain(|record| from.is_none_or(|from| record.seq <= from.seq));
         if part.is_empty() {
-            return Ok(Some(HandAnswer::unopened(hand)));
+            return Ok(Some(HandAnswer::placeholder(hand)));
         }
         let released = self.state.replay_hand(hand.log.id, &part, Duration::ZERO)?;
         show::hand_view(&self.state, released.as_borrowed(), viewer).await.map(Some)

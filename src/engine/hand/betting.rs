@@ -110,7 +110,7 @@ impl Hand {
         let Some(player) = self.player(seat) else { return legal };
         let all_in_total = player.wager + player.stack;
         if !self.round.opened {
-            return self.legal_openings(legal, all_in_total);
+            return self.legal_bring_in_actions(legal, all_in_total);
         }
         let price = self.call_amount(seat);
         if player.wager < price {
@@ -131,7 +131,7 @@ impl Hand {
     }
 
     /// Returns the opener's choices on third street (R12). Completing raises the wager to the small bet.
-    fn legal_openings(&self, mut legal: Legal, all_in_total: Chips) -> Legal {
+    fn legal_bring_in_actions(&self, mut legal: Legal, all_in_total: Chips) -> Legal {
         if self.rules().bring_in_may_fold {
             legal.add_without_chips(Action::Fold);
         }

@@ -131,7 +131,7 @@ impl HandDraft<'_> {
 
     fn perform_offer(&mut self, seat: Seat, offer: Offer) -> Result<(), Refused> {
         let event = match offer.action {
-            Action::Show => self.show_event(seat)?,
+            Action::Show => self.hand_shown_event(seat)?,
             Action::Muck => Event::HandMucked { seat },
             _ => match event_for_offer(seat, offer) {
                 Some(event) => event,
@@ -181,7 +181,7 @@ impl HandDraft<'_> {
         Ok(())
     }
 
-    fn show_event(&self, seat: Seat) -> Result<Event, Impossible> {
+    fn hand_shown_event(&self, seat: Seat) -> Result<Event, Impossible> {
         let deck = self.deck.ok_or(Impossible::Wrong { event: "HandShown", due: self.hand.due() })?;
         Ok(Event::HandShown { seat, cards: self.hand.down_cards(seat, deck) })
     }
@@ -199,10 +199,14 @@ impl HandDraft<'_> {
                 Event::CardDealt { seat, position: position()?, card }
             }
             Due::CommonCard => Event::CommonCardDealt { position: position()?, card: card()? },
-            Due::Table(seat) => self.show_event(seat)?,
+            Due::Table(seat) => self.hand_shown_event(seat)?,
             Due::Reveal(seat) => {
                 let cards = hand.all_cards(seat, self.deck.ok_or(broken("HandShown"))?);
-                if hand.must_show(seat, Low::of(cards)) { self.show_event(seat)? } else { Event::ShowOffered { seat } }
+                if hand.must_show(seat, Low::of(cards)) {
+                    self.hand_shown_event(seat)?
+                } else {
+                    Event::ShowOffered { seat }
+                }
             }
             Due::Award(pot) => Event::PotAwarded(hand.compute_award(pot).ok_or(broken("PotAwarded"))?),
             Due::Settlement if hand.opening().settings.settle_after_ms == 0 => {

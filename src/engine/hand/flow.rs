@@ -42,7 +42,7 @@ impl Hand {
             Stage::Unopened => Stage::Cut,
             Stage::Cut => Stage::Antes,
             Stage::Antes | Stage::Betting => Stage::Returning,
-            Stage::Returning => self.stage_after_returns(),
+            Stage::Returning => self.stage_after_uncalled_chips(),
             Stage::Cards => {
                 self.begin_round();
                 Stage::Betting
@@ -54,7 +54,7 @@ impl Hand {
     }
 
     /// Chooses the stage that follows the antes or a betting round, once uncalled chips have been returned.
-    fn stage_after_returns(&mut self) -> Stage {
+    fn stage_after_uncalled_chips(&mut self) -> Stage {
         if self.cards_dealt == 0 {
             // R8: no cards have been dealt, so the returned chips were unmatched antes and third street comes next.
             return Stage::Cards;

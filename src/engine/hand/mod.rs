@@ -296,7 +296,7 @@ impl Hand {
         for award in &self.awards {
             let Some(pot) = pots.get(usize::from(award.pot)) else { continue };
             let parts = if self.opening().rules_revision >= 2 {
-                pots::rake_by_remainder(award.rake, pot, self.number())
+                pots::apportion_rake(award.rake, pot, self.number())
             } else {
                 pots::rake_of_players(award.rake, pot)
             };

@@ -48,7 +48,7 @@ impl Table {
             if self.due_leave_cause(seat, EARLIEST_TIME).is_some() {
                 return Some((None, AutoCommand::FreeSeat(seat)));
             }
-            if self.has_run_out(seat) {
+            if self.is_newly_out_of_chips(seat) {
                 return Some((None, AutoCommand::NoteNoChips(seat)));
             }
             let at = self.idle_deadline(occupant).filter(|_| !self.is_dealt_in(seat))?;
@@ -84,7 +84,7 @@ impl Table {
     }
 
     /// Whether the player at `seat` has no chips and their `sit_out_limit` timer still has to be started.
-    pub(super) fn has_run_out(&self, seat: Seat) -> bool {
+    pub(super) fn is_newly_out_of_chips(&self, seat: Seat) -> bool {
         let is_new = self.state.seats[seat].as_ref().is_some_and(|occupant| occupant.ran_out_at.is_none());
         self.state.settings.sit_out_limit_ms > 0 && is_new && self.chips.seats[seat].is_zero()
     }

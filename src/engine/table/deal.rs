@@ -57,7 +57,7 @@ impl Table {
             settings: Settings { stakes, ..settings.hand },
             cut_time_ms: self.cut_time_ms(&dealt_in),
             dealt_in,
-            time_used: self.next_time_used(),
+            time_used: self.time_used_to_carry_over(),
             bond,
             currency: settings.currency.clone(),
             level,
@@ -97,7 +97,7 @@ impl Table {
     }
 
     /// Returns the first time at or after `at` when the tournament schedule allows a deal (R43).
-    pub(crate) fn next_play(&self, at: Micros) -> Micros {
+    pub(crate) fn earliest_deal_time(&self, at: Micros) -> Micros {
         self.state.settings.tournament.as_ref().map_or(at, |tournament| tournament.next_play(at))
     }
 
@@ -123,7 +123,7 @@ impl Table {
     /// # Errors
     /// Fails like [`Table::ready_to_deal`].
     pub fn deal(&self, number: u64, deck: &Deck, bond: DeckBond) -> Result<Vec<Event>, Refused> {
-        self.deal_at(self.next_play(Micros(i64::MIN)), number, deck, bond)
+        self.deal_at(self.earliest_deal_time(Micros(i64::MIN)), number, deck, bond)
     }
 
     /// Like [`Table::deal`], but uses the level in force at `now` (R43).
@@ -153,7 +153,7 @@ impl Table {
         self.ready_to_deal(number)?;
         let opening = self.next_opening(bond, revision, self.level_number(now));
         let opening = opening.ok_or_else(|| {
-            self.check_not_paused().err().unwrap_or(Rejection::TournamentPaused { until: self.next_play(now) })
+            self.check_not_paused().err().unwrap_or(Rejection::TournamentPaused { until: self.earliest_deal_time(now) })
         })?;
         decide(&Hand::default(), deck, &Command::Deal(Arc::new(opening)))
     }

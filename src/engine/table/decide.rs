@@ -56,7 +56,7 @@ impl Table {
         if caller == CallerKind::Player && command.buyer().is_some_and(|player| !self.state.can_buy_in(player)) {
             return Err(Rejection::NoSelfService);
         }
-        if self.state.closed && command.starts_new_play() || self.state.closing && command.needs_next_hand() {
+        if self.state.closed && command.needs_open_table() || self.state.closing && command.needs_next_hand() {
             return Err(Rejection::TableClosed);
         }
         let seat_of = |player: &PlayerId| self.seat_of(player).ok_or(Rejection::NotSeated);
@@ -82,7 +82,7 @@ impl Table {
                 return Ok(leaves.map(|(occupant, cause)| self.seat_left_event(*seat, &occupant.player, cause)));
             }
             TableCommand::NoteNoChips { seat } => {
-                return Ok(self.has_run_out(*seat).then_some(TableEvent::RanOutOfChips { seat: *seat }));
+                return Ok(self.is_newly_out_of_chips(*seat).then_some(TableEvent::RanOutOfChips { seat: *seat }));
             }
             TableCommand::SitOutAbsent { seat } => {
                 return Ok(self
@@ -141,14 +141,14 @@ impl Table {
     }
 
     fn change_settings(&self, settings: &TableSettings) -> Result<TableEvent, Rejection> {
-        if let Some(setting) = self.state.settings.changed_fixed_setting(settings) {
+        if let Some(setting) = self.state.settings.changed_immutable_setting(settings) {
             return Err(Rejection::SettingFixed { setting });
         }
         let last = self.occupants().map(|(seat, _)| seat).last();
         if let Some(seat) = last.filter(|seat| seat.number() > settings.seat_count) {
             return Err(Rejection::SeatInUse { seat });
         }
-        Ok(TableEvent::SettingsChanged(settings.with_stops(self.state.settings.stops())))
+        Ok(TableEvent::SettingsChanged(settings.with_clock_stops(self.state.settings.stops())))
     }
 
     fn add_chips(&self, seat: Seat, player: &PlayerId, chips: Chips) -> Result<TableEvent, Rejection> {

@@ -164,7 +164,7 @@ pub enum LeaveCause {
 impl TableCommand {
     /// Whether the command leads to further play, such as taking a seat. A closed table rejects such commands, but
     /// still lets players leave and auditors open a deck.
-    pub(super) const fn starts_new_play(&self) -> bool {
+    pub(super) const fn needs_open_table(&self) -> bool {
         self.needs_next_hand() || matches!(self, TableCommand::SetSittingOut { sitting_out: false, .. })
     }
 
@@ -307,7 +307,7 @@ pub enum TableEvent {
 
 impl TableEvent {
     /// Whether the event must be hidden from players and spectators. Such an event never changes the table's state.
-    pub(crate) const fn is_quiet(&self) -> bool {
+    pub(crate) const fn is_quiet_deck_opening(&self) -> bool {
         matches!(self, TableEvent::DeckOpened { quiet: true, .. })
     }
 

@@ -148,7 +148,7 @@ impl Table {
     /// Returns the events that settle or void hand `number`. This reads no cards, so it works without the deck's key.
     ///
     /// # Errors
-    /// Fails like [`Table::play_out`].
+    /// Fails like [`Table::play`].
     pub fn end(&self, number: u64, command: &Command) -> Result<Vec<Event>, Refused> {
         self.check_number(number)?;
         decide_without_deck(&self.hand, command)
@@ -174,7 +174,7 @@ impl Table {
             // `Table::new` handles creation, so this event is never valid for an existing table.
             TableEvent::TableCreated => return Err(impossible("TableCreated")),
             TableEvent::SettingsChanged(settings) => {
-                if self.state.settings.changed_fixed_setting(settings).is_some() {
+                if self.state.settings.changed_immutable_setting(settings).is_some() {
                     return Err(impossible("SettingsChanged"));
                 }
                 self.state.settings = settings.clone();
@@ -202,7 +202,9 @@ impl Table {
                 self.state.record_departure(player, *chips, at);
                 self.chips.seats[*seat] = Chips::ZERO;
             }
-            TableEvent::RanOutOfChips { seat } if !self.has_run_out(*seat) => return Err(impossible("RanOutOfChips")),
+            TableEvent::RanOutOfChips { seat } if !self.is_newly_out_of_chips(*seat) => {
+                return Err(impossible("RanOutOfChips"));
+            }
             TableEvent::SatOut { seat, .. }
             | TableEvent::LeavesAfterPlay { seat, .. }
             | TableEvent::RanOutOfChips { seat }

@@ -53,18 +53,18 @@ impl TableSettings {
     pub(crate) const MAX_GUESTS: usize = 100;
 
     /// Returns the name of a setting that must not change but has a different value in `new`, if there is one.
-    pub(super) fn changed_fixed_setting(&self, new: &TableSettings) -> Option<&'static str> {
+    pub(super) fn changed_immutable_setting(&self, new: &TableSettings) -> Option<&'static str> {
         if new.currency != self.currency {
             return Some("currency");
         }
         if new.tournament.is_some() != self.tournament.is_some() {
             return Some("tournament");
         }
-        self.changes_start_after_stop(new).then_some("tournament.start_time")
+        self.changes_locked_start_time(new).then_some("tournament.start_time")
     }
 
     /// Whether `new` changes the start time of a tournament whose clock has already been stopped at least once.
-    pub(crate) fn changes_start_after_stop(&self, new: &TableSettings) -> bool {
+    pub(crate) fn changes_locked_start_time(&self, new: &TableSettings) -> bool {
         self.stops().version > 0 && new.tournament_key() != self.tournament_key()
     }
 
@@ -90,7 +90,7 @@ impl TableSettings {
     }
 
     /// Returns a copy of the settings in which `stops` is the summary of the tournament's pauses and outages.
-    pub(crate) fn with_stops(&self, stops: Stops) -> TableSettings {
+    pub(crate) fn with_clock_stops(&self, stops: Stops) -> TableSettings {
         let copy =
             |tournament: &Tournament| Arc::new(tournament.clone().with_clock(tournament.stops_in_outage(), stops));
         TableSettings { tournament: self.tournament.as_deref().map(copy), ..self.clone() }

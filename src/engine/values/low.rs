@@ -34,10 +34,10 @@ const CLASS_SHIFT: u32 = 20;
 
 /// The value of every unpaired hand, indexed by the bitmask of its ranks. A value holds the five lowest ranks, with the
 /// highest of them in the most significant bits.
-static UNPAIRED: [u32; 1 << 13] = unpaired_table();
+static UNPAIRED: [u32; 1 << 13] = unpaired_lookup_table();
 
 #[expect(clippy::large_stack_arrays, reason = "the table is built at compile time, never on a stack")]
-const fn unpaired_table() -> [u32; 1 << 13] {
+const fn unpaired_lookup_table() -> [u32; 1 << 13] {
     let mut table = [0; 1 << 13];
     let mut ranks = 0;
     while ranks < table.len() {
@@ -145,7 +145,7 @@ impl Low {
     }
 }
 
-const fn plural_parts(rank: Rank) -> (&'static str, &'static str) {
+const fn word_and_plural_suffix(rank: Rank) -> (&'static str, &'static str) {
     // "Six" is the only rank that adds "es" in the plural.
     (rank.word(), if rank.index() == 5 { "es" } else { "s" })
 }
@@ -159,7 +159,7 @@ fn join_rank_names(ranks: &[Rank]) -> String {
 pub fn low_in_words(low: Low) -> String {
     let ranks: Vec<Rank> = low.ranks().collect();
     let plural_name = |rank: Rank| {
-        let (word, ending) = plural_parts(rank);
+        let (word, ending) = word_and_plural_suffix(rank);
         format!("{word}{ending}")
     };
     let with_rest = |groups: String, rest: &[Rank]| {

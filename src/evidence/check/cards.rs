@@ -80,13 +80,14 @@ pub(super) fn verify_card_proofs(
     };
     let sees_all = file.player.is_none() || file.deck.is_some() || records.opening.settings.open_decks;
     let own = viewer(file, records).map(|dealt| dealt.seat);
-    let mucked = records.seats_with(|event| if let Event::HandMucked { seat } = event { Some(*seat) } else { None });
+    let mucked =
+        records.seats_from_events(|event| if let Event::HandMucked { seat } = event { Some(*seat) } else { None });
     let mut proved = Vec::new();
     for proof in &file.cards {
         for (position, card) in proof.cards() {
             let part = format!("the proof of position {position}");
             check_hand(proof, &part)?;
-            proof.verify().map_err(Failure::in_part(&part))?;
+            proof.verify().map_err(Failure::proof_error_in(&part))?;
             let is_hidden = !sees_all && !records.cards.is_open(position);
             match deal.seat_of(position)? {
                 Some(seat) if is_hidden && own != Some(seat) && !mucked.contains(seat) => {
@@ -130,7 +131,7 @@ pub(super) fn open_sealed_cards(
     for (&revealed, &path) in cards.iter().zip(&file.sealed_paths) {
         CardProof { revealed, path }
             .verify(records.hand_ref(), records.root())
-            .map_err(Failure::in_part("the sealed cards"))?;
+            .map_err(Failure::proof_error_in("the sealed cards"))?;
         proved.push((revealed.position, revealed.card));
     }
     Ok(SealedCards::Proved)

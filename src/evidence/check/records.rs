@@ -48,7 +48,7 @@ impl Records {
         self.events().flat_map(Event::revealed)
     }
 
-    pub(super) fn seats_with(&self, seat_of: impl Fn(&Event) -> Option<Seat>) -> SeatSet {
+    pub(super) fn seats_from_events(&self, seat_of: impl Fn(&Event) -> Option<Seat>) -> SeatSet {
         self.events().filter_map(seat_of).collect()
     }
 
@@ -69,7 +69,7 @@ impl Records {
         // deck's key.
         let is_played_out = |event: &Event| matches!(event, Event::PotAwarded(_) | Event::HandSettled { .. });
         if !proof.nodes.is_empty() || self.events().any(is_played_out) {
-            proof.verify(self.hand_ref(), self.root()).map_err(Failure::in_part("the revealed cards"))?;
+            proof.verify(self.hand_ref(), self.root()).map_err(Failure::proof_error_in("the revealed cards"))?;
             proved.extend(self.revealed());
         }
         if let Some(deck) = self.cards.opened_deck() {
@@ -82,13 +82,13 @@ impl Records {
         if matches!(deck.from, OpenedFrom::Script { .. }) != (self.cards.bond.origin == DeckOrigin::Scripted) {
             return Err(Failure::WrongDeckOrigin);
         }
-        deck.verify(self.hand_ref(), self.root()).map_err(Failure::in_part(part))?;
+        deck.verify(self.hand_ref(), self.root()).map_err(Failure::proof_error_in(part))?;
         Ok((0..).zip(deck.order.iter().copied()).collect())
     }
 
     /// Returns the index of the record in which play ends. Looking for an award is not enough, because without antes
     /// all but one player can fold and leave no pot to award.
-    fn end_of_play(&self) -> Option<usize> {
+    fn last_play_record_index(&self) -> Option<usize> {
         let mut folds = 0;
         self.all.iter().position(|record| {
             folds += record.events.iter().filter(|event| matches!(event, Event::Folded { .. })).count();
@@ -100,7 +100,7 @@ impl Records {
     /// Checks that proofs appear only in the expected records. A proof anywhere else would go unverified, and could
     /// hide data.
     fn check_proof_placement(&self) -> Result<(), Failure> {
-        let end = self.end_of_play();
+        let end = self.last_play_record_index();
         for (index, record) in self.all.iter().enumerate() {
             let misplaced = |what: &str| Err(Failure::MisplacedProof(Wrong::new(Seq(index as u64 + 1), &what)));
             if !record.proof.nodes.is_empty() && end != Some(index) {

@@ -6,7 +6,7 @@ use super::Failure;
 use crate::engine::{Chips, DeckOrigin, Hand, Outcome, Seat};
 use crate::ledger::Seq;
 use crate::record::HandRecord;
-use crate::replay::{CLOCK_SET_BACK, PLAYER_CAME_BACK, Timeline, TimingAnomaly, Wrong, check_hand_actor};
+use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, PLAYER_CAME_BACK, TimingAnomaly, Wrong, check_hand_actor};
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Warning {
@@ -22,7 +22,7 @@ pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Fail
     let mut hand = Hand::default();
     let mut moved_at = None;
     let mut warnings = Vec::new();
-    let mut timeline = Timeline::default();
+    let mut timeline = LatestTimestamp::default();
     for (seq, record) in (1..).map(Seq).zip(records) {
         check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;
         let times = moved_at.replace(record.origin.at).map(|at| [records[0].origin.at, at]);

@@ -16,7 +16,7 @@ type TableRecordId = (TableId, u64);
 
 /// The question that a fact answers. If the house is honest, all files give the same value for each topic.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum Topic {
+pub(super) enum FactKey {
     Hand(HandId),
     /// Which hand has this number at this table.
     HandNumber(TableId, u64),
@@ -48,57 +48,57 @@ pub(super) enum FactValue {
 
 /// Returns all facts about a hand. Only the first contradiction is reported, so the facts that give the clearest
 /// message come first.
-pub(super) fn extract(checked: &CheckedHand, log: LogId) -> Vec<(Topic, FactValue)> {
+pub(super) fn extract(checked: &CheckedHand, log: LogId) -> Vec<(FactKey, FactValue)> {
     let CheckedHand { id, logged, start, hand, .. } = checked;
     let table = start.table;
     let opening = hand.opening();
     let number = hand.number();
     let at = (table, start.table_tip.seq.0);
     let mut facts = vec![
-        (Topic::Hand(*id), FactValue::LastRecord(logged.last_hash)),
-        (Topic::HandNumber(table, number), FactValue::LastRecord(logged.last_hash)),
+        (FactKey::Hand(*id), FactValue::LastRecord(logged.last_hash)),
+        (FactKey::HandNumber(table, number), FactValue::LastRecord(logged.last_hash)),
     ];
     facts.extend(
-        (number > 1).then(|| (Topic::HandNumber(table, number - 1), FactValue::LastRecord(start.previous_hand))),
+        (number > 1).then(|| (FactKey::HandNumber(table, number - 1), FactValue::LastRecord(start.previous_hand))),
     );
     // Compare the stakes separately, because in a tournament they change without a table record.
     let settings = Settings { stakes: *Hand::default().stakes(), ..opening.settings };
     facts.extend([
-        (Topic::Currency(table), FactValue::Currency(opening.currency.clone())),
+        (FactKey::Currency(table), FactValue::Currency(opening.currency.clone())),
         (
-            Topic::TableRecord(at),
+            FactKey::TableRecord(at),
             FactValue::TableRecord(Box::new((start.table_tip.hash, settings, opening.level.is_some()))),
         ),
-        (Topic::Stakes(at, opening.level), FactValue::Stakes(opening.settings.stakes)),
+        (FactKey::Stakes(at, opening.level), FactValue::Stakes(opening.settings.stakes)),
     ]);
     for (dealt, (seat, stack)) in opening.dealt_in.iter().zip(hand.stacks()) {
         let player = Box::new((dealt.player.clone(), dealt.card_key.clone(), dealt.name.clone()));
         let bank_ms = opening.time_used.iter().find(|(of, _)| *of == seat).map_or(0, |(_, used)| used.bank_ms);
         facts.extend([
-            (Topic::Player(at, seat), FactValue::Player(player)),
-            (Topic::Stack(at, seat, number - 1), FactValue::Stack(dealt.stack, bank_ms)),
-            (Topic::Stack(at, seat, number), FactValue::Stack(stack, hand.time_used(seat).bank_ms)),
+            (FactKey::Player(at, seat), FactValue::Player(player)),
+            (FactKey::Stack(at, seat, number - 1), FactValue::Stack(dealt.stack, bank_ms)),
+            (FactKey::Stack(at, seat, number), FactValue::Stack(stack, hand.time_used(seat).bank_ms)),
         ]);
     }
-    facts.extend(logged.heads.iter().rev().map(|head| (Topic::Root(log, head.size), FactValue::Root(head.root))));
-    facts.push((Topic::Leaf(log, *id), FactValue::Index(logged.index)));
+    facts.extend(logged.heads.iter().rev().map(|head| (FactKey::Root(log, head.size), FactValue::Root(head.root))));
+    facts.push((FactKey::Leaf(log, *id), FactValue::Index(logged.index)));
     facts
 }
 
-impl fmt::Display for Topic {
+impl fmt::Display for FactKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Topic::Hand(hand) => write!(f, "hand {hand}"),
-            Topic::HandNumber(table, number) => write!(f, "hand {number} of table {table}"),
-            Topic::Currency(table) => write!(f, "the currency of table {table}"),
-            Topic::TableRecord((table, seq)) => write!(f, "record {seq} of table {table}, or of its settings"),
-            Topic::Stakes((table, _), _) => write!(f, "the stakes of table {table}"),
-            Topic::Player((table, _), seat) => write!(f, "the player in seat {seat} of table {table}"),
-            Topic::Stack((table, _), seat, number) => {
+            FactKey::Hand(hand) => write!(f, "hand {hand}"),
+            FactKey::HandNumber(table, number) => write!(f, "hand {number} of table {table}"),
+            FactKey::Currency(table) => write!(f, "the currency of table {table}"),
+            FactKey::TableRecord((table, seq)) => write!(f, "record {seq} of table {table}, or of its settings"),
+            FactKey::Stakes((table, _), _) => write!(f, "the stakes of table {table}"),
+            FactKey::Player((table, _), seat) => write!(f, "the player in seat {seat} of table {table}"),
+            FactKey::Stack((table, _), seat, number) => {
                 write!(f, "the stack or the time bank of seat {seat} after hand {number} of table {table}")
             }
-            Topic::Leaf(_, hand) => write!(f, "the place of hand {hand} in its log"),
-            Topic::Root(_, size) => write!(f, "the first {size} entries of its log"),
+            FactKey::Leaf(_, hand) => write!(f, "the place of hand {hand} in its log"),
+            FactKey::Root(_, size) => write!(f, "the first {size} entries of its log"),
         }
     }
 }

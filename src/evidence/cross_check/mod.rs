@@ -4,7 +4,7 @@ mod facts;
 
 use std::collections::BTreeMap;
 
-use self::facts::{FactValue, LogId, Topic};
+use self::facts::{FactKey, FactValue, LogId};
 use super::check::{CheckedHand, Failure};
 use super::proof_file::ProofFile;
 use crate::engine::{Card, Event};
@@ -16,7 +16,7 @@ use crate::replay::{KnownDeck, check_play};
 /// The combined claims of all files accepted so far. `F` identifies a file.
 pub(crate) struct CrossCheck<F> {
     logs: BTreeMap<String, LogId>,
-    facts: BTreeMap<Topic, (FactValue, F)>,
+    facts: BTreeMap<FactKey, (FactValue, F)>,
     /// Used to check the order of each table's hands. The key is a table, a log and a hand number. The value is the
     /// hand's index in that log, or its `table_seq` if the log is `None`. It must not decrease as the hand number
     /// rises.

@@ -5,7 +5,7 @@ use crate::engine::{Outcome, Player, SeatSet};
 use crate::evidence::check::CheckedHand;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Grade {
+pub(crate) enum CutGrade {
     Full,
     /// Another player's cut is missing, so the house could have chosen from up to `deals` different deals.
     Partial {
@@ -27,7 +27,7 @@ pub(crate) enum UncutReason {
 /// The reason why a hand does not count as fully protected by the user's cut. The summary lists the causes in the order
 /// of these variants.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Cause {
+pub(crate) enum DowngradeReason {
     False,
     Replaced,
     WithoutEvidence,
@@ -38,18 +38,18 @@ pub(crate) enum Cause {
     DownCardsNotProved,
 }
 
-impl Cause {
+impl DowngradeReason {
     /// Returns the name of the cause, which all verifier implementations share.
     pub const fn name(self) -> &'static str {
         match self {
-            Cause::False => "false",
-            Cause::Replaced => "replaced",
-            Cause::WithoutEvidence => "without evidence",
-            Cause::Voided => "voided",
-            Cause::None => "none",
-            Cause::Partial => "partial",
-            Cause::TimedOut => "timed out",
-            Cause::DownCardsNotProved => "down cards not proved",
+            DowngradeReason::False => "false",
+            DowngradeReason::Replaced => "replaced",
+            DowngradeReason::WithoutEvidence => "without evidence",
+            DowngradeReason::Voided => "voided",
+            DowngradeReason::None => "none",
+            DowngradeReason::Partial => "partial",
+            DowngradeReason::TimedOut => "timed out",
+            DowngradeReason::DownCardsNotProved => "down cards not proved",
         }
     }
 }
@@ -62,7 +62,7 @@ impl Receipts {
     }
 
     /// Grades how well the user's cut protected this hand. The same receipts must have been used to check the hand.
-    pub fn grade(&self, checked: &CheckedHand) -> Grade {
+    pub fn grade(&self, checked: &CheckedHand) -> CutGrade {
         let hand = &checked.hand;
         let own = self.own_seats(checked);
         let sent = || self.for_hand(checked.id).iter().filter_map(|receipt| Some((receipt.seat, receipt.pledge()?)));
@@ -75,27 +75,27 @@ impl Receipts {
             (own.iter().any(|seat| missing.contains(seat)), UncutReason::NotRecorded),
         ];
         match faults.into_iter().find(|(applies, _)| *applies) {
-            Some((_, why)) => Grade::None(why),
-            None if missing.is_empty() => Grade::Full,
-            None => Grade::Partial { deals: 1 << hand.pledges().filter(|(seat, _)| !own.contains(*seat)).count() },
+            Some((_, why)) => CutGrade::None(why),
+            None if missing.is_empty() => CutGrade::Full,
+            None => CutGrade::Partial { deals: 1 << hand.pledges().filter(|(seat, _)| !own.contains(*seat)).count() },
         }
     }
 
     /// Returns the reason why the user's cut did not fully protect the hand, based on this file alone. A valid cut is
     /// not enough, because the house can still undo a deal that it dislikes. It can void the hand, time the player out,
     /// or show the player different down cards.
-    pub fn cause(&self, checked: &CheckedHand) -> Option<Cause> {
+    pub fn downgrade_reason(&self, checked: &CheckedHand) -> Option<DowngradeReason> {
         let hand = &checked.hand;
         let own = self.own_seats(checked);
         let grade = self.grade(checked);
         let timed_out = [false, true].map(|away| checked.timed_out_seats(away));
         let causes = [
-            (hand.outcome() != Some(&Outcome::Settled), Cause::Voided),
-            (matches!(grade, Grade::None(_)), Cause::None),
-            (grade != Grade::Full, Cause::Partial),
-            (self.has_conflicting_id((checked.start.table, hand.number()), checked.id), Cause::Replaced),
-            (own.iter().any(|seat| timed_out.iter().any(|seats| seats.contains(seat))), Cause::TimedOut),
-            (!self.unproved_seats(checked).is_empty(), Cause::DownCardsNotProved),
+            (hand.outcome() != Some(&Outcome::Settled), DowngradeReason::Voided),
+            (matches!(grade, CutGrade::None(_)), DowngradeReason::None),
+            (grade != CutGrade::Full, DowngradeReason::Partial),
+            (self.has_conflicting_id((checked.start.table, hand.number()), checked.id), DowngradeReason::Replaced),
+            (own.iter().any(|seat| timed_out.iter().any(|seats| seats.contains(seat))), DowngradeReason::TimedOut),
+            (!self.unproved_seats(checked).is_empty(), DowngradeReason::DownCardsNotProved),
         ];
         causes.into_iter().find(|(applies, _)| *applies).map(|(_, cause)| cause)
     }

@@ -6,10 +6,10 @@ mod tally;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use self::grade::{Cause, Grade, UncutReason};
+pub(crate) use self::grade::{CutGrade, DowngradeReason, UncutReason};
 pub(crate) use self::line::{Receipt, ReceiptKind};
 pub(crate) use self::tally::{TableHandNumber, Tally};
-use super::fields::expected;
+use super::fields::expected_error;
 use crate::engine::{PlayerId, Pledge};
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
@@ -52,7 +52,8 @@ impl Receipts {
                     self.torn_lines += 1;
                 }
                 json => {
-                    let receipt = json.map_err(|_| expected("one JSON object in each line")).and_then(Receipt::read);
+                    let receipt =
+                        json.map_err(|_| expected_error("one JSON object in each line")).and_then(Receipt::read);
                     self.add(receipt.map_err(|why| format!("line {number} is not a receipt: {why}"))?);
                 }
             }
@@ -84,7 +85,7 @@ impl Receipts {
     }
 
     /// Returns the hands that the house never showed: they have receipts, but none with a hand ID.
-    pub fn hands_not_shown(&self) -> impl Iterator<Item = TableHandNumber> {
+    pub fn hands_without_id(&self) -> impl Iterator<Item = TableHandNumber> {
         self.ids.iter().filter(|(_, ids)| ids.is_empty()).map(|(at, _)| *at)
     }
 
@@ -97,7 +98,7 @@ impl Receipts {
     }
 
     /// Returns the first and last hand of each range in which the house showed a player as not playing.
-    pub fn uncounted_range_ends(&self) -> impl Iterator<Item = TableHandNumber> {
+    pub fn uncounted_range_bounds(&self) -> impl Iterator<Item = TableHandNumber> {
         self.not_counted.iter().flat_map(|(&(table, _), ranges)| {
             ranges.iter().flat_map(move |&(first, last)| [(table, first), (table, last)])
         })
@@ -108,7 +109,7 @@ impl Receipts {
         ranges.any(|&(first, last)| (first..=last).contains(&number))
     }
 
-    pub const fn torn_lines(&self) -> usize {
+    pub const fn torn_line_count(&self) -> usize {
         self.torn_lines
     }
 

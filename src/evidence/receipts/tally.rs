@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Cause, Receipts};
+use super::{DowngradeReason, Receipts};
 use crate::engine::SeatSet;
 use crate::evidence::check::CheckedHand;
 use crate::ledger::{HandId, TableId};
@@ -24,7 +24,7 @@ struct HandResult {
 
 struct ProvedHand {
     at: TableHandNumber,
-    cause: Option<Cause>,
+    cause: Option<DowngradeReason>,
     /// Those of the user's seats for which no file proves all down cards.
     unproved: SeatSet,
 }
@@ -39,38 +39,38 @@ impl Tally {
         let at = (checked.start.table, checked.hand.number());
         let unproved = receipts.unproved_seats(checked);
         let files = self.0.entry(checked.id).or_default();
-        let proved = files.proved.get_or_insert(ProvedHand { at, cause: receipts.cause(checked), unproved });
+        let proved = files.proved.get_or_insert(ProvedHand { at, cause: receipts.downgrade_reason(checked), unproved });
         proved.unproved = proved.unproved.iter().filter(|seat| unproved.contains(*seat)).collect();
-        proved.cause.take_if(|cause| *cause == Cause::DownCardsNotProved && proved.unproved.is_empty());
+        proved.cause.take_if(|cause| *cause == DowngradeReason::DownCardsNotProved && proved.unproved.is_empty());
     }
 
     /// Returns one entry for each hand. The first value is the reason why the user's cut did not fully protect the
     /// hand, or `None` if it did. The second is the hand's table and number, if known.
-    pub fn hands(&self, receipts: &Receipts) -> Vec<(Option<Cause>, Option<TableHandNumber>)> {
+    pub fn hands(&self, receipts: &Receipts) -> Vec<(Option<DowngradeReason>, Option<TableHandNumber>)> {
         // Two proved hands never share a table and number, because the second would fail with `TWO_VERSIONS`.
         let proved: BTreeSet<TableHandNumber> =
             self.0.values().filter_map(|files| Some(files.proved.as_ref()?.at)).collect();
         let cause = |id: HandId, at: Option<TableHandNumber>| match self.0.get(&id) {
-            Some(HandResult { is_false: true, .. }) => Some(Cause::False),
+            Some(HandResult { is_false: true, .. }) => Some(DowngradeReason::False),
             Some(HandResult { proved: Some(proved), .. }) => proved.cause,
             _ if at.is_some_and(|at| proved.contains(&at) || receipts.has_conflicting_id(at, id)) => {
-                Some(Cause::Replaced)
+                Some(DowngradeReason::Replaced)
             }
-            _ => Some(Cause::WithoutEvidence),
+            _ => Some(DowngradeReason::WithoutEvidence),
         };
         let mut openings: BTreeMap<(TableHandNumber, HandId), BTreeSet<[u8; 32]>> = BTreeMap::new();
         for (id, receipt) in receipts.all().filter_map(|receipt| Some((receipt.hand()?, receipt))) {
             openings.entry(((receipt.table, receipt.number), id)).or_default().extend(receipt.opening().map(|it| it.0));
         }
-        let mut hands = vec![(Some(Cause::WithoutEvidence), None); receipts.torn_lines];
+        let mut hands = vec![(Some(DowngradeReason::WithoutEvidence), None); receipts.torn_lines];
         for ((at, id), openings) in openings {
             hands.extend(std::iter::repeat_n((cause(id, Some(at)), Some(at)), openings.len().max(1)));
         }
         for (id, files) in self.0.iter().filter(|(id, _)| receipts.for_hand(**id).is_empty()) {
             hands.push((cause(*id, None), files.proved.as_ref().map(|proved| proved.at)));
         }
-        let not_shown = receipts.hands_not_shown().filter(|at| !proved.contains(at));
-        hands.extend(not_shown.map(|at| (Some(Cause::WithoutEvidence), Some(at))));
+        let not_shown = receipts.hands_without_id().filter(|at| !proved.contains(at));
+        hands.extend(not_shown.map(|at| (Some(DowngradeReason::WithoutEvidence), Some(at))));
         hands
     }
 }

@@ -117,7 +117,7 @@ impl Commitment {
     /// Fails if `positions` is empty, is not strictly ascending, or contains a position outside the deck. See
     /// [`Multiproof::verify`].
     pub fn multiproof(&self, positions: &[u8]) -> Result<Multiproof, ProofError> {
-        let known = multiproof::known_leaves(positions)?;
+        let known = multiproof::known_leaf_mask(positions)?;
         let cards: Result<Vec<Revealed>, ProofError> =
             positions.iter().map(|&position| self.reveal(position)).collect();
         let nodes = proof_nodes(known).into_iter().map(|node| self.tree.node(node)).collect();

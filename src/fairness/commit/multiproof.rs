@@ -24,7 +24,7 @@ impl Multiproof {
     /// [`ProofError::ExtraNodes`], [`ProofError::RootMismatch`], [`ProofError::RepeatedCard`].
     pub fn verify(&self, of: HandRef, root: Root) -> Result<(), ProofError> {
         let positions: Vec<u8> = self.cards.iter().map(|shown| shown.position).collect();
-        let known = known_leaves(&positions)?;
+        let known = known_leaf_mask(&positions)?;
         let needed = proof_nodes(known).len();
         let found = self.nodes.len();
         if found < needed {
@@ -42,7 +42,7 @@ impl Multiproof {
 
 /// Validates `positions`, and returns a bitmask of the leaves whose hashes a verifier can compute. These are the leaves
 /// at `positions` and the padding leaves.
-pub(super) fn known_leaves(positions: &[u8]) -> Result<u64, ProofError> {
+pub(super) fn known_leaf_mask(positions: &[u8]) -> Result<u64, ProofError> {
     if positions.is_empty() {
         return Err(ProofError::NoCards);
     }

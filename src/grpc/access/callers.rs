@@ -129,7 +129,7 @@ impl Callers {
     }
 
     /// Allows calls to `SandboxService` in addition to the usual services.
-    pub(crate) fn in_sandbox(self) -> Callers {
+    pub(crate) fn allow_sandbox(self) -> Callers {
         Callers { lookup_method: methods::lookup_in_sandbox, ..self }
     }
 
@@ -144,7 +144,7 @@ impl Callers {
     /// # Errors
     /// If the set cannot be read or has no usable key.
     pub fn with_tokens(path: &Path, rules: TokenRules, world: World) -> anyhow::Result<Callers> {
-        Callers::with_claims(path, rules, ClaimRules::default(), None, world)
+        Callers::with_claim_rules(path, rules, ClaimRules::default(), None, world)
     }
 
     /// Returns an error if `keys` is a URL that could never be used to load a key set.
@@ -153,7 +153,7 @@ impl Callers {
     }
 
     /// Like `with_tokens`, but also accepts rules for an identity provider's custom claims, and an optional proxy.
-    pub(crate) fn with_claims(
+    pub(crate) fn with_claim_rules(
         path: &Path,
         rules: TokenRules,
         claims: ClaimRules,
@@ -164,12 +164,12 @@ impl Callers {
         let context = || format!("token keys {source}");
         let text = source.read_blocking().with_context(context)?;
         let keys = TokenKeys::read_usable(&text).with_context(context)?;
-        Ok(Callers::new(AuthMode::required(world, Some(TokenConfig { source, rules, claims }), text, keys)))
+        Ok(Callers::new(AuthMode::with_auth(world, Some(TokenConfig { source, rules, claims }), text, keys)))
     }
 
     /// Requires each caller to present a client certificate.
     pub fn with_certificates(world: World) -> Callers {
-        Callers::new(AuthMode::required(world, None, Vec::new(), TokenKeys::default()))
+        Callers::new(AuthMode::with_auth(world, None, Vec::new(), TokenKeys::default()))
     }
 
     /// Identifies the caller of a request. A token takes precedence over a certificate. The `CallPermit` is `None` if
@@ -249,7 +249,7 @@ impl Callers {
 }
 
 impl AuthMode {
-    fn required(world: World, tokens: Option<TokenConfig>, text: Vec<u8>, keys: TokenKeys) -> AuthMode {
+    fn with_auth(world: World, tokens: Option<TokenConfig>, text: Vec<u8>, keys: TokenKeys) -> AuthMode {
         let callers = LruCache::new(CALLER_CACHE_SIZE);
         let forged = LruCache::new(FORGED_CACHE_SIZE);
         let state = Mutex::new(KeyCache { last_read: Ok(text), keys: Arc::new(keys), callers, forged });
@@ -294,7 +294,7 @@ impl Authenticator {
         Ok(match credential {
             Credential::Token(token) => {
                 let TokenConfig { rules, claims, .. } = self.tokens.as_ref().ok_or(NotAuthenticated::NoKeys)?;
-                let verified = rules.verify_with(claims, keys, token, Micros(self.world.now()))?;
+                let verified = rules.verify_with_claim_rules(claims, keys, token, Micros(self.world.now()))?;
                 ValidCredential { verified, token: Some((token.into(), Arc::clone(keys))) }
             }
             Credential::Certificate(certificate) => {

@@ -20,13 +20,13 @@ use crate::grpc::status;
 const GRACE_PERIOD: Duration = Duration::from_millis(1_500);
 
 /// Resolves to the status that ends a call early, once the caller's credential is no longer valid.
-pub(in crate::grpc) struct Cutoff {
+pub(in crate::grpc) struct CredentialExpiry {
     status: BoxFuture<Status>,
     kind: Kind,
 }
 
-impl Cutoff {
-    pub(super) fn new(permit: CallPermit, kind: Kind) -> Cutoff {
+impl CredentialExpiry {
+    pub(super) fn new(permit: CallPermit, kind: Kind) -> CredentialExpiry {
         // Only streams end when the token expires. Start the timer now, so that a slow client gains no extra time.
         let left = permit.expires_in.filter(|_| kind.is_stream());
         let withdrawn = async move {
@@ -44,7 +44,7 @@ impl Cutoff {
             }
             None => Box::pin(withdrawn),
         };
-        Cutoff { status, kind }
+        CredentialExpiry { status, kind }
     }
 
     pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Status> {
@@ -53,18 +53,18 @@ impl Cutoff {
 }
 
 pin_project! {
-    /// A response body that ends early if its `Cutoff` fires.
+    /// A response body that ends early if its `CredentialExpiry` fires.
     pub(in crate::grpc) struct ExpiringBody<B> {
         #[pin]
         inner: B,
-        cutoff: Option<Cutoff>,
+        cutoff: Option<CredentialExpiry>,
         has_ended: bool,
     }
 }
 
 impl<B> ExpiringBody<B> {
     /// Wraps `inner`. The cutoff applies only to streams: a unary call has already run, so its response is always sent.
-    pub fn new(inner: B, cutoff: Option<Cutoff>) -> ExpiringBody<B> {
+    pub fn new(inner: B, cutoff: Option<CredentialExpiry>) -> ExpiringBody<B> {
         ExpiringBody { inner, cutoff: cutoff.filter(|cutoff| cutoff.kind.is_stream()), has_ended: false }
     }
 }

@@ -15,23 +15,23 @@ use crate::grpc::net::BoxFuture;
 
 /// Waits for a key download if needed, but never rejects a call. Must be placed before `AccessLayer`.
 #[derive(Clone)]
-pub(in crate::grpc) struct FreshKeysLayer(pub Arc<Callers>);
+pub(in crate::grpc) struct KeyRefreshLayer(pub Arc<Callers>);
 
-impl<S> Layer<S> for FreshKeysLayer {
-    type Service = FreshKeysService<S>;
+impl<S> Layer<S> for KeyRefreshLayer {
+    type Service = KeyRefreshService<S>;
 
-    fn layer(&self, inner: S) -> FreshKeysService<S> {
-        FreshKeysService { inner, callers: Arc::clone(&self.0) }
+    fn layer(&self, inner: S) -> KeyRefreshService<S> {
+        KeyRefreshService { inner, callers: Arc::clone(&self.0) }
     }
 }
 
 #[derive(Clone)]
-pub(in crate::grpc) struct FreshKeysService<S> {
+pub(in crate::grpc) struct KeyRefreshService<S> {
     inner: S,
     callers: Arc<Callers>,
 }
 
-impl<S> Service<Request<Body>> for FreshKeysService<S>
+impl<S> Service<Request<Body>> for KeyRefreshService<S>
 where
     S: Service<Request<Body>> + Clone + Send + 'static,
     S::Future: Send,

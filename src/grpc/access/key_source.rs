@@ -30,11 +30,11 @@ const MAX_SET_BYTES: usize = 1024 * 1024;
 /// The file or identity provider from which the token keys are read.
 pub(super) enum KeySource {
     File(PathBuf),
-    Provider(Box<Provider>),
+    Provider(Box<IdentityProvider>),
 }
 
 /// An identity provider that serves its key set at a URL.
-pub(super) struct Provider {
+pub(super) struct IdentityProvider {
     url: Url,
     client: HttpsClient,
     /// Notified to request a download, for example when a token has an unknown key ID.
@@ -64,7 +64,8 @@ impl KeySource {
     pub fn new(given: &Path, proxy: Option<&Proxy>) -> anyhow::Result<KeySource> {
         let Some(url) = parse_url(given)? else { return Ok(KeySource::File(given.to_owned())) };
         let client = HttpsClient::new(DOWNLOAD_TIMEOUT, MAX_SET_BYTES, proxy)?;
-        let provider = Provider { url, client, refresh_requested: Notify::new(), is_ready: watch::Sender::new(true) };
+        let provider =
+            IdentityProvider { url, client, refresh_requested: Notify::new(), is_ready: watch::Sender::new(true) };
         Ok(KeySource::Provider(Box::new(provider)))
     }
 
@@ -103,7 +104,7 @@ impl fmt::Display for KeySource {
     }
 }
 
-impl Provider {
+impl IdentityProvider {
     /// Requests a download, and returns a future that waits for it. Returns `None` while the provider is down or
     /// `COOLDOWN` applies, so that tokens with made-up key IDs cannot delay a connection's calls for long.
     pub fn refresh(&self) -> Option<BoxFuture<()>> {

@@ -12,8 +12,8 @@ use tonic::codegen::http::{Request, Response};
 use tower::Layer;
 
 use super::callers::{Callers, NotAuthenticated};
-use super::expiry::{Cutoff, ExpiringBody};
-use crate::grpc::methods::{Allowed, Method};
+use super::expiry::{CredentialExpiry, ExpiringBody};
+use crate::grpc::methods::{AllowedCallers, Method};
 use crate::grpc::net::admission::Limit;
 use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
@@ -67,11 +67,12 @@ impl AccessError {
 }
 
 impl<S> AccessService<S> {
-    /// Checks a request and adds its caller to the extensions. Returns the `Cutoff` that can end the call early.
-    fn admit(&self, request: &mut Request<Body>) -> Result<Option<Cutoff>, AccessError> {
+    /// Checks a request and adds its caller to the extensions. Returns the `CredentialExpiry` that can end the call
+    /// early.
+    fn admit(&self, request: &mut Request<Body>) -> Result<Option<CredentialExpiry>, AccessError> {
         let Method { kind, allowed, .. } = (self.callers.lookup_method)(request.uri().path());
         let peer = request.extensions().get::<Peer>();
-        if allowed == Allowed::Anybody {
+        if allowed == AllowedCallers::Anybody {
             if let Some(ticket) = peer.and_then(|peer| peer.ticket.as_ref()) {
                 ticket.record_health_check();
             }
@@ -82,13 +83,13 @@ impl<S> AccessService<S> {
             // Count a bad token against the connection's read rate, because verifying a token costs more than sending
             // it.
             if let (NotAuthenticated::Token(_), Some(peer)) = (&why, peer) {
-                peer.budget.add_wasted();
+                peer.budget.charge_wasted_call();
             }
             AccessError::NotAuthenticated(why)
         })?;
         match allowed {
-            Allowed::Nobody => return Err(AccessError::NoSuchMethod),
-            Allowed::Roles(needed) if !needed.iter().any(|role| caller.is(*role)) => {
+            AllowedCallers::Nobody => return Err(AccessError::NoSuchMethod),
+            AllowedCallers::Roles(needed) if !needed.iter().any(|role| caller.is(*role)) => {
                 return Err(AccessError::NotAllowed { needed, caller });
             }
             _ => {}
@@ -96,10 +97,10 @@ impl<S> AccessService<S> {
         if let Some(Peer { ticket: Some(ticket), budget, .. }) = peer {
             // Count a rejection against the connection's read rate, because searching for a connection to evict costs
             // more than sending a call.
-            ticket.admit(&caller).inspect_err(|_| budget.add_wasted()).map_err(AccessError::ConnectionLimit)?;
+            ticket.admit(&caller).inspect_err(|_| budget.charge_wasted_call()).map_err(AccessError::ConnectionLimit)?;
         }
         request.extensions_mut().insert(caller);
-        Ok(permit.map(|permit| Cutoff::new(permit, kind)))
+        Ok(permit.map(|permit| CredentialExpiry::new(permit, kind)))
     }
 }
 
@@ -128,7 +129,7 @@ pin_project! {
     #[project = AccessFutureProjection]
     pub(in crate::grpc) enum AccessFuture<F> {
         Refused { refusal: AccessError },
-        Allowed { cutoff: Option<Cutoff>, #[pin] inner: F },
+        Allowed { cutoff: Option<CredentialExpiry>, #[pin] inner: F },
     }
 }
 
@@ -169,7 +170,7 @@ mod tests {
     /// Verifying a forged token costs more than sending it. If forged tokens were not throttled, anyone could keep the
     /// CPUs busy.
     #[tokio::test]
-    async fn forged_token_counts_against_read_rate() {
+    async fn forged_token_counts_against_read_rate_limit() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("keys.json");
         let key = SigningKey::new(&Zeroizing::new([1; 32])).expect("a key");
@@ -189,7 +190,7 @@ mod tests {
             request.headers_mut().insert(AUTHORIZATION, format!("Bearer {token}").parse().expect("a header"));
             request.extensions_mut().insert(peer.clone());
             let _ = service.clone().oneshot(request).await;
-            peer.budget.take_wasted()
+            peer.budget.take_wasted_bytes()
         };
         assert_eq!(wasted(&token).await, 0);
         let (signed, signature) = token.rsplit_once('.').expect("three parts");

@@ -9,7 +9,7 @@ mod players;
 mod revocations;
 
 pub use callers::Callers;
-pub(super) use fresh_keys::FreshKeysLayer;
+pub(super) use fresh_keys::KeyRefreshLayer;
 pub(super) use layer::AccessLayer;
 pub(super) use players::{Requester, authorise};
-pub(super) use revocations::RevocationPoll;
+pub(super) use revocations::RevocationPoller;

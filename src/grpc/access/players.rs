@@ -39,7 +39,7 @@ impl Requester {
 
     /// Builds the request context that is stored in a command's record.
     pub fn context(&self, request_id: &str) -> Result<RequestContext, BadRequest> {
-        let id = convert::request_id(request_id);
+        let id = convert::parse_request_id(request_id);
         telemetry::describe_call(|call| call.is_command(id.as_ref().map_or("", RequestId::as_str)));
         // Store the trace context only if it is valid.
         let trace = convert::trace_parent(self.metadata.as_ref()).map(|span| span.to_string()).unwrap_or_default();

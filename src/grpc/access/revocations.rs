@@ -12,16 +12,16 @@ use crate::store::staff::{StaffKind, StaffRecord};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-pub(in crate::grpc) struct RevocationPoll {
+pub(in crate::grpc) struct RevocationPoller {
     dealer: Arc<Dealer>,
     callers: Arc<Callers>,
     /// The last record that was applied.
     cursor: Mutex<Option<StaffRecord>>,
 }
 
-impl RevocationPoll {
-    pub fn new(dealer: Arc<Dealer>, callers: Arc<Callers>) -> RevocationPoll {
-        RevocationPoll { dealer, callers, cursor: Mutex::default() }
+impl RevocationPoller {
+    pub fn new(dealer: Arc<Dealer>, callers: Arc<Callers>) -> RevocationPoller {
+        RevocationPoller { dealer, callers, cursor: Mutex::default() }
     }
 
     /// Polls for new revocations. Never returns.

@@ -1,7 +1,7 @@
 //! Parses a `Reconcile` request and builds its responses.
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::table_id;
+use super::ids::parse_table_id;
 use crate::audit::{Coverage, Finding, LogFinding, Place, Progress, Report, Witness};
 use crate::evidence::{Checkpoint, Head};
 use crate::ledger::TableId;
@@ -9,7 +9,7 @@ use crate::pb;
 
 /// Parses a `Reconcile` request into the table to check, if any, and the size and root of each supplied checkpoint.
 pub fn parse_audit_request(request: &pb::ReconcileRequest) -> Result<(Option<TableId>, Vec<Head>), BadRequest> {
-    let only = (!request.table_id.is_empty()).then(|| table_id(&request.table_id)).transpose();
+    let only = (!request.table_id.is_empty()).then(|| parse_table_id(&request.table_id)).transpose();
     let head = |(at, note): (usize, &String)| match note.parse::<Checkpoint>() {
         Ok(checkpoint) => Ok(checkpoint.head()),
         Err(why) => Err(invalid_field(&format!("checkpoints[{at}]"), why.to_string())),

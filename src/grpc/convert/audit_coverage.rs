@@ -42,7 +42,7 @@ pub struct AuditInputs {
 
 impl AuditInputs {
     /// Lists what an audit with these inputs did not check.
-    pub fn not_checked(self, summary: &pb::ReconcileSummary) -> Vec<String> {
+    pub fn describe_skipped(self, summary: &pb::ReconcileSummary) -> Vec<String> {
         let is_old = summary.coverage.is_none_or(|coverage| coverage.scripted_hand_count.is_none());
         let always = is_old.then_some(NOT_CHECKED_BY_OLD_SERVICE).into_iter().chain(NEVER_CHECKED).map(str::to_owned);
         let others = self.skipped_extra_checks(summary.coverage.unwrap_or_default());

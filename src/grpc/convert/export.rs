@@ -7,7 +7,7 @@ use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, Serialize
 use sha2::{Digest, Sha256};
 
 use super::fields::{BadRequest, invalid_field};
-use super::history::{attributed_history, hand_history};
+use super::history::{hand_history, history_with_actors};
 use super::pages::{decode_token, encode_token};
 use crate::dealer::{ExportedHand, HandHistory};
 use crate::engine::{Currencies, Viewer};
@@ -67,7 +67,7 @@ impl ExportFormat {
         let ExportedHand { history, actors, seat_count, sitting_out, level } = hand;
         match self {
             ExportFormat::Unspecified => None,
-            ExportFormat::JsonLines => json_line(&attributed_history(&history, &actors)),
+            ExportFormat::JsonLines => json_line(&history_with_actors(&history, &actors)),
             ExportFormat::Phh => phh::write_table_at_level(&ended_hand(history, viewer)?, level),
             ExportFormat::Pokerstars => {
                 pokerstars::write_at_table(&ended_hand(history, viewer)?, seat_count, sitting_out, level)
@@ -124,7 +124,7 @@ fn json_line(history: &pb::GetHandHistoryResponse) -> Option<String> {
     let mut json = serde_json::Serializer::new(Vec::new());
     message.serialize_with_options(&mut json, &SerializeOptions::new()).ok()?;
     let json = String::from_utf8(json.into_inner()).ok()?;
-    Some(format!("{}\n", text::for_json(&json)))
+    Some(format!("{}\n", text::escape_json(&json)))
 }
 
 /// The position that an export has reached.

@@ -3,7 +3,7 @@
 use super::event::actor;
 use super::fields::{BadRequest, invalid_field};
 use super::history::hand_summary;
-use super::resume::{decode_log_cursor, resume_log_token};
+use super::resume::{decode_log_cursor, encode_log_cursor};
 use super::tables::{chips, display_name, leave_reason, saturating_i32, seat_number, timestamp, transfer_from_record};
 use crate::dealer::{Attribution, ListedHand};
 use crate::engine::{Chips, LeaveCause, Seat, TableEvent};
@@ -17,7 +17,7 @@ use crate::tlog::LatestCheckpoint;
 use crate::tlog::feed::{Content, Entry, Fault, Start};
 
 /// Returns the position at which a `WatchLog` stream starts, or `None` if the resume token is not a feed token.
-pub fn feed_start(request: &pb::WatchLogRequest) -> Option<Start> {
+pub fn parse_feed_start(request: &pb::WatchLogRequest) -> Option<Start> {
     match request.resume_token.as_str() {
         "" if request.from_now => Some(Start::Now),
         "" => Some(Start::After(Head::default())),
@@ -36,11 +36,11 @@ pub fn feed_page(
     let mut actors = actors.iter();
     let entry = |entry: Entry| pb::LogEntry {
         index: entry.index().cast_signed(),
-        resume_token: resume_log_token(entry.cursor),
+        resume_token: encode_log_cursor(entry.cursor),
         leaf: entry.leaf,
         kind: entry_kind(entry.content, actors.next().and_then(Option::as_ref).map(actor), is_auditor),
     };
-    pb::WatchLogResponse { entries: entries.into_iter().map(entry).collect(), resume_token: resume_log_token(cursor) }
+    pb::WatchLogResponse { entries: entries.into_iter().map(entry).collect(), resume_token: encode_log_cursor(cursor) }
 }
 
 fn entry_kind(content: Content, actor: Option<pb::Actor>, is_auditor: bool) -> Option<Kind> {

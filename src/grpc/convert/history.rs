@@ -3,7 +3,7 @@
 use super::event::{actor, event};
 use super::fields::{BadRequest, ValidateAll};
 use super::hand::hand;
-use super::ids::{parse_uuid, player_id};
+use super::ids::{parse_player_id, parse_uuid};
 use super::pages::{decode_token, encode_token, parse_currencies, parse_optional, parse_timestamp};
 use super::tables::{chips, seat_number};
 use crate::dealer::{HandActors, HandHistory, ListedHand};
@@ -15,7 +15,7 @@ pub fn parse_hand_filter(filter: Option<&pb::HandFilter>) -> Result<HandQuery, B
     let Some(filter) = filter else { return Ok(HandQuery::default()) };
     let time = |field, time: Option<&prost_types::Timestamp>| time.map(|time| parse_timestamp(field, time)).transpose();
     let (player, table, from, until, currencies) = (
-        parse_optional(&filter.player_id, |text| player_id("filter.player_id", text)),
+        parse_optional(&filter.player_id, |text| parse_player_id("filter.player_id", text)),
         parse_optional(&filter.table_id, |text| parse_uuid("filter.table_id", text).map(TableId)),
         time("filter.start_time", filter.start_time.as_ref()),
         time("filter.end_time", filter.end_time.as_ref()),
@@ -78,7 +78,7 @@ pub fn hand_history(history: &HandHistory) -> pb::GetHandHistoryResponse {
 }
 
 /// Like [`hand_history`], but adds who requested each event. Only auditors and operators see this.
-pub fn attributed_history(history: &HandHistory, actors: &HandActors) -> pb::GetHandHistoryResponse {
+pub fn history_with_actors(history: &HandHistory, actors: &HandActors) -> pb::GetHandHistoryResponse {
     let mut response = hand_history(history);
     for (index, event) in response.events.iter_mut().enumerate() {
         event.actor = actors.events.get(&index).map(actor);

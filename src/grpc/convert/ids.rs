@@ -17,7 +17,7 @@ const REASON_MAX: usize = 200;
 /// The maximum length of a person's name, in characters.
 const NAME_MAX: usize = 64;
 
-pub fn request_id(text: &str) -> Result<RequestId, BadRequest> {
+pub fn parse_request_id(text: &str) -> Result<RequestId, BadRequest> {
     let expected = "1 to 64 printable ASCII characters: a new ID for each call, and the same ID for its retries";
     RequestId::new(text).ok_or_else(|| invalid_field("request_id", expected))
 }
@@ -36,20 +36,20 @@ pub(super) fn parse_uuid(field: &str, text: &str) -> Result<[u8; 16], BadRequest
     id.map(uuid::Uuid::into_bytes).ok_or_else(|| invalid_field(field, expected))
 }
 
-pub fn table_id(text: &str) -> Result<TableId, BadRequest> {
+pub fn parse_table_id(text: &str) -> Result<TableId, BadRequest> {
     parse_uuid("table_id", text).map(TableId)
 }
 
-pub fn hand_id(text: &str) -> Result<HandId, BadRequest> {
+pub fn parse_hand_id(text: &str) -> Result<HandId, BadRequest> {
     parse_uuid("hand_id", text).map(HandId)
 }
 
-pub fn player_id(field: &str, text: &str) -> Result<PlayerId, BadRequest> {
+pub fn parse_player_id(field: &str, text: &str) -> Result<PlayerId, BadRequest> {
     PlayerId::new(text).ok_or_else(|| invalid_field(field, "1 to 64 printable ASCII characters without spaces"))
 }
 
 /// Parses a currency. An empty string means the default currency.
-pub fn currency(field: &str, text: &str) -> Result<Currency, BadRequest> {
+pub fn parse_currency(field: &str, text: &str) -> Result<Currency, BadRequest> {
     Currency::new(text).ok_or_else(|| invalid_field(field, Currency::EXPECTED))
 }
 
@@ -62,8 +62,8 @@ pub fn parse_display_name(text: &str) -> Result<Option<PlayerName>, BadRequest> 
 }
 
 /// Parses the ID of a player who is to sit at a table. The reserved ID `house` is rejected.
-pub fn seated_player(text: &str) -> Result<PlayerId, BadRequest> {
-    let player = player_id("player_id", text)?;
+pub fn parse_non_house_id(text: &str) -> Result<PlayerId, BadRequest> {
+    let player = parse_player_id("player_id", text)?;
     if text == HOUSE {
         Err(invalid_field("player_id", "a player; \"house\" is the wallet of the house"))
     } else {
@@ -86,7 +86,7 @@ pub fn parse_chips(field: &str, units: i64, min: i64) -> Result<Chips, BadReques
     chips.ok_or_else(|| invalid_field(field, format!("from {min} to {} chips, not {units}", Chips::MAX)))
 }
 
-pub fn hand_number(number: i32) -> Result<u64, BadRequest> {
+pub fn parse_hand_number(number: i32) -> Result<u64, BadRequest> {
     let number = u64::try_from(number).ok().filter(|number| *number > 0);
     number.ok_or_else(|| invalid_field("hand_number", "the table's next_hand_number"))
 }
@@ -143,11 +143,11 @@ pub fn parse_pledge(field: &str, bytes: &[u8]) -> Result<Pledge, BadRequest> {
 }
 
 /// Parses `as_player` into the viewer of the response. An empty string selects the public view.
-pub fn viewer(as_player: &str) -> Result<Viewer, BadRequest> {
-    if as_player.is_empty() { Ok(Viewer::Public) } else { player_id("as_player", as_player).map(Viewer::Player) }
+pub fn parse_viewer(as_player: &str) -> Result<Viewer, BadRequest> {
+    if as_player.is_empty() { Ok(Viewer::Public) } else { parse_player_id("as_player", as_player).map(Viewer::Player) }
 }
 
 /// Requires `connected` to be set explicitly, so that omitting the field cannot mark a player as disconnected.
-pub fn require_connected(given: Option<bool>) -> Result<bool, BadRequest> {
+pub fn parse_connected(given: Option<bool>) -> Result<bool, BadRequest> {
     given.ok_or_else(|| invalid_field("connected", "true or false"))
 }

@@ -35,31 +35,33 @@ pub(super) use export::{
 };
 pub use export::{ended_hand, hands_in_format, head_of_format};
 pub(crate) use feed::feed_page;
-pub(super) use feed::{checkpoint_response, feed_start, parse_old_size};
+pub(super) use feed::{checkpoint_response, parse_feed_start, parse_old_size};
 pub use fields::BadRequest;
 pub(super) use fields::ValidateAll;
 pub(super) use hand::{hand, turn};
-pub(crate) use history::attributed_history;
 pub use history::hand_history;
+pub(crate) use history::history_with_actors;
 pub(super) use history::{decode_hand_token, encode_hand_token, hand_summary, parse_hand_filter};
 pub(super) use ids::{
-    currency, hand_id, hand_number, parse_action, parse_card_key, parse_chips, parse_cut, parse_display_name,
-    parse_expected_seq, parse_pledge, parse_reason, parse_seat, parse_staff_name, player_id, request_id,
-    require_connected, seated_player, table_id, trace_parent, viewer,
+    parse_action, parse_card_key, parse_chips, parse_connected, parse_currency, parse_cut, parse_display_name,
+    parse_expected_seq, parse_hand_id, parse_hand_number, parse_non_house_id, parse_player_id, parse_pledge,
+    parse_reason, parse_request_id, parse_seat, parse_staff_name, parse_table_id, parse_viewer, trace_parent,
 };
 pub(super) use openings::{
     deck_openings, decode_opening_token, decode_record_token, hand_records, parse_opening_filter,
 };
-pub(super) use pages::{decode_lobby_token, encode_lobby_token, encode_transfer_token, page_size, parse_lobby_filter};
+pub(super) use pages::{
+    decode_lobby_token, encode_lobby_token, encode_transfer_token, parse_lobby_filter, parse_page_size,
+};
 pub(super) use proofs::{card_proofs, opened_deck};
-pub(super) use resume::{decode_hand_cursor, decode_table_cursor, resume_hand_token, resume_table_token};
+pub(super) use resume::{decode_hand_cursor, decode_table_cursor, encode_hand_cursor, encode_table_cursor};
 pub(super) use script::parse_script;
 pub(super) use server::{deck_keys, decode_key_token, server_info};
-pub(super) use settings::{hashed_settings, parse_settings};
+pub(super) use settings::{parse_settings, settings_to_hash};
 pub(super) use table_changes::{decode_change_token, table_changes};
 pub(super) use tables::{table, table_summary, transfer, wallet};
 pub(super) use update::parse_update;
 pub(super) use wallets::{
-    TransferList, decode_wallet_token, encode_transfer_cursor, encode_wallet_token, parse_deposit, parse_transfer_list,
-    parse_wallet_filter, parse_withdrawal, wallet_key,
+    TransferPageQuery, decode_wallet_token, encode_transfer_cursor, encode_wallet_token, parse_deposit,
+    parse_transfer_page, parse_wallet_filter, parse_wallet_key, parse_withdrawal,
 };

@@ -1,7 +1,7 @@
 //! Converts the requests and responses of `ListDeckOpenings` and `GetHandRecords`.
 
 use super::fields::{BadRequest, ValidateAll};
-use super::ids::{hand_id, table_id};
+use super::ids::{parse_hand_id, parse_table_id};
 use super::pages::{decode_token, encode_token, parse_optional};
 use super::tables::{saturating_i32, timestamp};
 use crate::dealer::{DeckOpening, OpeningFilter, OpeningPage, RecordPage};
@@ -10,7 +10,7 @@ use crate::record::Sealed;
 
 pub fn parse_opening_filter(request: &pb::ListDeckOpeningsRequest) -> Result<OpeningFilter, BadRequest> {
     let (table, hand) =
-        (parse_optional(&request.table_id, table_id), parse_optional(&request.hand_id, hand_id)).all()?;
+        (parse_optional(&request.table_id, parse_table_id), parse_optional(&request.hand_id, parse_hand_id)).all()?;
     Ok(OpeningFilter { table, hand })
 }
 

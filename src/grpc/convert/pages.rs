@@ -1,7 +1,7 @@
 //! Parses the filters, page sizes and page tokens of list requests. A page token encodes where the next page starts.
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{currency, parse_chips, player_id, table_id};
+use super::ids::{parse_chips, parse_currency, parse_player_id, parse_table_id};
 use crate::dealer::Place;
 use crate::engine::{Currencies, Micros};
 use crate::ledger::{Seq, TableId};
@@ -11,7 +11,7 @@ use crate::store::{LobbyFilter, TransferQuery, TransfersOf};
 /// The default and the maximum page size.
 const PAGE_SIZES: (u32, i32) = (100, 1000);
 
-pub fn page_size(size: i32) -> Result<u32, BadRequest> {
+pub fn parse_page_size(size: i32) -> Result<u32, BadRequest> {
     let (default_size, max_size) = PAGE_SIZES;
     match u32::try_from(size) {
         Ok(0) => Ok(default_size),
@@ -35,7 +35,7 @@ pub(super) fn parse_optional<T>(
 pub(super) fn parse_currencies(prefix: &str, name: &str, all: bool) -> Result<Currencies, BadRequest> {
     let field = format!("{prefix}currency");
     match (all, name) {
-        (false, _) => currency(&field, name).map(Currencies::One),
+        (false, _) => parse_currency(&field, name).map(Currencies::One),
         (true, "") => Ok(Currencies::All),
         (true, _) => Err(invalid_field(&field, format!("no value if {prefix}all_currencies is set"))),
     }
@@ -46,9 +46,9 @@ pub fn parse_lobby_filter(request: &pb::ListTablesRequest) -> Result<LobbyFilter
     let (min_small_bet, max_small_bet, player, currencies, viewer) = (
         bet("min_small_bet", request.min_small_bet),
         bet("max_small_bet", request.max_small_bet),
-        parse_optional(&request.player_id, |text| player_id("player_id", text)),
+        parse_optional(&request.player_id, |text| parse_player_id("player_id", text)),
         parse_currencies("", &request.currency, request.all_currencies),
-        parse_optional(&request.as_player, |text| player_id("as_player", text)),
+        parse_optional(&request.as_player, |text| parse_player_id("as_player", text)),
     )
         .all()?;
     let free_seat = request.has_free_seat;
@@ -59,8 +59,8 @@ pub fn parse_lobby_filter(request: &pb::ListTablesRequest) -> Result<LobbyFilter
 pub fn parse_transfer_query(request: &pb::ListTransfersRequest) -> Result<TransferQuery, BadRequest> {
     let time = |field, time: Option<&prost_types::Timestamp>| time.map(|time| parse_timestamp(field, time)).transpose();
     let (player, table, from, until) = (
-        parse_optional(&request.player_id, |text| player_id("player_id", text)),
-        parse_optional(&request.table_id, table_id),
+        parse_optional(&request.player_id, |text| parse_player_id("player_id", text)),
+        parse_optional(&request.table_id, parse_table_id),
         time("start_time", request.start_time.as_ref()),
         time("end_time", request.end_time.as_ref()),
     )

@@ -4,10 +4,10 @@ use jiff::tz::TimeZone;
 use prost_types::Timestamp;
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{currency, player_id, table_id};
-use super::pages::{decode_token, encode_token, page_size, parse_optional, parse_timestamp};
+use super::ids::{parse_currency, parse_player_id, parse_table_id};
+use super::pages::{decode_token, encode_token, parse_optional, parse_page_size, parse_timestamp};
 use super::tables::{saturating_i32, timestamp};
-use crate::dealer::{NamedResults, ReportPage, ReportQuery};
+use crate::dealer::{ReportPage, ReportQuery, ResultsWithNames};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::pb;
@@ -23,9 +23,13 @@ pub fn parse_query(
     size: i32,
     token: &str,
 ) -> Result<ReportQuery, BadRequest> {
-    let (currency, period, size, page) =
-        (currency("currency", name), parse_period(times), page_size(size), parse_optional(token, decode_page_token))
-            .all()?;
+    let (currency, period, size, page) = (
+        parse_currency("currency", name),
+        parse_period(times),
+        parse_page_size(size),
+        parse_optional(token, decode_page_token),
+    )
+        .all()?;
     Ok(ReportQuery { currency, period, page, size: size as usize })
 }
 
@@ -76,13 +80,16 @@ pub fn parse_grouping(request: &pb::GetRakeReportRequest) -> Result<Grouping, Ba
 }
 
 pub fn parse_player_pair(request: &pb::GetPairReportRequest) -> Result<[PlayerId; 2], BadRequest> {
-    let (one, other) =
-        (player_id("player_id", &request.player_id), player_id("other_player_id", &request.other_player_id)).all()?;
+    let (one, other) = (
+        parse_player_id("player_id", &request.player_id),
+        parse_player_id("other_player_id", &request.other_player_id),
+    )
+        .all()?;
     if one == other { Err(invalid_field("other_player_id", super::expected::SAME_PLAYER)) } else { Ok([one, other]) }
 }
 
 pub fn parse_table_filter(request: &pb::ListResultsRequest) -> Result<Option<TableId>, BadRequest> {
-    parse_optional(&request.table_id, table_id)
+    parse_optional(&request.table_id, parse_table_id)
 }
 
 const fn coverage(counted: Coverage) -> pb::ReportCoverage {
@@ -112,7 +119,7 @@ pub fn rake_response(
     };
     query.seek(&report);
     let last = query.page_rows(&mut report.rows).last().filter(|row| row.sum.hands == 0);
-    let after = last.and_then(|row| table_id(&row.name).ok());
+    let after = last.and_then(|row| parse_table_id(&row.name).ok());
     let next = query.next_page(report.rows.len(), counted).map(|page| ReportPage { after, ..page });
     pb::GetRakeReportResponse {
         rows: query.page_rows(&mut report.rows).iter().map(row).collect(),
@@ -124,7 +131,7 @@ pub fn rake_response(
     }
 }
 
-pub fn results_response(query: &ReportQuery, named: &NamedResults, counted: Coverage) -> pb::ListResultsResponse {
+pub fn results_response(query: &ReportQuery, named: &ResultsWithNames, counted: Coverage) -> pb::ListResultsResponse {
     let row = |(player, totals): &(String, PlayerTotals)| pb::PlayerResult {
         player_id: player.clone(),
         display_name: named.names.get(player).cloned().unwrap_or_default(),

@@ -12,7 +12,7 @@ use crate::record::{Hash, Seq, Tip};
 const FEED_TOKEN_PREFIX: [u8; 1] = *b"L";
 
 /// Encodes the token that resumes a table's stream after `cursor`.
-pub fn resume_table_token(table: TableId, cursor: &TablePlace) -> String {
+pub fn encode_table_cursor(table: TableId, cursor: &TablePlace) -> String {
     let hand = cursor.hand.map_or([0; 16], |hand| hand.0);
     encode_resume_token(&[
         &table.0,
@@ -24,12 +24,12 @@ pub fn resume_table_token(table: TableId, cursor: &TablePlace) -> String {
 }
 
 /// Encodes the token that resumes a hand's stream after the given record.
-pub fn resume_hand_token(hand: HandId, after: Tip) -> String {
+pub fn encode_hand_cursor(hand: HandId, after: Tip) -> String {
     encode_resume_token(&[&hand.0, &encode_tip(after)])
 }
 
 /// Encodes the token that resumes the feed after the first `cursor.size` entries.
-pub(super) fn resume_log_token(cursor: Head) -> String {
+pub(super) fn encode_log_cursor(cursor: Head) -> String {
     encode_resume_token(&[&FEED_TOKEN_PREFIX, &cursor.size.to_be_bytes(), &cursor.root.0])
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::clock::{TimeSettings, parse_time_settings};
 use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{currency, parse_chips, player_id};
+use super::ids::{parse_chips, parse_currency, parse_player_id};
 use super::tournament::parse_stakes_and_schedule;
 use crate::engine::{
     Chips, Cut, HouseRules, PlayerId, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings,
@@ -45,7 +45,7 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
         if given.tournament.is_some() && given.rake.is_none() { Ok(None) } else { parse_rake(given.rake.as_ref()) },
         preset,
         parse_rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), fallback, given.tournament.is_some()),
-        currency("settings.currency", &given.currency),
+        parse_currency("settings.currency", &given.currency),
     );
     let (names, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) = read.all()?;
     let (display_name, guests) = names;
@@ -83,7 +83,7 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
 /// Returns the settings to use in the request hash of `CreateTable`. Earlier versions gave tournament tables the same
 /// default `heads_up_cap` as cash tables. The hash still uses that default, so that a retry is recognised even if a
 /// different version executed the original request.
-pub fn hashed_settings(request: &pb::CreateTableRequest, resolved: &TableSettings) -> TableSettings {
+pub fn settings_to_hash(request: &pb::CreateTableRequest, resolved: &TableSettings) -> TableSettings {
     let mut hashed = resolved.clone();
     if request.settings.as_ref().and_then(|given| given.rules).is_some_and(|rules| rules.heads_up_cap == 0) {
         hashed.hand.rules.heads_up_cap = hashed.hand.rules.preset.rules().heads_up_cap;
@@ -102,7 +102,7 @@ fn parse_guests(given: &pb::Guests) -> Result<Arc<[PlayerId]>, BadRequest> {
     let max = TableSettings::MAX_GUESTS;
     for (index, id) in given.player_ids.iter().enumerate() {
         let field = format!("settings.guests.player_ids[{index}]");
-        let guest = player_id(&field, id)?;
+        let guest = parse_player_id(&field, id)?;
         if id == HOUSE {
             return Err(invalid_field(&field, "a player; \"house\" is the wallet of the house"));
         }

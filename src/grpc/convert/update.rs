@@ -62,7 +62,7 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
             }
         }
         let after = parse_settings(Some(&after))?;
-        if current.changes_start_after_stop(&after) {
+        if current.changes_locked_start_time(&after) {
             let expected = "the current start time, which is fixed once a pause or an outage has stopped the clock";
             return Err(invalid_field("settings.tournament.start_time", expected));
         }

@@ -1,12 +1,12 @@
 //! Parses the requests of `WalletService`: deposits, withdrawals, and the filters and page tokens of lists.
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{currency, parse_chips, parse_text, player_id};
+use super::ids::{parse_chips, parse_currency, parse_player_id, parse_text};
 use super::pages::{decode_transfer_token, encode_token, parse_currencies, parse_optional, parse_transfer_query};
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb;
-use crate::store::{OwnerTransfers, TransferCursor, TransferQuery, TransfersOf, WalletFilter};
+use crate::store::{PlayerTransferQuery, TransferCursor, TransferQuery, TransfersOf, WalletFilter};
 
 /// The maximum length of a payment's reference, in characters.
 const REFERENCE_MAX: usize = 200;
@@ -27,23 +27,23 @@ fn parse_payment(
     reference: &str,
 ) -> Result<Transfer, BadRequest> {
     let (player, chips, currency, reference) = (
-        player_id("player_id", player),
+        parse_player_id("player_id", player),
         parse_chips("amount", amount, 1),
-        currency("currency", name),
+        parse_currency("currency", name),
         parse_optional(reference, |reference| parse_text("reference", reference, REFERENCE_MAX)),
     )
         .all()?;
     Ok(Transfer { player, chips, kind, currency, reference })
 }
 
-pub fn wallet_key(request: &pb::GetWalletRequest) -> Result<PlayerId, BadRequest> {
+pub fn parse_wallet_key(request: &pb::GetWalletRequest) -> Result<PlayerId, BadRequest> {
     let (player, currency) =
-        (player_id("player_id", &request.player_id), currency("currency", &request.currency)).all()?;
+        (parse_player_id("player_id", &request.player_id), parse_currency("currency", &request.currency)).all()?;
     Ok(player.wallet_key(&currency))
 }
 
 pub fn parse_wallet_filter(request: &pb::ListWalletsRequest) -> Result<WalletFilter, BadRequest> {
-    let owner = parse_optional(&request.player_id, |text| player_id("player_id", text));
+    let owner = parse_optional(&request.player_id, |text| parse_player_id("player_id", text));
     Ok(match (owner, parse_currencies("", &request.currency, request.all_currencies)).all()? {
         (Some(owner), Currencies::One(currency)) => WalletFilter::Key(owner.wallet_key(&currency)),
         (Some(owner), Currencies::All) => WalletFilter::Owner(owner),
@@ -53,25 +53,28 @@ pub fn parse_wallet_filter(request: &pb::ListWalletsRequest) -> Result<WalletFil
 }
 
 /// A query for a list of transfers, with the position at which the page starts.
-pub enum TransferList {
+pub enum TransferPageQuery {
     /// Transfers in one currency. The query specifies a player rather than a wallet key, because the key can depend on
     /// the table's currency.
     InCurrency { query: TransferQuery, currency: Currency, after: Option<Seq> },
     /// One player's transfers in all currencies.
-    OfOwner { query: OwnerTransfers, after: Option<TransferCursor> },
+    OfOwner { query: PlayerTransferQuery, after: Option<TransferCursor> },
 }
 
-pub fn parse_transfer_list(request: &pb::ListTransfersRequest) -> Result<TransferList, BadRequest> {
+pub fn parse_transfer_page(request: &pb::ListTransfersRequest) -> Result<TransferPageQuery, BadRequest> {
     let query = parse_transfer_query(request);
     let currency = parse_currencies("", &request.currency, request.all_currencies);
     if request.all_currencies
         && let Ok(TransferQuery { of: TransfersOf::Wallet { player, table: None }, from, until, oldest_first }) = query
     {
         let (_, after) = (currency, parse_optional(&request.page_token, decode_transfer_cursor)).all()?;
-        return Ok(TransferList::OfOwner { query: OwnerTransfers { owner: player, from, until, oldest_first }, after });
+        return Ok(TransferPageQuery::OfOwner {
+            query: PlayerTransferQuery { owner: player, from, until, oldest_first },
+            after,
+        });
     }
     let (query, currency, after) = (query, currency, decode_transfer_token(&request.page_token)).all()?;
-    Ok(TransferList::InCurrency { query, currency: currency.only().cloned().unwrap_or_default(), after })
+    Ok(TransferPageQuery::InCurrency { query, currency: currency.only().cloned().unwrap_or_default(), after })
 }
 
 /// Encodes the token of the page that starts after the wallet `key`.

@@ -101,7 +101,7 @@ where
                 if kind.is_health() {
                     Status::ok("")
                 } else {
-                    status::stream_closed(ticket.and_then(|it| it.evicted_for()))
+                    status::stream_closed(ticket.and_then(|it| it.eviction_limit()))
                 }
             };
             let end = kind.is_endless().then(|| Box::pin(closing.wait().map(final_status)) as BoxFuture<Status>);
@@ -114,7 +114,7 @@ where
                     // share its caller name or address.
                     let request = match buffer_request(request).await {
                         Ok(request) => request,
-                        Err(status) => return Ok(status::with_reason(status.into_http())),
+                        Err(status) => return Ok(status::add_error_reason(status.into_http())),
                     };
                     let permit = counted.begin_list(kind).await;
                     run_call(kind, inner.call(request).inspect(move |_| drop(permit))).await
@@ -169,7 +169,7 @@ pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
     Ok(bytes)
 }
 
-/// Returns the error for an oversized request. [`status::with_reason`] later adds the size limit to the error.
+/// Returns the error for an oversized request. [`status::add_error_reason`] later adds the size limit to the error.
 fn request_too_long() -> Status {
     Status::out_of_range("the request is too long")
 }
@@ -255,7 +255,7 @@ impl HttpBody for ResponseBody {
             (self.end, self.body) = (None, Body::empty());
             return Poll::Ready(Some(Ok(Frame::trailers(trailers))));
         };
-        let counted = |frame: Frame<Bytes>| frame.map_data(|data| self.budget.add_unread(data, self.permit.clone()));
+        let counted = |frame: Frame<Bytes>| frame.map_data(|data| self.budget.track_unread(data, self.permit.clone()));
         Poll::Ready(frame.map(|frame| frame.map(counted)))
     }
 
@@ -291,20 +291,20 @@ mod tests {
 
     /// If cancelled calls were not throttled, a client could start and cancel calls without limit.
     #[tokio::test]
-    async fn cancelled_call_counts_against_read_rate() {
+    async fn cancelled_call_counts_against_read_rate_limit() {
         let peer = Peer::default();
         let silent = BudgetLayer::default().layer(service_fn(|_| pending::<Result<Response<Body>, Infallible>>()));
         assert!(silent.oneshot(request("/any", &peer)).now_or_never().is_none());
-        assert!(peer.budget.take_wasted() > 0);
+        assert!(peer.budget.take_wasted_bytes() > 0);
         let quick =
             BudgetLayer::default().layer(service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty())))));
         assert!(quick.oneshot(request("/any", &peer)).now_or_never().is_some());
-        assert_eq!(peer.budget.take_wasted(), 0);
+        assert_eq!(peer.budget.take_wasted_bytes(), 0);
     }
 
     /// With a limit of three, the first three list calls start and never finish, so the fourth has to wait.
     #[tokio::test(start_paused = true)]
-    async fn concurrent_lists_are_limited_per_caller() {
+    async fn concurrent_list_calls_are_limited_per_caller() {
         let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
         let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 3 }));
         let (begun, mut lists) = tokio::sync::mpsc::unbounded_channel();
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn finished_list_releases_its_permit() {
+    async fn finished_list_call_releases_its_permit() {
         let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
         let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 1 }));
         let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));

@@ -14,7 +14,7 @@ use tower::ServiceExt;
 use tower::util::Oneshot;
 
 use crate::grpc::status;
-use crate::world::panics::{self, Contained};
+use crate::world::panics::{self, CatchFuture};
 
 /// Catches panics in a service and in its response bodies.
 #[derive(Clone)]
@@ -28,14 +28,14 @@ where
 {
     type Response = Response<Body>;
     type Error = S::Error;
-    type Future = Map<Contained<Oneshot<S, Request<Body>>>, fn(Option<CallResult<S::Error>>) -> CallResult<S::Error>>;
+    type Future = Map<CatchFuture<Oneshot<S, Request<Body>>>, fn(Option<CallResult<S::Error>>) -> CallResult<S::Error>>;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
         Poll::Ready(Ok(()))
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        panics::contain(self.0.clone().oneshot(request)).map(|result| match result {
+        panics::catch_async(self.0.clone().oneshot(request)).map(|result| match result {
             Some(result) => Ok(result?.map(|body| Body::new(CatchPanicBody(body)))),
             None => Ok(status::internal_error().into_http()),
         })

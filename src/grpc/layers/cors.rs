@@ -15,7 +15,7 @@ use tonic::codegen::http::{HeaderValue, Method, Request, Response, StatusCode};
 use tower::Layer;
 use tower_http::cors::{AllowHeaders, AllowOrigin, CorsLayer};
 
-pub(in crate::grpc) use self::text::TextService;
+pub(in crate::grpc) use self::text::TextModeService;
 use super::connect;
 use crate::grpc::status;
 

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::grpc::methods::Kind;
-use crate::grpc::net::admission::Owner;
+use crate::grpc::net::admission::QuotaOwner;
 use crate::identity::Caller;
 use crate::world::Stopwatch;
 
@@ -74,7 +74,7 @@ pub(in crate::grpc) struct CallerLimits {
 
 #[derive(Default)]
 struct UsageMap {
-    by_caller: HashMap<Owner, Arc<Usage>>,
+    by_caller: HashMap<QuotaOwner, Arc<Usage>>,
     /// The number of tracked callers at which the idle ones are next removed.
     next_sweep: usize,
 }
@@ -168,7 +168,7 @@ impl CallerLimits {
         address: Option<IpAddr>,
         is_stream: bool,
     ) -> Result<CallGuard, LimitExceeded> {
-        let owner = Owner::identify(caller, address);
+        let owner = QuotaOwner::identify(caller, address);
         let Allowances { player, platform, lists } = &self.allowances;
         // A player never needs more than one list call at a time.
         let (allowance, lists) = if owner.is_player() { (player, 1) } else { (platform, *lists) };
@@ -197,7 +197,7 @@ mod tests {
     use crate::engine::PlayerId;
     use crate::identity::Role;
 
-    fn callers(player: Allowance, platform: Allowance) -> CallerLimits {
+    fn caller_limits(player: Allowance, platform: Allowance) -> CallerLimits {
         CallerLimits::new(Allowances { player, platform, lists: 3 })
     }
 
@@ -210,7 +210,7 @@ mod tests {
     #[test]
     fn call_and_stream_limits_apply_per_caller() {
         let low = Allowance { rate: 0, calls: 2, streams: 1 };
-        let callers = callers(low, Allowance { calls: 3, ..low });
+        let callers = caller_limits(low, Allowance { calls: 3, ..low });
         let ann = caller("ann", true);
         let bob = caller("bob", true);
         let platform = caller("ann", false);
@@ -238,7 +238,7 @@ mod tests {
     #[test]
     fn list_calls_queue_separately_for_each_caller() {
         let many = Allowance { rate: 0, calls: 1_000, streams: 0 };
-        let callers = callers(many, many);
+        let callers = caller_limits(many, many);
         let mut held = Vec::new();
         for (name, is_player, most) in [("lobby", false, 3), ("ann", true, 1), ("bob", true, 1)] {
             let call = |_| callers.begin(Some(&caller(name, is_player)), None, false).expect("a call");
@@ -252,7 +252,7 @@ mod tests {
     #[test]
     fn rate_limit_allows_burst_from_idle_caller() {
         let slow = Allowance { rate: 1, calls: 100, streams: 100 };
-        let callers = callers(slow, Allowance { rate: 0, ..slow });
+        let callers = caller_limits(slow, Allowance { rate: 0, ..slow });
         let ann = caller("ann", true);
         let platform = caller("platform", false);
         assert!((0..2).all(|_| callers.begin(Some(&ann), None, false).is_ok()));

@@ -11,7 +11,7 @@ use tower::Layer;
 
 use super::deadline;
 use crate::grpc::convert::trace_parent;
-use crate::grpc::methods::{self, Allowed};
+use crate::grpc::methods::{self, AllowedCallers};
 use crate::telemetry::{Call, Method};
 
 /// Wraps a service in [`ObserveService`].
@@ -46,7 +46,7 @@ where
         let headers = request.headers();
         let method = methods::lookup(request.uri().path());
         // Health checks and reflection are not traced.
-        let is_traced = matches!(method.allowed, Allowed::Roles(_));
+        let is_traced = matches!(method.allowed, AllowedCallers::Roles(_));
         let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
         let call = Call::begin(method, trace_parent(headers).as_ref(), deadline::parse_timeout(headers));
         ObservedFuture { call, inner: self.0.call(request) }

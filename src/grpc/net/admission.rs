@@ -1,9 +1,9 @@
 //! Decides which connections may stay open. This module uses no clock or sockets, and returns its decisions as values.
 //!
 //! The caller behind a new connection is unknown, so the connection is accepted even if the dealer is full. It waits in
-//! a spare slot, where it can make health checks. The caller of its first authorised call becomes its `Owner`, and only
-//! then does the connection count against the limits. If a limit has been reached, either another connection is evicted
-//! or the call is rejected.
+//! a spare slot, where it can make health checks. The caller of its first authorised call becomes its `QuotaOwner`, and
+//! only then does the connection count against the limits. If a limit has been reached, either another connection is
+//! evicted or the call is rejected.
 //!
 //! The total limit and the per-address limit follow the same rules:
 //! - Players and non-players are each entitled to half of the limit. Either side may use what the other leaves free.
@@ -34,25 +34,25 @@ pub(super) type Id = u64;
 
 /// The caller against whose limits a call or connection is counted.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(in crate::grpc) enum Owner {
+pub(in crate::grpc) enum QuotaOwner {
     Player(PlayerId),
     Name(String),
     Address(IpAddr),
 }
 
-impl Owner {
-    /// Returns the `Owner` against which a call is counted. If authentication is off, callers have no names and are
-    /// distinguished by address.
-    pub fn identify(caller: Option<&Caller>, address: Option<IpAddr>) -> Owner {
+impl QuotaOwner {
+    /// Returns the `QuotaOwner` against which a call is counted. If authentication is off, callers have no names and
+    /// are distinguished by address.
+    pub fn identify(caller: Option<&Caller>, address: Option<IpAddr>) -> QuotaOwner {
         match caller {
-            Some(Caller { player: Some(player), .. }) => Owner::Player(player.clone()),
-            Some(Caller { name, .. }) if !name.is_empty() => Owner::Name(name.clone()),
-            _ => Owner::Address(client_network(address.unwrap_or(Ipv6Addr::UNSPECIFIED.into()))),
+            Some(Caller { player: Some(player), .. }) => QuotaOwner::Player(player.clone()),
+            Some(Caller { name, .. }) if !name.is_empty() => QuotaOwner::Name(name.clone()),
+            _ => QuotaOwner::Address(client_network(address.unwrap_or(Ipv6Addr::UNSPECIFIED.into()))),
         }
     }
 
     pub const fn is_player(&self) -> bool {
-        matches!(self, Owner::Player(_))
+        matches!(self, QuotaOwner::Player(_))
     }
 }
 
@@ -86,26 +86,26 @@ enum State {
     New(u64),
     /// The connection has made only health checks. Load balancers keep such connections open.
     Probe,
-    Owned(Owner),
+    Owned(QuotaOwner),
     /// The connection was evicted, and is finishing its last calls.
     Closing,
 }
 
 /// A set of connections that share a limit: either all connections of the dealer, or those from one address.
 #[derive(Default)]
-struct Group {
+struct ConnectionGroup {
     unowned: BTreeSet<Id>,
-    by_owner: HashMap<Owner, BTreeSet<Id>>,
+    by_owner: HashMap<QuotaOwner, BTreeSet<Id>>,
     owned: usize,
     player_owned: usize,
 }
 
-impl Group {
+impl ConnectionGroup {
     fn len(&self) -> usize {
         self.unowned.len() + self.owned
     }
 
-    fn has_no_spare_room(&self, limit: u32) -> bool {
+    fn is_at_hard_limit(&self, limit: u32) -> bool {
         self.len() >= limit as usize + limit as usize / 10 + SPARE_SLOTS
     }
 
@@ -133,11 +133,11 @@ impl Group {
 
     /// Picks a connection to evict so that `newcomer` can have one more. The result is always the newest connection of
     /// the caller that loses it.
-    fn pick_victim(&self, newcomer: &Owner) -> Option<Id> {
+    fn pick_victim(&self, newcomer: &QuotaOwner) -> Option<Id> {
         let own = self.by_owner.get(newcomer).map_or(0, BTreeSet::len);
         let players = self.player_owned;
         let others = self.owned - self.player_owned;
-        let can_evict = |owner: &Owner, count: usize| match (newcomer.is_player(), owner.is_player()) {
+        let can_evict = |owner: &QuotaOwner, count: usize| match (newcomer.is_player(), owner.is_player()) {
             (false, true) if others < players => true,
             (true, false) if others <= players + 1 => false,
             (true, false) => count >= 2,
@@ -152,8 +152,8 @@ impl Group {
 pub(super) struct Admission {
     limits: Limits,
     connections: BTreeMap<Id, (IpAddr, State)>,
-    all: Group,
-    by_network: HashMap<IpAddr, Group>,
+    all: ConnectionGroup,
+    by_network: HashMap<IpAddr, ConnectionGroup>,
     next: Id,
     ticks: u64,
 }
@@ -168,9 +168,9 @@ impl Admission {
     /// the most. Unidentified connections therefore evict only each other.
     pub fn accept(&mut self, address: IpAddr) -> (Id, Option<Eviction>) {
         let Limits { total, per_address, .. } = self.limits;
-        let own = self.by_network.get(&client_network(address)).filter(|own| own.has_no_spare_room(per_address));
+        let own = self.by_network.get(&client_network(address)).filter(|own| own.is_at_hard_limit(per_address));
         let crowded = own.map(|own| (own, Limit::Address(per_address))).or_else(|| {
-            let groups = self.all.has_no_spare_room(total).then(|| self.by_network.values())?;
+            let groups = self.all.is_at_hard_limit(total).then(|| self.by_network.values())?;
             let most = groups.max_by_key(|group| (group.unowned.len(), Reverse(group.unowned.first())))?;
             Some((most, Limit::Total(total)))
         });
@@ -194,9 +194,9 @@ impl Admission {
     ///
     /// # Errors
     /// Fails if there is no room. The connection keeps its spare slot, and its next call can try again.
-    pub fn admit(&mut self, id: Id, owner: Owner) -> Result<Option<Eviction>, Limit> {
+    pub fn admit(&mut self, id: Id, owner: QuotaOwner) -> Result<Option<Eviction>, Limit> {
         let victim = match self.connections.get(&id) {
-            Some((address, State::New(_) | State::Probe)) => self.find_room(*address, &owner)?,
+            Some((address, State::New(_) | State::Probe)) => self.find_eviction(*address, &owner)?,
             Some((_, State::Owned(first))) if first.is_player() && !owner.is_player() => None,
             _ => return Ok(None),
         };
@@ -208,7 +208,7 @@ impl Admission {
     }
 
     /// Returns the connection, if any, that must be evicted so that `owner` can have one more.
-    fn find_room(&self, address: IpAddr, owner: &Owner) -> Result<Option<(Id, Limit)>, Limit> {
+    fn find_eviction(&self, address: IpAddr, owner: &QuotaOwner) -> Result<Option<(Id, Limit)>, Limit> {
         let Limits { total, per_address, per_player } = self.limits;
         let is_local =
             [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
@@ -297,11 +297,11 @@ mod tests {
         let (name, address) = word.split_at(1);
         let (id, _) = admission.accept(IpAddr::from([10, 0, 0, address.parse().expect("a digit")]));
         let player = PlayerId::new(name).filter(|_| name == name.to_lowercase());
-        (id, admission.admit(id, player.map_or_else(|| Owner::Name(name.to_owned()), Owner::Player)))
+        (id, admission.admit(id, player.map_or_else(|| QuotaOwner::Name(name.to_owned()), QuotaOwner::Player)))
     }
 
     #[test]
-    fn new_connection_at_limit_evicts_fairly_or_is_rejected() {
+    fn at_connection_limit_new_connection_evicts_heavier_user_or_is_rejected() {
         let total = Limit::Total(6);
         let address = Limit::Address(4);
         let player = Limit::Player(3);
@@ -330,11 +330,11 @@ mod tests {
     }
 
     #[test]
-    fn connection_shared_with_platform_skips_player_limit() {
+    fn connection_shared_with_platform_is_exempt_from_player_limit() {
         let mut admission = Admission::new(LIMITS);
         for _ in 0..4 {
             let (id, admitted) = connect(&mut admission, "a1");
-            assert_eq!((admitted, admission.admit(id, Owner::Name("lobby".to_owned()))), (Ok(None), Ok(None)));
+            assert_eq!((admitted, admission.admit(id, QuotaOwner::Name("lobby".to_owned()))), (Ok(None), Ok(None)));
         }
     }
 
@@ -349,7 +349,7 @@ mod tests {
             assert!(eviction.is_none_or(|eviction| eviction.id > slow));
             assert!(max_connections_for(admission.all.len() as u64) <= u64::from(LIMITS.total));
         }
-        assert_eq!(admission.admit(slow, Owner::Name("lobby".to_owned())), Ok(None));
+        assert_eq!(admission.admit(slow, QuotaOwner::Name("lobby".to_owned())), Ok(None));
         (0..FIRST_CALL_TIMEOUT_TICKS).for_each(|_| _ = admission.tick());
         assert_eq!(admission.all.len(), LIMITS.total as usize);
         assert!(admission.connections.contains_key(&probe));

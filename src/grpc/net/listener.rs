@@ -18,11 +18,11 @@ use super::admission::{Limit, Limits};
 use super::http::Transport;
 use super::memory::Budget;
 use super::peer::Peer;
-use super::socket::{CloseCounts, Connection, Failures, Socket};
+use super::socket::{CloseCounts, Connection, FailureCounter, Socket};
 use super::ticket::{Ticket, TicketIssuer};
 use super::tls::Tls;
 use crate::telemetry::{Fault, count_closed};
-use crate::world::panics::contain;
+use crate::world::panics::catch_async;
 
 /// How long calls in progress may continue after the stop signal, or after their connection is evicted. The period is
 /// longer than a command's longest wait for the database. It is limited so that an unresponsive client cannot block
@@ -48,7 +48,7 @@ pub(in crate::grpc) async fn serve(
     transport: Transport,
     stop: impl Future<Output = ()>,
 ) {
-    let shared = Arc::new(Shared { transport, tls, total_unread: Arc::default(), closed: Arc::default() });
+    let shared = Arc::new(ListenerState { transport, tls, total_unread: Arc::default(), closed: Arc::default() });
     let (stopping, stopped) = watch::channel(());
     let mut acceptor = Acceptor::new(Arc::clone(&shared), &limits, stopped);
     tokio::select! {
@@ -68,14 +68,14 @@ pub(in crate::grpc) async fn serve(
 }
 
 /// The state shared by all connections.
-struct Shared {
+struct ListenerState {
     transport: Transport,
     tls: Option<Tls>,
     total_unread: Arc<AtomicUsize>,
     closed: Arc<CloseCounts>,
 }
 
-impl Shared {
+impl ListenerState {
     /// Reloads the TLS files when they change, for as long as the service runs.
     async fn reload_tls(&self) {
         match &self.tls {
@@ -109,7 +109,7 @@ impl Shared {
 }
 
 struct Acceptor {
-    shared: Arc<Shared>,
+    shared: Arc<ListenerState>,
     tickets: TicketIssuer,
     max_age: Option<Duration>,
     connections: JoinSet<()>,
@@ -118,12 +118,12 @@ struct Acceptor {
     /// A counter that staggers the maximum ages of connections.
     spread: u32,
     /// Counts the connections that could not be accepted, and keeps the latest error.
-    failed: Failures,
+    failed: FailureCounter,
 }
 
 impl Acceptor {
     /// Creates an acceptor whose connections close when the sender of `stopped` is dropped.
-    fn new(shared: Arc<Shared>, limits: &ConnectionLimits, stopped: watch::Receiver<()>) -> Acceptor {
+    fn new(shared: Arc<ListenerState>, limits: &ConnectionLimits, stopped: watch::Receiver<()>) -> Acceptor {
         Acceptor {
             shared,
             tickets: TicketIssuer::new(limits.counts),
@@ -131,7 +131,7 @@ impl Acceptor {
             connections: JoinSet::new(),
             stopped,
             spread: 0,
-            failed: Failures::default(),
+            failed: FailureCounter::default(),
         }
     }
 
@@ -187,7 +187,7 @@ impl Acceptor {
                 }
             };
             tokio::select! {
-                _ = contain(shared.serve(socket, address, Arc::clone(&ticket), end)) => {}
+                _ = catch_async(shared.serve(socket, address, Arc::clone(&ticket), end)) => {}
                 () = ticket.wait_for_eviction(true).then(|()| sleep(GRACE_PERIOD)) => {}
                 () = ticket.wait_for_eviction(false) => {}
             }
@@ -206,7 +206,7 @@ impl Acceptor {
 
     /// Logs and counts the connections that failed or were closed since the last call.
     fn log_failures(&self) {
-        for (limit, count) in self.tickets.take_closed() {
+        for (limit, count) in self.tickets.take_close_counts() {
             let (fault, limit, which) = match limit {
                 Limit::Total(limit) => (Fault::Limit, limit, "the limit were closed (--max-connections)"),
                 Limit::Address(limit) => (Fault::AddressLimit, limit, "the per-address limit were closed"),

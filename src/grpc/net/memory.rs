@@ -109,7 +109,7 @@ impl CancelGuard {
 impl Drop for CancelGuard {
     fn drop(&mut self) {
         if let Some(budget) = &self.0 {
-            budget.add_wasted();
+            budget.charge_wasted_call();
         }
     }
 }
@@ -161,17 +161,17 @@ impl Budget {
     }
 
     /// Charges the client for wasted work, such as a cancelled call or a bad token.
-    pub fn add_wasted(&self) {
+    pub fn charge_wasted_call(&self) {
         self.wasted.fetch_add(WASTED_CALL_BYTES, Ordering::Relaxed);
     }
 
     /// Returns the bytes charged for cancelled or rejected calls, and resets the count.
-    pub fn take_wasted(&self) -> usize {
+    pub fn take_wasted_bytes(&self) -> usize {
         self.wasted.swap(0, Ordering::Relaxed)
     }
 
     /// Counts these response bytes as unread until the transport drops them.
-    pub fn add_unread(self: &Arc<Self>, bytes: Bytes, permit: Permit) -> Bytes {
+    pub fn track_unread(self: &Arc<Self>, bytes: Bytes, permit: Permit) -> Bytes {
         let period = self.period.load(Ordering::Relaxed) % 2;
         self.unread[period].fetch_add(bytes.len(), Ordering::Relaxed);
         self.total_unread.fetch_add(bytes.len(), Ordering::Relaxed);
@@ -180,13 +180,13 @@ impl Budget {
 
     /// Starts a new read period. Returns `false` if the client left a response unread for the whole period that just
     /// ended.
-    pub fn next_period(&self) -> bool {
+    pub fn start_next_period(&self) -> bool {
         let period = self.period.fetch_add(1, Ordering::Relaxed) + 1;
         self.unread[period % 2].load(Ordering::Relaxed) == 0
     }
 
     /// Whether the unread responses of all connections together use too much memory.
-    pub fn is_total_high(&self) -> bool {
+    pub fn is_total_unread_high(&self) -> bool {
         self.total_unread.load(Ordering::Relaxed) > HIGH_TOTAL_BYTES
     }
 }

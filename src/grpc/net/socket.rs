@@ -69,7 +69,7 @@ impl ReadThrottle {
 #[derive(Default)]
 pub(in crate::grpc) struct CloseCounts {
     /// The TLS handshake failed.
-    pub no_tls: Failures,
+    pub no_tls: FailureCounter,
     /// The client did not send the HTTP/2 preface in time.
     pub no_preface: AtomicU64,
     /// The client did not read its responses.
@@ -78,9 +78,9 @@ pub(in crate::grpc) struct CloseCounts {
 
 /// The latest error, and the number of errors since they were last logged.
 #[derive(Default)]
-pub(super) struct Failures(Mutex<Option<(io::Error, u64)>>);
+pub(super) struct FailureCounter(Mutex<Option<(io::Error, u64)>>);
 
-impl Failures {
+impl FailureCounter {
     pub fn add(&self, error: io::Error) {
         let mut failures = self.0.lock();
         let count = failures.as_ref().map_or(0, |(_, count)| *count);
@@ -147,11 +147,11 @@ impl Connection {
                 }
                 continue;
             }
-            let period = if self.budget.is_total_high() { SHORT_READ_PERIOD } else { READ_PERIOD };
+            let period = if self.budget.is_total_unread_high() { SHORT_READ_PERIOD } else { READ_PERIOD };
             if self.seconds >= period {
                 self.seconds = 0;
                 self.blocked += u32::from(self.blocked > 0);
-                if !self.budget.next_period() || self.blocked > 2 {
+                if !self.budget.start_next_period() || self.blocked > 2 {
                     self.closed.not_reading.fetch_add(1, Ordering::Relaxed);
                     return Err(io::Error::new(ErrorKind::TimedOut, "the client is not reading its responses"));
                 }
@@ -184,7 +184,7 @@ impl AsyncRead for Connection {
         let bytes = buffer.filled().len() - before;
         self.missing_preface = self.missing_preface.saturating_sub(bytes);
         if bytes > 0 {
-            let wasted = self.budget.take_wasted();
+            let wasted = self.budget.take_wasted_bytes();
             self.limit.add(bytes + wasted);
         }
         read

@@ -10,21 +10,21 @@ use std::{fmt, mem};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use super::admission::{Admission, Eviction, Id, Limit, Limits, Owner};
+use super::admission::{Admission, Eviction, Id, Limit, Limits, QuotaOwner};
 use crate::identity::Caller;
 
 /// Registers new connections with the `Admission` that they all share, and issues a ticket to each.
 #[derive(Clone)]
-pub(super) struct TicketIssuer(Arc<Mutex<Shared>>);
+pub(super) struct TicketIssuer(Arc<Mutex<IssuerState>>);
 
-struct Shared {
+struct IssuerState {
     admission: Admission,
     evictions: HashMap<Id, watch::Sender<Option<Eviction>>>,
     /// For each limit, the number of connections that were closed to enforce it since the counts were last logged.
     closed: BTreeMap<Limit, u64>,
 }
 
-impl Shared {
+impl IssuerState {
     fn evict(&mut self, evictions: impl IntoIterator<Item = Eviction>) {
         for eviction in evictions {
             if self.evictions.get(&eviction.id).is_some_and(|sender| sender.send_replace(Some(eviction)).is_none()) {
@@ -36,7 +36,8 @@ impl Shared {
 
 impl TicketIssuer {
     pub fn new(limits: Limits) -> TicketIssuer {
-        let shared = Shared { admission: Admission::new(limits), evictions: HashMap::new(), closed: BTreeMap::new() };
+        let shared =
+            IssuerState { admission: Admission::new(limits), evictions: HashMap::new(), closed: BTreeMap::new() };
         TicketIssuer(Arc::new(Mutex::new(shared)))
     }
 
@@ -60,7 +61,7 @@ impl TicketIssuer {
     }
 
     /// Returns the number of connections that were closed to enforce each limit, and resets the counts.
-    pub fn take_closed(&self) -> BTreeMap<Limit, u64> {
+    pub fn take_close_counts(&self) -> BTreeMap<Limit, u64> {
         mem::take(&mut self.0.lock().closed)
     }
 }
@@ -96,7 +97,7 @@ impl Ticket {
         let is_admitted = if is_player { &self.admits_players } else { &self.admits_others };
         if !is_admitted.load(Ordering::Relaxed) {
             let mut shared = self.tickets.0.lock();
-            let victim = shared.admission.admit(self.id, Owner::identify(caller, Some(self.address)))?;
+            let victim = shared.admission.admit(self.id, QuotaOwner::identify(caller, Some(self.address)))?;
             shared.evict(victim);
             is_admitted.store(true, Ordering::Relaxed);
         }
@@ -109,7 +110,7 @@ impl Ticket {
     }
 
     /// Returns the limit that caused the connection's eviction, if it has been evicted.
-    pub fn evicted_for(&self) -> Option<Limit> {
+    pub fn eviction_limit(&self) -> Option<Limit> {
         self.eviction.borrow().map(|eviction| eviction.limit)
     }
 

@@ -21,7 +21,7 @@ impl AuditService for AuditApi {
         let (requester, request) = access::authorise(request)?;
         let (context, hand, auditor, reason) = (
             requester.context(&request.request_id),
-            convert::hand_id(&request.hand_id),
+            convert::parse_hand_id(&request.hand_id),
             convert::parse_staff_name("opened_by", &request.opened_by),
             convert::parse_reason(&request.reason),
         )
@@ -39,7 +39,7 @@ impl AuditService for AuditApi {
         let (_, request) = access::authorise(request)?;
         let (filter, size, before) = (
             convert::parse_opening_filter(&request),
-            convert::page_size(request.page_size),
+            convert::parse_page_size(request.page_size),
             convert::decode_opening_token(&request),
         )
             .all()?;
@@ -56,8 +56,8 @@ impl AuditService for AuditApi {
     ) -> Result<Response<pb::GetHandRecordsResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let (hand, size, skip) = (
-            convert::hand_id(&request.hand_id),
-            convert::page_size(request.page_size),
+            convert::parse_hand_id(&request.hand_id),
+            convert::parse_page_size(request.page_size),
             convert::decode_record_token(&request.page_token),
         )
             .all()?;
@@ -70,8 +70,8 @@ impl AuditService for AuditApi {
     ) -> Result<Response<pb::ListTableChangesResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (table, size, from) = (
-            convert::table_id(&request.table_id),
-            convert::page_size(request.page_size),
+            convert::parse_table_id(&request.table_id),
+            convert::parse_page_size(request.page_size),
             convert::decode_change_token(&request.page_token),
         )
             .all()?;

@@ -19,8 +19,8 @@ impl DealerService for DealerApi {
         let (requester, request) = access::authorise(request)?;
         let (context, table, hand) = (
             requester.context(&request.request_id),
-            convert::table_id(&request.table_id),
-            convert::hand_number(request.hand_number),
+            convert::parse_table_id(&request.table_id),
+            convert::parse_hand_number(request.hand_number),
         )
             .all()?;
         let deal = if request.during_pause { TableRequest::DealInPause { hand } } else { TableRequest::Deal { hand } };
@@ -32,11 +32,11 @@ impl DealerService for DealerApi {
         let (requester, request) = access::authorise(request)?;
         let (context, id, player, action, seq, viewer) = (
             requester.context(&request.request_id),
-            convert::hand_id(&request.hand_id),
-            convert::player_id("player_id", &request.player_id),
+            convert::parse_hand_id(&request.hand_id),
+            convert::parse_player_id("player_id", &request.player_id),
             convert::parse_action(request.action),
             convert::parse_expected_seq(request.expected_seq),
-            convert::viewer(&request.as_player),
+            convert::parse_viewer(&request.as_player),
         )
             .all()?;
         let (table, hand) = self.0.locate(id).await?;
@@ -48,7 +48,7 @@ impl DealerService for DealerApi {
 
     async fn settle(&self, request: Request<pb::SettleRequest>) -> Result<Response<pb::SettleResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let (context, id) = (requester.context(&request.request_id), convert::hand_id(&request.hand_id)).all()?;
+        let (context, id) = (requester.context(&request.request_id), convert::parse_hand_id(&request.hand_id)).all()?;
         let (table, hand) = self.0.locate(id).await?;
         let context = RequestContext { hand: Some(id), ..context };
         let hand = self.0.play(table, &context, &TableRequest::Settle { hand }, &Viewer::Public).await?;
@@ -59,7 +59,7 @@ impl DealerService for DealerApi {
         let (requester, request) = access::authorise(request)?;
         let (context, id, reason) = (
             requester.context(&request.request_id),
-            convert::hand_id(&request.hand_id),
+            convert::parse_hand_id(&request.hand_id),
             convert::parse_reason(&request.reason),
         )
             .all()?;
@@ -71,7 +71,8 @@ impl DealerService for DealerApi {
 
     async fn get_hand(&self, request: Request<pb::GetHandRequest>) -> Result<Response<pb::GetHandResponse>, Status> {
         let (_, request) = access::authorise(request)?;
-        let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
+        let (hand, viewer) =
+            (convert::parse_hand_id(&request.hand_id), convert::parse_viewer(&request.as_player)).all()?;
         let hand = self.0.hand(hand, &viewer).await?;
         Ok(Response::new(pb::GetHandResponse { hand: Some(convert::hand(&hand)) }))
     }

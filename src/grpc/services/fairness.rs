@@ -20,7 +20,8 @@ impl FairnessService for FairnessApi {
         request: Request<pb::GetCardProofsRequest>,
     ) -> Result<Response<pb::GetCardProofsResponse>, Status> {
         let (_, request) = access::authorise(request)?;
-        let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
+        let (hand, viewer) =
+            (convert::parse_hand_id(&request.hand_id), convert::parse_viewer(&request.as_player)).all()?;
         let proofs = self.0.card_proofs(hand, &viewer).await?;
         Ok(Response::new(convert::card_proofs(&proofs)))
     }
@@ -32,8 +33,8 @@ impl FairnessService for FairnessApi {
         let (requester, request) = access::authorise(request)?;
         let (context, table, player, card_key) = (
             requester.context(&request.request_id),
-            convert::table_id(&request.table_id),
-            convert::seated_player(&request.player_id),
+            convert::parse_table_id(&request.table_id),
+            convert::parse_non_house_id(&request.player_id),
             convert::parse_card_key(&request.card_key),
         )
             .all()?;
@@ -50,8 +51,8 @@ impl FairnessService for FairnessApi {
         let (requester, request) = access::authorise(request)?;
         let (context, table, player, pledge) = (
             requester.context(&request.request_id),
-            convert::table_id(&request.table_id),
-            convert::seated_player(&request.player_id),
+            convert::parse_table_id(&request.table_id),
+            convert::parse_non_house_id(&request.player_id),
             convert::parse_pledge("pledge", &request.pledge),
         )
             .all()?;
@@ -65,8 +66,8 @@ impl FairnessService for FairnessApi {
         let (requester, request) = access::authorise(request)?;
         let (context, id, player, cut, next_pledge) = (
             requester.context(&request.request_id),
-            convert::hand_id(&request.hand_id),
-            convert::player_id("player_id", &request.player_id),
+            convert::parse_hand_id(&request.hand_id),
+            convert::parse_player_id("player_id", &request.player_id),
             convert::parse_cut(&request.cut),
             (!request.next_pledge.is_empty())
                 .then(|| convert::parse_pledge("next_pledge", &request.next_pledge))

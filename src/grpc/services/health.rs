@@ -39,7 +39,7 @@ const SERVICES: [&str; 11] = [
 ];
 
 /// Reports the health of the process and the database until `stop` completes, and then reports `NotServing`.
-pub(in crate::grpc) async fn report_until(
+pub(in crate::grpc) async fn report_health(
     stop: impl Future<Output = ()>,
     reporter: HealthReporter,
     dealer: Arc<Dealer>,

@@ -24,7 +24,7 @@ impl HistoryService for HistoryApi {
         let (query, after, size) = (
             convert::parse_hand_filter(request.filter.as_ref()),
             convert::decode_hand_token(&request.page_token),
-            convert::page_size(request.page_size),
+            convert::parse_page_size(request.page_size),
         )
             .all()?;
         let query = &query;
@@ -49,10 +49,11 @@ impl HistoryService for HistoryApi {
         request: Request<pb::GetHandHistoryRequest>,
     ) -> Result<Response<pb::GetHandHistoryResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
+        let (hand, viewer) =
+            (convert::parse_hand_id(&request.hand_id), convert::parse_viewer(&request.as_player)).all()?;
         if requester.can_see_actors() && request.as_player.is_empty() {
-            let (history, actors) = self.0.attributed_history(hand).await?;
-            return Ok(Response::new(convert::attributed_history(&history, &actors)));
+            let (history, actors) = self.0.history_with_actors(hand).await?;
+            return Ok(Response::new(convert::history_with_actors(&history, &actors)));
         }
         let history = self.0.hand_history(hand, &viewer).await;
         if let Some(player) = &requester.caller.player {

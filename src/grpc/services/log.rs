@@ -49,8 +49,8 @@ async fn get_evidence(
 ) -> Result<pb::GetEvidenceResponse, Status> {
     let (requester, request) = access::authorise(request)?;
     let (hand, viewer, deck) = (
-        convert::hand_id(&request.hand_id),
-        convert::viewer(&request.as_player),
+        convert::parse_hand_id(&request.hand_id),
+        convert::parse_viewer(&request.as_player),
         request.open_deck.map(|options| parse_deck_request(&requester, &options)).transpose(),
     )
         .all()?;
@@ -91,7 +91,7 @@ async fn watch_log(dealer: &Arc<Dealer>, request: Request<pb::WatchLogRequest>) 
     let (requester, request) = access::authorise(request)?;
     let is_auditor = requester.caller.is(Role::Auditor);
     let sees_actors = requester.can_see_actors();
-    let start = convert::feed_start(&request).ok_or_else(status::invalid_feed_token)?;
+    let start = convert::parse_feed_start(&request).ok_or_else(status::invalid_feed_token)?;
     let watch = Arc::clone(dealer).watch_log(start).await?;
     Ok(Box::pin(try_unfold(watch, move |watch| async move {
         let (entries, actors, watch) = watch.next(sees_actors).await?;

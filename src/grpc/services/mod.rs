@@ -26,7 +26,7 @@ use tonic_health::pb::health_server::{Health, HealthServer};
 
 pub(crate) use direct::InProcessApi;
 
-use super::access::RevocationPoll;
+use super::access::RevocationPoller;
 use super::net::memory::MAX_REQUEST_BYTES;
 use crate::dealer::Dealer;
 use crate::pb;
@@ -45,7 +45,7 @@ use crate::pb::wallet_service_server::WalletServiceServer;
 /// Builds the routes of all services, including health checks and reflection.
 pub(super) fn routes(
     dealer: &Arc<Dealer>,
-    revocations: Arc<RevocationPoll>,
+    revocations: Arc<RevocationPoller>,
     health: HealthServer<impl Health>,
 ) -> anyhow::Result<Routes> {
     const LIMIT: usize = MAX_REQUEST_BYTES;

@@ -12,7 +12,7 @@ use crate::grpc::convert::audit_coverage::AuditInputs;
 use crate::grpc::{convert, status};
 use crate::pb;
 use crate::world::World;
-use crate::world::panics::contain;
+use crate::world::panics::catch_async;
 
 type ReconcileItem = Result<pb::ReconcileResponse, Status>;
 
@@ -45,7 +45,7 @@ pub(in crate::grpc) fn start(dealer: Arc<Dealer>, request: &pb::ReconcileRequest
     tokio::spawn(async move {
         let _permit = permit;
         tokio::select! {
-            result = contain(Box::pin(reconcile_and_send(&dealer, &scope, &sender))) => if result.is_none() {
+            result = catch_async(Box::pin(reconcile_and_send(&dealer, &scope, &sender))) => if result.is_none() {
                 _ = sender.send(Err(status::internal_error())).await;
             },
             () = sender.closed() => {}
@@ -84,7 +84,7 @@ async fn reconcile_and_send(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sende
         (Ok(_), _) => Ok(pb::ReconcileResponse {
             summary: Some(summary),
             warnings: warnings.next().unwrap_or_default(),
-            not_checked: inputs.not_checked(&summary),
+            not_checked: inputs.describe_skipped(&summary),
             ..totals.next_back().unwrap_or_else(|| progress.clone())
         }),
     };

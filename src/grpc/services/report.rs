@@ -46,7 +46,7 @@ impl ReportService for ReportApi {
         let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token);
-        let (player, query) = (convert::player_id("player_id", &request.player_id), query).all()?;
+        let (player, query) = (convert::parse_player_id("player_id", &request.player_id), query).all()?;
         let (sessions, coverage) = self.0.sessions(&query, &player).await?;
         Ok(Response::new(reports::sessions_response(&query, &player, sessions, coverage)))
     }
@@ -71,7 +71,7 @@ impl ReportService for ReportApi {
         let times = [request.start_time, request.end_time];
         let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token)?;
         let (verdict, coverage) = self.0.suspicious_pairs(&query).await?;
-        size_limited_page(convert::page_size(request.page_size)?, |size| {
+        size_limited_page(convert::parse_page_size(request.page_size)?, |size| {
             let query = ReportQuery { size: size as usize, ..query.clone() };
             std::future::ready(Ok(reports::suspicious_pairs_response(&query, verdict.clone(), coverage)))
         })
@@ -91,7 +91,7 @@ impl ReportService for ReportApi {
 
     async fn get_books(&self, request: Request<pb::GetBooksRequest>) -> Result<Response<pb::GetBooksResponse>, Status> {
         let (_, request) = access::authorise(request)?;
-        let currency = convert::currency("currency", &request.currency)?;
+        let currency = convert::parse_currency("currency", &request.currency)?;
         Ok(Response::new(reports::books_response(&self.0.books(&currency).await?)))
     }
 

@@ -20,8 +20,8 @@ impl SandboxService for SandboxApi {
     ) -> Result<Response<pb::ScriptHandResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let (table, hand, script) = (
-            convert::table_id(&request.table_id),
-            convert::hand_number(request.hand_number),
+            convert::parse_table_id(&request.table_id),
+            convert::parse_hand_number(request.hand_number),
             convert::parse_script(&request),
         )
             .all()?;

@@ -28,7 +28,7 @@ impl ServerService for ServerApi {
     ) -> Result<Response<pb::ListDeckKeysResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let (after, size) =
-            (convert::decode_key_token(&request.page_token), convert::page_size(request.page_size)).all()?;
+            (convert::decode_key_token(&request.page_token), convert::parse_page_size(request.page_size)).all()?;
         Ok(Response::new(convert::deck_keys(&self.0.deck_keys().await?, after, size)))
     }
 }

@@ -6,7 +6,7 @@ use tonic::{Request, Response, Status};
 
 use super::chunks::size_limited_page;
 use crate::dealer::{Dealer, DealerError, RequestContext, to_the_end};
-use crate::grpc::access::{self, RevocationPoll};
+use crate::grpc::access::{self, RevocationPoller};
 use crate::grpc::convert::{self, BadRequest, ValidateAll, staff};
 use crate::pb;
 use crate::pb::staff_service_server::StaffService;
@@ -14,7 +14,7 @@ use crate::store::staff::StaffKind;
 
 pub(super) struct StaffApi {
     pub dealer: Arc<Dealer>,
-    pub revocations: Arc<RevocationPoll>,
+    pub revocations: Arc<RevocationPoller>,
 }
 
 impl StaffApi {
@@ -27,9 +27,13 @@ impl StaffApi {
         allow_no_wallet: bool,
         context: Result<RequestContext, BadRequest>,
     ) -> Result<(pb::StaffRecord, Vec<pb::OpenCase>), Status> {
-        let (context, player, reason, case_id) =
-            (context, convert::seated_player(player), staff::parse_reason(kind, reason), staff::parse_case_id(case_id))
-                .all()?;
+        let (context, player, reason, case_id) = (
+            context,
+            convert::parse_non_house_id(player),
+            staff::parse_reason(kind, reason),
+            staff::parse_case_id(case_id),
+        )
+            .all()?;
         let dealer = Arc::clone(&self.dealer);
         let request = context.staff_request(kind, player.as_str(), &reason, case_id);
         let (record, open) =
@@ -61,7 +65,8 @@ impl StaffApi {
         reason: &str,
         context: Result<RequestContext, BadRequest>,
     ) -> Result<(pb::Table, pb::StaffRecord), Status> {
-        let (context, table, reason) = (context, convert::table_id(table), staff::parse_reason(kind, reason)).all()?;
+        let (context, table, reason) =
+            (context, convert::parse_table_id(table), staff::parse_reason(kind, reason)).all()?;
         let dealer = Arc::clone(&self.dealer);
         let request = context.staff_request(kind, &table.to_string(), &reason, "");
         let (table, record) =
@@ -144,14 +149,14 @@ impl StaffService for StaffApi {
         let (_, request) = access::authorise(request)?;
         let (subject, size, before) = (
             staff::parse_subject(&request.subject),
-            convert::page_size(request.page_size),
+            convert::parse_page_size(request.page_size),
             staff::decode_page_token(&request.page_token),
         )
             .all()?;
         let subject = &*subject;
         size_limited_page(size, |size| async move {
             let records = self.dealer.staff_records(subject, before, size).await?;
-            Ok(staff::records_response(records, self.dealer.open_cases(subject).await?))
+            Ok(staff::records_response(records, self.dealer.list_open_cases(subject).await?))
         })
         .await
     }

@@ -56,7 +56,7 @@ fn parse_seat_request(
     table: &str,
     player: &str,
 ) -> Result<(RequestContext, TableId, PlayerId), BadRequest> {
-    (requester.context(request_id), convert::table_id(table), convert::seated_player(player)).all()
+    (requester.context(request_id), convert::parse_table_id(table), convert::parse_non_house_id(player)).all()
 }
 
 #[tonic::async_trait]
@@ -68,20 +68,22 @@ impl TableService for TableApi {
         let (requester, request) = access::authorise(request)?;
         let (context, table, settings) = (
             requester.context(&request.request_id),
-            convert::table_id(&request.table_id),
+            convert::parse_table_id(&request.table_id),
             convert::parse_settings(request.settings.as_ref()),
         )
             .all()?;
         let dealer = Arc::clone(&self.0);
-        let hashed = convert::hashed_settings(&request, &settings);
+        let hashed = convert::settings_to_hash(&request, &settings);
         let table =
-            to_the_end(async move { dealer.create_table_hashed_as(table, &settings, &hashed, &context).await }).await?;
+            to_the_end(async move { dealer.create_with_hashed_settings(table, &settings, &hashed, &context).await })
+                .await?;
         Ok(Response::new(pb::CreateTableResponse { table: Some(convert::table(&table)) }))
     }
 
     async fn get_table(&self, request: Request<pb::GetTableRequest>) -> Result<Response<pb::GetTableResponse>, Status> {
         let (_, request) = access::authorise(request)?;
-        let (table, viewer) = (convert::table_id(&request.table_id), convert::viewer(&request.as_player)).all()?;
+        let (table, viewer) =
+            (convert::parse_table_id(&request.table_id), convert::parse_viewer(&request.as_player)).all()?;
         let table = self.0.table(table, &viewer).await?;
         Ok(Response::new(pb::GetTableResponse { table: Some(convert::table(&table)) }))
     }
@@ -94,7 +96,7 @@ impl TableService for TableApi {
         let (filter, before, size) = (
             convert::parse_lobby_filter(&request),
             convert::decode_lobby_token(&request.page_token),
-            convert::page_size(request.page_size),
+            convert::parse_page_size(request.page_size),
         )
             .all()?;
         let filter = &filter;
@@ -117,7 +119,7 @@ impl TableService for TableApi {
         let (requester, request) = access::authorise(request)?;
         let (context, table, update) = (
             requester.context(&request.request_id),
-            convert::table_id(&request.table_id),
+            convert::parse_table_id(&request.table_id),
             convert::parse_update(&request),
         )
             .all()?;
@@ -130,7 +132,8 @@ impl TableService for TableApi {
         request: Request<pb::CloseTableRequest>,
     ) -> Result<Response<pb::CloseTableResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let (context, table) = (requester.context(&request.request_id), convert::table_id(&request.table_id)).all()?;
+        let (context, table) =
+            (requester.context(&request.request_id), convert::parse_table_id(&request.table_id)).all()?;
         let command = if request.after_hand { TableCommand::CloseAfterHand } else { TableCommand::Close };
         let closed = self.run_command(table, command, context).await;
         if let Err(DealerError::Rejected { why: Rejection::HandOpen { hand: number }, hand, .. }) = closed
@@ -140,7 +143,7 @@ impl TableService for TableApi {
                 .await
                 .is_ok_and(|current| current.state.settings.deal_after_ms.is_some() && !current.state.closing)
         {
-            return Err(rejection::close_while_dealing_status(number, hand));
+            return Err(rejection::close_mid_hand_error(number, hand));
         }
         let closed = closed?;
         Ok(Response::new(pb::CloseTableResponse { table: Some(convert::table(&closed.table)) }))
@@ -180,7 +183,7 @@ impl TableService for TableApi {
         )
             .all()?;
         let added = self.run_command(table, TableCommand::AddChips { player: player.clone(), chips }, context).await;
-        let added = added.map_err(|error| rejection::add_chips_status(error, chips))?;
+        let added = added.map_err(|error| rejection::status_for_add_chips(error, chips))?;
         let table = Some(convert::table(&added.table));
         let wallet = self.wallet_for_table(&player, &added).await?;
         Ok(Response::new(pb::AddChipsResponse { table, wallet }))
@@ -233,7 +236,7 @@ impl TableService for TableApi {
         let (requester, request) = access::authorise(request)?;
         let ((context, table, player), connected) = (
             parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id),
-            convert::require_connected(request.connected),
+            convert::parse_connected(request.connected),
         )
             .all()?;
         self.run_command(table, TableCommand::SetConnected { player, connected }, context).await?;

@@ -9,7 +9,7 @@ use super::chunks::convert_in_chunks;
 use crate::dealer::{Dealer, DealerError, RequestContext, WalletAnswer, to_the_end};
 use crate::engine::{PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
-use crate::grpc::convert::{self, TransferList, ValidateAll};
+use crate::grpc::convert::{self, TransferPageQuery, ValidateAll};
 use crate::grpc::status::DOMAIN;
 use crate::ledger::{HOUSE, Transfer};
 use crate::pb;
@@ -19,7 +19,11 @@ use crate::store::{StoredTransfer, TransfersOf};
 pub(super) struct WalletApi(pub Arc<Dealer>);
 
 impl WalletApi {
-    async fn pay(&self, transfer: Transfer, context: RequestContext) -> Result<Option<pb::Wallet>, DealerError> {
+    async fn run_transfer(
+        &self,
+        transfer: Transfer,
+        context: RequestContext,
+    ) -> Result<Option<pb::Wallet>, DealerError> {
         let dealer = Arc::clone(&self.0);
         let wallet = to_the_end(async move { dealer.execute_transfer(&transfer, &context).await }).await?;
         Ok(Some(convert::wallet(&wallet)))
@@ -28,13 +32,13 @@ impl WalletApi {
     /// Returns a page of transfers and the token of the next page.
     async fn read_transfer_page(
         &self,
-        list: TransferList,
+        list: TransferPageQuery,
         size: u32,
     ) -> Result<(Vec<StoredTransfer>, Option<String>), DealerError> {
         let (mut query, mut currency, after) = match list {
-            TransferList::InCurrency { query, currency, after } => (query, currency, after),
-            TransferList::OfOwner { query, after } => {
-                let (transfers, next) = self.0.transfers_of_owner(&query, after.as_ref(), size).await?;
+            TransferPageQuery::InCurrency { query, currency, after } => (query, currency, after),
+            TransferPageQuery::OfOwner { query, after } => {
+                let (transfers, next) = self.0.transfers_in_all_currencies(&query, after.as_ref(), size).await?;
                 return Ok((transfers, next.as_ref().map(convert::encode_transfer_cursor)));
             }
         };
@@ -61,14 +65,14 @@ impl WalletService for WalletApi {
     async fn deposit(&self, request: Request<pb::DepositRequest>) -> Result<Response<pb::DepositResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, transfer) = (requester.context(&request.request_id), convert::parse_deposit(&request)).all()?;
-        Ok(Response::new(pb::DepositResponse { wallet: self.pay(transfer, context).await? }))
+        Ok(Response::new(pb::DepositResponse { wallet: self.run_transfer(transfer, context).await? }))
     }
 
     async fn withdraw(&self, request: Request<pb::WithdrawRequest>) -> Result<Response<pb::WithdrawResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, transfer) =
             (requester.context(&request.request_id), convert::parse_withdrawal(&request)).all()?;
-        Ok(Response::new(pb::WithdrawResponse { wallet: self.pay(transfer, context).await? }))
+        Ok(Response::new(pb::WithdrawResponse { wallet: self.run_transfer(transfer, context).await? }))
     }
 
     async fn get_wallet(
@@ -76,7 +80,7 @@ impl WalletService for WalletApi {
         request: Request<pb::GetWalletRequest>,
     ) -> Result<Response<pb::GetWalletResponse>, Status> {
         let (_, request) = access::authorise(request)?;
-        let wallet = self.0.wallet(&convert::wallet_key(&request)?).await?;
+        let wallet = self.0.wallet(&convert::parse_wallet_key(&request)?).await?;
         Ok(Response::new(pb::GetWalletResponse { wallet: Some(convert::wallet(&wallet)) }))
     }
 
@@ -88,7 +92,7 @@ impl WalletService for WalletApi {
         let (filter, after, size) = (
             convert::parse_wallet_filter(&request),
             convert::decode_wallet_token(&request.page_token),
-            convert::page_size(request.page_size),
+            convert::parse_page_size(request.page_size),
         )
             .all()?;
         let (wallets, next) = self.0.wallets(&filter, after.as_ref(), size).await?;
@@ -102,7 +106,8 @@ impl WalletService for WalletApi {
         request: Request<pb::ListTransfersRequest>,
     ) -> Result<Response<pb::ListTransfersResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let (list, size) = (convert::parse_transfer_list(&request), convert::page_size(request.page_size)).all()?;
+        let (list, size) =
+            (convert::parse_transfer_page(&request), convert::parse_page_size(request.page_size)).all()?;
         let (mut stored, mut next) = self.read_transfer_page(list, size).await?;
         // A client must never miss a transfer without noticing. So end the page before a damaged transfer, and fail the
         // request for the next page.
@@ -110,7 +115,7 @@ impl WalletService for WalletApi {
         while let Some(at) = (0_u32..).zip(&transfers).find_map(|(at, one)| one.is_err().then_some(at))
             && stored.len() > 1
         {
-            (stored, next) = self.read_transfer_page(convert::parse_transfer_list(&request)?, at.max(1)).await?;
+            (stored, next) = self.read_transfer_page(convert::parse_transfer_page(&request)?, at.max(1)).await?;
             transfers = convert_in_chunks(&stored, convert::transfer).await;
         }
         let next_page_token = next.unwrap_or_default();
@@ -134,7 +139,8 @@ impl WalletService for WalletApi {
         request: Request<pb::CollectRakeRequest>,
     ) -> Result<Response<pb::CollectRakeResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let (context, table) = (requester.context(&request.request_id), convert::table_id(&request.table_id)).all()?;
+        let (context, table) =
+            (requester.context(&request.request_id), convert::parse_table_id(&request.table_id)).all()?;
         let dealer = Arc::clone(&self.0);
         let collected =
             to_the_end(async move { dealer.change_table(table, TableCommand::CollectRake, &context).await }).await?;

@@ -67,14 +67,15 @@ impl Service<http::Request<Body>> for WatchApi {
     }
 }
 
-fn grpc_handler<T: Message + Default + Send + 'static>() -> Grpc<EncodedCodec<T>> {
-    Grpc::new(EncodedCodec(PhantomData)).apply_max_message_size_config(Some(MAX_REQUEST_BYTES), None)
+fn grpc_handler<T: Message + Default + Send + 'static>() -> Grpc<PreEncodedCodec<T>> {
+    Grpc::new(PreEncodedCodec(PhantomData)).apply_max_message_size_config(Some(MAX_REQUEST_BYTES), None)
 }
 
 async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest>) -> Result<StreamResponse, Status> {
     let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
     let (requester, request) = access::authorise(request)?;
-    let (table, viewer) = (convert::table_id(&request.table_id), convert::viewer(&request.as_player)).all()?;
+    let (table, viewer) =
+        (convert::parse_table_id(&request.table_id), convert::parse_viewer(&request.as_player)).all()?;
     let from = convert::decode_table_cursor(&request.resume_token, table)?;
     let watch = dealer.watch_table(table, &viewer, from).await?;
     let player = requester.caller.player.clone();
@@ -91,7 +92,7 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
 
 async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>) -> Result<StreamResponse, Status> {
     let (_, request) = access::authorise(request)?;
-    let (hand, viewer) = (convert::hand_id(&request.hand_id), convert::viewer(&request.as_player)).all()?;
+    let (hand, viewer) = (convert::parse_hand_id(&request.hand_id), convert::parse_viewer(&request.as_player)).all()?;
     let from = convert::decode_hand_cursor(&request.resume_token, hand)?;
     let watch = dealer.watch_hand(hand, &viewer, from).await?;
     Ok(Response::new(Box::pin(try_unfold(watch, |mut watch| async move {
@@ -104,7 +105,7 @@ fn table_response(update: &TableUpdate) -> pb::WatchTableResponse {
     pb::WatchTableResponse {
         table: Some(convert::table(&update.table)),
         events: update.events.iter().map(|event| convert::event(event, &update.known)).collect(),
-        resume_token: convert::resume_table_token(update.table.id, &update.place),
+        resume_token: convert::encode_table_cursor(update.table.id, &update.place),
         events_hand_id: hand.map(|id| id.to_string()).unwrap_or_default(),
         events_hand_number: hand.map_or(0, |_| i32::try_from(update.place.hands).unwrap_or(i32::MAX)),
     }
@@ -114,16 +115,16 @@ fn hand_response(update: &HandUpdate) -> pb::WatchHandResponse {
     pb::WatchHandResponse {
         hand: Some(convert::hand(&update.hand)),
         events: update.events.iter().map(|event| convert::event(event, &update.known)).collect(),
-        resume_token: convert::resume_hand_token(update.hand.id, update.hand.tip),
+        resume_token: convert::encode_hand_cursor(update.hand.id, update.hand.tip),
     }
 }
 
 /// A codec that decodes requests normally and sends responses that are already encoded.
-struct EncodedCodec<T>(PhantomData<T>);
+struct PreEncodedCodec<T>(PhantomData<T>);
 
 struct PassthroughEncoder;
 
-impl<T: Message + Default + Send + 'static> Codec for EncodedCodec<T> {
+impl<T: Message + Default + Send + 'static> Codec for PreEncodedCodec<T> {
     type Encode = EncodedMessage;
     type Decode = T;
     type Encoder = PassthroughEncoder;

@@ -36,7 +36,7 @@ pub(in crate::grpc) fn not_own_hand() -> Status {
     not_allowed("NOT_OWN_HAND", "you may only request hands that you were dealt into".to_owned())
 }
 
-pub(super) fn platform_only(what: &str) -> StatusParts {
+pub(super) fn platform_only_parts(what: &str) -> StatusParts {
     permission_denied(match what {
         Rights::SHORTEN_CLOCK => "SHORTER_CLOCK",
         Rights::SHOW_MORE_CARDS => "MORE_CARDS_SHOWN",

@@ -164,7 +164,7 @@ pub(super) fn too_many_connections(limit: Limit) -> Status {
     parts.retry_after(RETRY_DELAY).into_status(message)
 }
 
-/// Returns the final status of a stream whose connection is closing. If the connection was evicted, `evicted_for` is
+/// Returns the final status of a stream whose connection is closing. If the connection was evicted, `eviction_limit` is
 /// the limit that caused the eviction.
 pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
     let Some((count, scope)) = evicted_for.map(describe_limit) else { return DealerError::Closed.into() };
@@ -199,7 +199,7 @@ fn add_status_headers(headers: &mut HeaderMap, status: &Status) {
 
 /// Adds an `ErrorReason` to the response if it is a transport error, that is, an error that occurred before the request
 /// reached its service.
-pub(super) fn with_reason(mut response: Response<Body>) -> Response<Body> {
+pub(super) fn add_error_reason(mut response: Response<Body>) -> Response<Body> {
     let bare = Status::from_header_map(response.headers()).filter(|status| status.details().is_empty());
     let Some(status) = bare.as_ref().and_then(transport_error) else { return response };
     add_status_headers(response.headers_mut(), &status);
@@ -253,7 +253,7 @@ impl From<DealerError> for Status {
         let is_routine = matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet));
         if parts.code == Code::Unavailable && !is_routine {
             // Rate-limit the log line, because clients keep retrying such calls.
-            outages::log_rate_limited(parts.reason, &error.to_string());
+            outages::log_throttled(parts.reason, &error.to_string());
         } else if is_fault && !is_routine {
             // Log server errors once, here. Rejected requests are not server errors.
             tracing::error!(reason = parts.reason.as_str_name(), "{error}");
@@ -276,8 +276,8 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
     match error {
         DealerError::Invalid(fields) => invalid_field_parts(fields),
         DealerError::Rejected { why, hand, turn } => rejection::rejection_parts(why, *hand).with_turn(turn.as_deref()),
-        DealerError::Store(error) => store_parts(error),
-        DealerError::Log(error) => log_parts(error),
+        DealerError::Store(error) => store_error_parts(error),
+        DealerError::Log(error) => log_error_parts(error),
         DealerError::UpgradeNotFinished(_) => StatusParts::failed_precondition(ErrorReason::UpgradeNotFinished),
         DealerError::RequestIdReused => StatusParts::failed_precondition(ErrorReason::RequestIdReused),
         DealerError::TableUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::TableNotFound),
@@ -286,7 +286,7 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
         DealerError::ScriptMismatch(_) => StatusParts::failed_precondition(ErrorReason::ScriptMismatch),
         DealerError::TableExists(_) => StatusParts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
         DealerError::HandUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::HandNotFound),
-        DealerError::PlatformOnly(what) => access::platform_only(what),
+        DealerError::PlatformOnly(what) => access::platform_only_parts(what),
         DealerError::NotInHand => StatusParts::failed_precondition(ErrorReason::NotInHand),
         DealerError::HandChanged { latest, turn, .. } => StatusParts::new(Code::Aborted, ErrorReason::HandChanged)
             .with_metadata("seq", latest)
@@ -330,7 +330,7 @@ fn record_too_new(format: i64) -> StatusParts {
     StatusParts::new(Code::Unavailable, ErrorReason::RecordTooNew).with_metadata("format", &format)
 }
 
-fn log_parts(error: &LogError) -> StatusParts {
+fn log_error_parts(error: &LogError) -> StatusParts {
     match error {
         LogError::NotSigned | LogError::OtherKey(_) | LogError::NameTaken => {
             StatusParts::failed_precondition(ErrorReason::LogNotSigned)
@@ -342,11 +342,11 @@ fn log_parts(error: &LogError) -> StatusParts {
         LogError::Differs(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
         LogError::CursorUnknown => StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid),
         LogError::TooNew(format) => record_too_new((*format).into()),
-        LogError::Store(error) => store_parts(error),
+        LogError::Store(error) => store_error_parts(error),
     }
 }
 
-fn store_parts(error: &StoreError) -> StatusParts {
+fn store_error_parts(error: &StoreError) -> StatusParts {
     let unavailable = |reason| StatusParts::new(Code::Unavailable, reason);
     match error {
         // These errors need an operator, but a retry is still worthwhile: it may arrive after the fix, or reach another

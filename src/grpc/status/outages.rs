@@ -19,7 +19,7 @@ static LOGGED: Mutex<BTreeMap<String, (Stopwatch, u64)>> = Mutex::new(BTreeMap::
 
 /// Logs an error, unless the same error was logged within `INTERVAL`. The next line for that error includes the number
 /// of suppressed lines.
-pub(super) fn log_rate_limited(reason: ErrorReason, error: &str) {
+pub(super) fn log_throttled(reason: ErrorReason, error: &str) {
     let mut logged = LOGGED.lock();
     let is_recent = |(since, _): &(Stopwatch, u64)| since.elapsed() < INTERVAL;
     if let Some((_, left_out)) = logged.get_mut(error).filter(|line| is_recent(line)) {

@@ -21,10 +21,10 @@ pub(super) fn rejection_parts(why: &Rejection, hand: Option<HandId>) -> StatusPa
         Rejection::SeatTaken { .. } => refused(ErrorReason::SeatTaken),
         Rejection::TableFull { .. } => refused(ErrorReason::TableFull),
         Rejection::NoSuchSeat { seat_count, .. } => {
-            single_field_parts("seat", &format!("a seat from 1 to {seat_count}"))
+            field_error_parts("seat", &format!("a seat from 1 to {seat_count}"))
         }
         Rejection::SeatInUse { seat } => {
-            single_field_parts("settings.seat_count", &format!("at least {seat}, because that seat is occupied"))
+            field_error_parts("settings.seat_count", &format!("at least {seat}, because that seat is occupied"))
         }
         Rejection::BuyInOutOfRange { min, max, .. } => {
             let parts = refused(ErrorReason::BuyInOutOfRange).with_metadata("min", min);
@@ -41,7 +41,7 @@ pub(super) fn rejection_parts(why: &Rejection, hand: Option<HandId>) -> StatusPa
         Rejection::ClockStopped => refused(ErrorReason::TournamentPaused),
         Rejection::EliminationPending { .. } => StatusParts::new(Code::Unavailable, ErrorReason::Conflict),
         Rejection::SettingFixed { setting } => {
-            single_field_parts(&format!("settings.{setting}"), "the current value, which is fixed")
+            field_error_parts(&format!("settings.{setting}"), "the current value, which is fixed")
         }
         Rejection::StillDealtIn { .. } => with_hand_id(refused(ErrorReason::StillInHand)),
         Rejection::HandOpen { .. } => with_hand_id(refused(ErrorReason::HandInProgress)),
@@ -73,7 +73,7 @@ pub(super) fn rejection_parts(why: &Rejection, hand: Option<HandId>) -> StatusPa
 
 /// Converts an error of `AddChips` into a status. The engine reports the limit on the player's total stack, so this
 /// function computes what the caller needs to know: how many chips can still be added.
-pub(in crate::grpc) fn add_chips_status(error: DealerError, amount: Chips) -> Status {
+pub(in crate::grpc) fn status_for_add_chips(error: DealerError, amount: Chips) -> Status {
     let DealerError::Rejected { why: why @ Rejection::BuyInOutOfRange { chips, max: Some(max), .. }, .. } = error
     else {
         return error.into();
@@ -89,13 +89,13 @@ pub(in crate::grpc) fn add_chips_status(error: DealerError, amount: Chips) -> St
 
 /// Returns the status for a `CloseTable` call that arrives during a hand, at a table that has `deal_after` set. It
 /// gives different advice, because waiting for the hand to end does not help when the next hand is dealt automatically.
-pub(in crate::grpc) fn close_while_dealing_status(number: u64, hand: Option<HandId>) -> Status {
+pub(in crate::grpc) fn close_mid_hand_error(number: u64, hand: Option<HandId>) -> Status {
     rejection_parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
         "hand {number} is still open, and this table deals automatically: set after_hand, or clear deal_after with \
          UpdateTable and close the table when the hand has ended"
     ))
 }
 
-fn single_field_parts(field: &str, expected: &str) -> StatusParts {
+fn field_error_parts(field: &str, expected: &str) -> StatusParts {
     invalid_field_parts(&InvalidFields { fields: vec![(field.to_owned(), expected.to_owned())] })
 }

@@ -33,7 +33,7 @@ pub struct Entry {
 /// A hand of another game is returned as an error, and so is a hand that ends before its last card.
 pub fn read<'a>(file: &'a str, text: &'a str) -> Box<dyn Iterator<Item = Entry> + Send + 'a> {
     Box::new(HandReader::new(file, text.as_bytes()).map(move |(name, found)| {
-        let hand = found.into_result().and_then(play::with_final_deck);
+        let hand = found.into_result().and_then(play::fill_unknown_cards);
         Entry { name, hand: hand.map_err(|(line, problem)| PhhError { file: file.to_owned(), line, problem }) }
     }))
 }

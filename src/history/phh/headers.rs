@@ -19,27 +19,29 @@ const MAX_DEPTH: usize = 32;
 
 /// A limit that a hand exceeds.
 #[derive(Clone, Copy, Debug)]
-pub enum Limit {
+pub enum ExceededLimit {
     Bytes,
     Tokens,
     Keys,
     Depth,
 }
 
-impl Limit {
+impl ExceededLimit {
     /// Returns the `found` and `expected` texts of the error for this limit.
     pub fn describe(self) -> (&'static str, String) {
         match self {
-            Limit::Bytes => ("too large", format!("at most {} MiB for one hand", MAX_BYTES >> 20)),
-            Limit::Tokens => ("too large", format!("at most {MAX_TOKENS} TOML tokens for one hand")),
-            Limit::Keys => ("too large", format!("at most {MAX_KEYS} keys for one hand")),
-            Limit::Depth => ("nested too deeply", format!("at most {MAX_DEPTH} levels of brackets or dotted keys")),
+            ExceededLimit::Bytes => ("too large", format!("at most {} MiB for one hand", MAX_BYTES >> 20)),
+            ExceededLimit::Tokens => ("too large", format!("at most {MAX_TOKENS} TOML tokens for one hand")),
+            ExceededLimit::Keys => ("too large", format!("at most {MAX_KEYS} keys for one hand")),
+            ExceededLimit::Depth => {
+                ("nested too deeply", format!("at most {MAX_DEPTH} levels of brackets or dotted keys"))
+            }
         }
     }
 }
 
 /// Returns the byte offset of the first header, such as `[1]`, at or after `from`.
-pub fn find(text: &str, from: usize) -> Result<Option<usize>, Limit> {
+pub fn find(text: &str, from: usize) -> Result<Option<usize>, ExceededLimit> {
     let tokens = Source::new(text).lex();
     let mut headers =
         HeaderScanner { tokens, count: 0, keys: 0, line: Vec::new(), arrays: 0, tables: 0, possible_header: None };
@@ -69,7 +71,7 @@ struct HeaderScanner<'a> {
 
 impl HeaderScanner<'_> {
     /// Reads the next line, and returns the offset of its first token.
-    fn read_line(&mut self) -> Result<Option<usize>, Limit> {
+    fn read_line(&mut self) -> Result<Option<usize>, ExceededLimit> {
         self.line.clear();
         let mut start = 0;
         let mut parts = 1;
@@ -78,9 +80,9 @@ impl HeaderScanner<'_> {
             self.count += 1;
             self.keys += usize::from(matches!(token.kind(), Equals | Dot));
             match token.kind() {
-                _ if self.count > MAX_TOKENS => return Err(Limit::Tokens),
-                _ if self.keys > MAX_KEYS => return Err(Limit::Keys),
-                _ if parts > MAX_DEPTH || brackets > MAX_DEPTH => return Err(Limit::Depth),
+                _ if self.count > MAX_TOKENS => return Err(ExceededLimit::Tokens),
+                _ if self.keys > MAX_KEYS => return Err(ExceededLimit::Keys),
+                _ if parts > MAX_DEPTH || brackets > MAX_DEPTH => return Err(ExceededLimit::Depth),
                 Newline | Eof => return Ok(Some(start)),
                 Comment => continue,
                 Dot => parts += 1,
@@ -99,7 +101,7 @@ impl HeaderScanner<'_> {
 
     /// Returns the offset of the next hand's header, if the current line reveals it. The header is either the current
     /// line, which begins at `start`, or an earlier line that turns out to be a header.
-    fn detect_header(&mut self, start: usize) -> Result<Option<usize>, Limit> {
+    fn detect_header(&mut self, start: usize) -> Result<Option<usize>, ExceededLimit> {
         match self.line[..] {
             [LeftSquareBracket, Atom | LiteralString | BasicString, RightSquareBracket] if self.arrays > 0 => {
                 self.possible_header = Some(start);
@@ -118,7 +120,7 @@ impl HeaderScanner<'_> {
 
     /// Updates the nesting depths with the brackets of the current line. If the line shows that an array was never
     /// closed, returns `possible_header`.
-    fn count_brackets(&mut self) -> Result<Option<usize>, Limit> {
+    fn count_brackets(&mut self) -> Result<Option<usize>, ExceededLimit> {
         for kind in &self.line {
             match kind {
                 LeftSquareBracket => self.arrays += 1,
@@ -135,7 +137,7 @@ impl HeaderScanner<'_> {
                 _ => {}
             }
             if self.arrays + self.tables > MAX_DEPTH {
-                return Err(Limit::Depth);
+                return Err(ExceededLimit::Depth);
             }
         }
         if self.arrays == 0 {

@@ -159,7 +159,7 @@ pub(crate) struct ParsedHand {
 
 impl ParsedHand {
     /// Wraps a complete hand in which every card and stack is known.
-    pub(crate) fn complete(recorded: RecordedHand) -> ParsedHand {
+    pub(crate) fn from_recorded(recorded: RecordedHand) -> ParsedHand {
         ParsedHand {
             unit: Unit::default(),
             unknown_stacks: SeatSet::EMPTY,

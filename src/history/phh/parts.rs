@@ -5,7 +5,7 @@ use std::io::{self, Read};
 
 use super::Problem;
 use super::decode::Decoder;
-use super::headers::{self, Limit, MAX_BYTES};
+use super::headers::{self, ExceededLimit, MAX_BYTES};
 
 /// How many bytes are searched for the next header after a hand that exceeds a limit. The search is bounded because the
 /// input may be endless.
@@ -76,7 +76,7 @@ impl<R: Read> Parts<R> {
     }
 
     /// Reads until the next part is in the window, and returns its length.
-    fn buffer_next_part(&mut self) -> io::Result<Result<usize, Limit>> {
+    fn buffer_next_part(&mut self) -> io::Result<Result<usize, ExceededLimit>> {
         loop {
             // Every part except the first begins with its own header, which the search must skip.
             let length = match headers::find(self.complete_lines(), usize::from(!self.is_first)) {
@@ -88,7 +88,7 @@ impl<R: Read> Parts<R> {
                 }
                 Ok(None) => self.rest().len(),
             };
-            return Ok(if length > MAX_BYTES { Err(Limit::Bytes) } else { Ok(length) });
+            return Ok(if length > MAX_BYTES { Err(ExceededLimit::Bytes) } else { Ok(length) });
         }
     }
 

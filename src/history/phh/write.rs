@@ -8,7 +8,7 @@ use super::rules;
 use crate::engine::{Action, Card, Hand, PerSeat, Seat};
 use crate::history::times::to_utc;
 use crate::history::{EndedHand, GameEvent, Missing, PlayerLabel, What};
-use crate::text::for_json;
+use crate::text::escape_json;
 
 /// Writes a hand as a complete `.phh` file. Returns `None` for a voided hand, which the format cannot represent.
 ///
@@ -98,10 +98,12 @@ fn format_array<T: Into<Value>>(values: impl Iterator<Item = T>) -> String {
 
 /// Returns the players' labels as a TOML array, or `None` if no player has a display name.
 fn display_names(ended: &EndedHand) -> Option<String> {
-    ended.names().find_map(PlayerLabel::name)?;
+    ended.player_labels().find_map(PlayerLabel::name)?;
     // Quote the names as JSON strings, which are also valid TOML and never span lines.
-    let quoted = ended.names().map(|player| serde_json::Value::from(player.label(ended.names())).to_string());
-    Some(format!("[{}]", for_json(&quoted.collect::<Vec<_>>().join(", "))))
+    let quoted = ended
+        .player_labels()
+        .map(|player| serde_json::Value::from(player.unambiguous_name(ended.player_labels())).to_string());
+    Some(format!("[{}]", escape_json(&quoted.collect::<Vec<_>>().join(", "))))
 }
 
 /// Returns the name used for a player in actions, such as `p1`.

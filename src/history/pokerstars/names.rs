@@ -4,7 +4,7 @@ use sha2::{Digest, Sha256};
 
 use crate::engine::PerSeat;
 use crate::history::{EndedHand, PlayerLabel};
-use crate::text::for_history;
+use crate::text::escape_for_history;
 
 /// Phrases that trackers search for anywhere in a hand, not only at the start of a line. If a name contained one, the
 /// tracker would see an extra player, bet or street, or would drop the hand.
@@ -66,7 +66,7 @@ pub(super) fn table_name(ended: &EndedHand) -> String {
     let is_plain = !ended.hand.opening().currency.is_default();
     let is_phrase =
         |rest: &str| begins_with_any(rest, TRACKER_PHRASES) || (is_plain && begins_with(rest, PLAIN_WIN_PHRASE));
-    for_history(&ended.table_name, is_phrase).replace('\'', "’")
+    escape_for_history(&ended.table_name, is_phrase).replace('\'', "’")
 }
 
 /// Returns the name to write for the player in each seat.
@@ -110,7 +110,7 @@ fn format_player_name(player: PlayerLabel<'_>) -> String {
             || begins_with_any(rest, TRACKER_PHRASES)
             || begins_with_any(rest, PLAYER_NAME_PHRASES)
     };
-    format!("{}<{}>", for_history(&name, is_phrase), player.id)
+    format!("{}<{}>", escape_for_history(&name, is_phrase), player.id)
 }
 
 fn begins_with_any(text: &str, phrases: &[&str]) -> bool {
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tracker_phrases_in_player_names_are_escaped() {
+    fn player_names_that_imitate_pokerstars_syntax_are_escaped() {
         let cases = [
             ("", "u1"),
             ("u1", "u1"),

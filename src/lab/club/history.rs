@@ -52,8 +52,8 @@ const SESSIONS: [(i64, ClubTable, u64, &[&str]); 12] = [
     (15 * MINUTE, LOW_STAKES, 6, &["Bela", "Chen", "Gus", "Ada", "Emil"]),
 ];
 
-/// Fills an empty store with the club's history. `world` must be a [`World::settable`], and the store must use its
-/// clock. That clock is reset to real time afterwards. The records mark the decks as scripted.
+/// Fills an empty store with the club's history. `world` must be a [`World::with_settable_clock`], and the store must
+/// use its clock. That clock is reset to real time afterwards. The records mark the decks as scripted.
 pub(crate) async fn generate_history(store: Arc<dyn Store>, world: &World, key: SealingKey) -> Result<()> {
     let script = |table: TableId, hand| Some(players::deck(SEED + u64::from(table.0[0]), hand));
     let dealer = Arc::new(Dealer::new(store, world.clone(), key, Decks::Scripted(Arc::new(script))));

@@ -32,11 +32,11 @@ const CUT_TIME_MS: u32 = 1000;
 const MAX_TABLES: u32 = 1000;
 
 /// Seats the bots of the demo and makes them play in real time.
-pub(crate) struct Club(LocalClient);
+pub(crate) struct LiveClub(LocalClient);
 
-impl Club {
+impl LiveClub {
     /// Funds the visitor and seats the bots. `generate_history` must already have filled the dealer's store.
-    pub async fn open(dealer: Arc<Dealer>, world: World) -> Result<Club> {
+    pub async fn open(dealer: Arc<Dealer>, world: World) -> Result<LiveClub> {
         let client = LocalClient { dealer, world };
         client.fund_wallet(player_id(VISITOR), VISITOR_CHIPS).await?;
         client.create_table(CUP_TABLE.id, CUP_TABLE.tournament_settings(client.dealer.time())).await?;
@@ -54,7 +54,7 @@ impl Club {
                 client.seat_bot(club_table.id, name, BUY_IN_BETS).await?;
             }
         }
-        Ok(Club(client))
+        Ok(LiveClub(client))
     }
 
     /// Plays until the future is dropped or the store fails. `seed` determines the bots' choices, but never the cards.

@@ -9,5 +9,5 @@ mod local_client;
 mod roster;
 
 pub(crate) use history::generate_history;
-pub(crate) use live::Club;
+pub(crate) use live::LiveClub;
 pub(crate) use roster::{CUT_TABLE, VISITOR};

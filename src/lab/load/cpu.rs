@@ -31,7 +31,7 @@ impl CpuTime {
             let is_own = id.to_str() == Some(&own_id);
             // Skip a process that has exited since the directory was listed.
             let Some(command) = read_task_name(&path) else { continue };
-            if !is_own && command != "postgres" && !(command == own_name && is_serving(&path)) {
+            if !is_own && command != "postgres" && !(command == own_name && is_dealer_process(&path)) {
                 continue;
             }
             for thread in fs::read_dir(path.join("task")).into_iter().flatten().flatten() {
@@ -64,7 +64,7 @@ fn read_task_name(path: &Path) -> Option<String> {
 }
 
 /// Whether the command line of a process contains the argument `serve`.
-fn is_serving(path: &Path) -> bool {
+fn is_dealer_process(path: &Path) -> bool {
     fs::read_to_string(path.join("cmdline")).is_ok_and(|line| line.split('\0').any(|argument| argument == "serve"))
 }
 

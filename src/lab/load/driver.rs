@@ -169,7 +169,7 @@ impl Driver {
 
     fn handle_response(&mut self, request: &Request, done: Done, sent: i64) -> anyhow::Result<()> {
         if matches!(request, Request::Act(_)) {
-            self.run.metrics.add_act(self.run.clock.now() - sent);
+            self.run.metrics.add_act_latency(self.run.clock.now() - sent);
         }
         self.run.metrics.add_command();
         if let Some(journal) = &self.run.journal {

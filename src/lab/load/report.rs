@@ -49,7 +49,7 @@ impl Metrics {
     }
 
     /// Records the latency of an `Act` call, in microseconds.
-    pub fn add_act(&self, micros: i64) {
+    pub fn add_act_latency(&self, micros: i64) {
         // The latency is negative if the clock was set back, and is then recorded as 0.
         self.0.lock().acts.saturating_record(u64::try_from(micros).unwrap_or_default());
     }

@@ -30,7 +30,7 @@ pub enum ReplayError {
 /// # Errors
 /// If the recorded hand breaks the rules, or the service fails.
 pub async fn play(service: &mut Service, hand: &RecordedHand) -> Result<Played, ReplayError> {
-    let parsed = ParsedHand::complete(hand.clone());
+    let parsed = ParsedHand::from_recorded(hand.clone());
     let fallback = FallbackRules::Chosen(service.default_rules());
     let replayed = play_parsed(Some(service), &parsed, fallback).await?;
     // `Played` cannot represent an unfinished hand, so report the missing action as an error.

@@ -49,7 +49,7 @@ fn scores_before_draw(after: &[f64], ranks: u8) -> Vec<f64> {
 }
 
 /// Estimates the odds that the `own` cards lose to an opponent who shows `board`.
-pub(super) fn against_board(street: Street, own: CardSet, board: CardSet) -> f64 {
+pub(super) fn odds_against_board(street: Street, own: CardSet, board: CardSet) -> f64 {
     let to_come = Street::Seventh as usize - street as usize;
     let own = SCORES[to_come].known[usize::from(own.ranks())];
     let other = SCORES[to_come.max(1)].guessed[usize::from(board.ranks())];

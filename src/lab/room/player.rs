@@ -64,7 +64,7 @@ impl Turn {
 
     /// Checks or calls. On seventh street, folds instead of calling unless the player has five different ranks from the
     /// ace (1) up to `rank`.
-    pub(super) fn chase(&self, rank: u8) -> Action {
+    pub(super) fn call_unless_draw_missed(&self, rank: u8) -> Action {
         let has_low = (self.cards.ranks() & ((1 << rank) - 1)).count_ones() >= 5;
         if self.street < Street::Seventh || has_low { self.check_or_call() } else { self.check_or_fold() }
     }
@@ -110,7 +110,7 @@ impl Style {
 
     /// Chooses an honest action, which is always legal.
     pub fn choose_action(self, turn: &Turn, random: &mut impl Rng) -> Action {
-        let odds = turn.opponent_boards().map(|board| odds::against_board(turn.street, turn.cards, board));
+        let odds = turn.opponent_boards().map(|board| odds::odds_against_board(turn.street, turn.cards, board));
         let (worst, all) = odds.fold((0.0, 0.0), |(worst, all), odds| (odds.max(worst), all + odds));
         let error = (random.random::<f64>() - random.random::<f64>()) * (0.3 - 0.25 * self.skill);
         // Count the strongest opponent fully and the others only slightly, because most of the others will fold.

@@ -25,7 +25,7 @@ pub(super) struct SeatedPlayer {
     pub stack: Chips,
     /// The probability that the player calls when their style would fold.
     pub loose_call_rate: f64,
-    /// If set, the player ignores their style and plays [`Turn::chase`] with this rank.
+    /// If set, the player ignores their style and plays [`Turn::call_unless_draw_missed`] with this rank.
     pub chase_rank: Option<u8>,
 }
 
@@ -105,7 +105,7 @@ impl Session {
         }
         let mut action = guest(seat)
             .chase_rank
-            .map_or_else(|| style.choose_action(&turn, &mut self.random), |rank| turn.chase(rank));
+            .map_or_else(|| style.choose_action(&turn, &mut self.random), |rank| turn.call_unless_draw_missed(rank));
         if action == Action::Fold
             && guest(seat).loose_call_rate > 0.0
             && self.random.random_bool(guest(seat).loose_call_rate)

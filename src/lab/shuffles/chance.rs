@@ -61,13 +61,13 @@ fn gamma_tail(shape: f64, from: f64) -> f64 {
     }
     let scale = (shape * from.ln() - from - ln_gamma(shape)).exp();
     if from < shape + 1.0 {
-        1.0 - scale * lower_series(shape, from)
+        1.0 - scale * lower_gamma_series(shape, from)
     } else {
         scale * upper_continued_fraction(shape, from)
     }
 }
 
-fn lower_series(shape: f64, to: f64) -> f64 {
+fn lower_gamma_series(shape: f64, to: f64) -> f64 {
     let mut term = 1.0 / shape;
     let mut sum = term;
     for number in 1..MAX_TERMS {

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use super::rule::{HandLoss, Loss, Windows};
+use super::rule::{HandLoss, Loss, LossWindows};
 use crate::engine::Micros;
 use crate::ledger::TableId;
 use crate::store::reports::SeatChange;
@@ -37,7 +37,7 @@ struct StakesRange {
     /// The tables at which the player has played a hand at these stakes. Each value is the total of that table's
     /// buy-ins that has already been added to `windows`.
     counted: BTreeMap<TableId, i128>,
-    windows: Windows,
+    windows: LossWindows,
 }
 
 impl LossTracker {

@@ -56,7 +56,7 @@ pub(super) struct HandLoss<'a> {
 
 /// The running totals of a player's hands, counted from one occasion on which the player sat down.
 #[derive(Clone, Default)]
-struct Window {
+struct LossWindow {
     at: Micros,
     hands: u32,
     highest_small_bet: i64,
@@ -73,19 +73,19 @@ struct Window {
 
 /// The windows that are still open, oldest first.
 #[derive(Default)]
-pub(super) struct Windows(Vec<Window>);
+pub(super) struct LossWindows(Vec<LossWindow>);
 
-impl Windows {
+impl LossWindows {
     pub fn open(&mut self, at: Micros) {
         self.0.reserve_exact(1);
-        self.0.push(Window { at, ..Window::default() });
+        self.0.push(LossWindow { at, ..LossWindow::default() });
     }
 
     /// Returns a copy of the windows whose hands all have a small bet of at most `small_bet`, or `None` if there is no
     /// such window.
-    pub fn clone_up_to_stakes(&self, small_bet: i64) -> Option<Windows> {
+    pub fn clone_up_to_stakes(&self, small_bet: i64) -> Option<LossWindows> {
         let first = self.0.iter().position(|window| window.highest_small_bet <= small_bet)?;
-        Some(Windows(self.0[first..].to_vec()))
+        Some(LossWindows(self.0[first..].to_vec()))
     }
 
     pub fn add_buy_in(&mut self, chips: i128) {
@@ -96,7 +96,7 @@ impl Windows {
 
     /// Adds a hand to all windows, and replaces `largest` if a larger loss meets the rule.
     pub fn add_hand(&mut self, hand: &HandLoss, largest: &mut Option<Box<Loss>>) {
-        let Some(Window { paid, examples, .. }) = self.0.last_mut() else { return };
+        let Some(LossWindow { paid, examples, .. }) = self.0.last_mut() else { return };
         add_payments(paid, hand.paid);
         if hand.chips > examples.get(MAX_EXAMPLES - 1).map_or(0, |least| least.0) {
             examples.truncate(MAX_EXAMPLES - 1);
@@ -121,8 +121,8 @@ impl Windows {
 }
 
 /// Returns the loss in the first of `windows`, if it meets the rule.
-fn qualifying_loss(windows: &[Window], ended_at: Micros) -> Option<Loss> {
-    let &Window { at: began_at, hands, bought_in, chips, bets, squares, .. } = windows.first()?;
+fn qualifying_loss(windows: &[LossWindow], ended_at: Micros) -> Option<Loss> {
+    let &LossWindow { at: began_at, hands, bought_in, chips, bets, squares, .. } = windows.first()?;
     if bets + TOLERANCE < MIN_BETS || 2 * chips < bought_in {
         return None;
     }
@@ -139,7 +139,7 @@ fn qualifying_loss(windows: &[Window], ended_at: Micros) -> Option<Loss> {
 
 /// Returns the smallest set of opponents who together received `MIN_SHARE` of a loss, and the fraction that they
 /// received. Returns `None` if the set would have more than `MAX_RECEIVERS` opponents.
-fn find_receivers(windows: &[Window], lost: i128) -> Option<(Vec<usize>, f64)> {
+fn find_receivers(windows: &[LossWindow], lost: i128) -> Option<(Vec<usize>, f64)> {
     let mut paid = Vec::new();
     for window in windows {
         add_payments(&mut paid, &window.paid);

@@ -102,7 +102,7 @@ impl Detector {
         let tested: Vec<usize> =
             magnitudes.iter().map(|&min_magnitude| self.count_testable_pairs(min_magnitude)).collect();
         let tests = to_float(
-            tested.iter().sum::<usize>() * FraudSignal::ALL.map(FraudSignal::tested_sides).iter().sum::<usize>(),
+            tested.iter().sum::<usize>() * FraudSignal::ALL.map(FraudSignal::sides_to_test).iter().sum::<usize>(),
         );
         let mut found = SuspicionsByPair::new();
         for (index, min_magnitude) in magnitudes.into_iter().enumerate() {
@@ -133,10 +133,10 @@ impl Detector {
         for signal in FraudSignal::ALL {
             let model = Model::fit(signal, &all, self.ids.len());
             for (spots, side) in
-                tested.iter().flat_map(|&spots| (0..signal.tested_sides()).map(move |side| (spots, side)))
+                tested.iter().flat_map(|&spots| (0..signal.sides_to_test()).map(move |side| (spots, side)))
             {
                 // Test only the net loser for chip dumping, because two reckless players may trade big pots honestly.
-                if signal.kind() == Kind::ChipDumping && !self.is_loser(spots, side) {
+                if signal.kind() == Kind::ChipDumping && !self.has_net_loss(spots, side) {
                     continue;
                 }
                 let Some(comparison) = model.compare(spots, side) else { continue };
@@ -158,7 +158,7 @@ impl Detector {
 
     /// Whether the player on this `side` of the pair has a net loss, measured either in chips or in small bets. With
     /// mixed stakes, the two measures can disagree.
-    fn is_loser(&self, spots: &[HeadsUpSpot], side: usize) -> bool {
+    fn has_net_loss(&self, spots: &[HeadsUpSpot], side: usize) -> bool {
         let chips = self.totals[&spots[0].pair()].lost;
         let bets = |side: usize| spots.iter().map(|spot| u64::from(spot.sides[side].lost)).sum::<u64>();
         chips[side] > chips[1 - side] || bets(side) > bets(1 - side)

@@ -8,7 +8,7 @@ use crate::reports::facts::Facts;
 
 /// Ace to eight are low cards.
 const LOW_RANKS: u8 = 8;
-/// The number of distinct values that [`HeadsUpSpot::situation`] returns.
+/// The number of distinct values that [`HeadsUpSpot::situation_code`] returns.
 pub(super) const SITUATIONS: usize = 5 * 3 * 3;
 
 /// The part of a hand in which two players face each other alone. A hand has such a spot if fourth street or a later
@@ -68,7 +68,7 @@ impl HeadsUpSpot {
 
     /// Encodes how the spot began, from the viewpoint of the player on `side`. The code combines the street, the table
     /// size, and which player had the better board.
-    pub fn situation(&self, side: usize) -> u8 {
+    pub fn situation_code(&self, side: usize) -> u8 {
         let own = self.sides[side].low_cards;
         let other = self.sides[1 - side].low_cards;
         (self.street as u8 * 3 + self.table_size) * 3 + u8::from(own >= other) + u8::from(own > other)

@@ -35,7 +35,7 @@ struct Trial {
 fn side_trials(signal: FraudSignal, spots: &[HeadsUpSpot], side: usize) -> impl Iterator<Item = Trial> {
     let weight = 1.0 / (1.0 + to_float(spots.len()) / MAX_OPPONENT_WEIGHT);
     spots.iter().filter_map(move |spot| {
-        let keys = [spot.situation(side).into(), spot.sides[side].player, spot.sides[1 - side].player];
+        let keys = [spot.situation_code(side).into(), spot.sides[side].player, spot.sides[1 - side].player];
         Some(Trial { keys, hit: signal.is_present(spot, side)?, weight })
     })
 }

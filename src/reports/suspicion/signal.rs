@@ -38,7 +38,7 @@ impl FraudSignal {
 
     /// Returns how many of a pair's two players are tested for this signal. Soft play is symmetric, so testing one
     /// player is enough.
-    pub const fn tested_sides(self) -> usize {
+    pub const fn sides_to_test(self) -> usize {
         match self.kind() {
             Kind::ChipDumping => 2,
             Kind::SoftPlay => 1,

@@ -17,7 +17,7 @@ use crate::store::{DeckKeys, SealedDeck, StoreError, StoredDeck};
 /// The hand's ID, table and number, the key ID, the sealed deck, and whether the hand is open.
 type DeckRow = (Uuid, Uuid, i32, Vec<u8>, Vec<u8>, bool);
 
-fn decks(after: Option<HandId>, limit: u32) -> TypedQuery<DeckRow> {
+fn stored_decks_query(after: Option<HandId>, limit: u32) -> TypedQuery<DeckRow> {
     let sql = "SELECT hands.hand, table_id, number, key_id, sealed, \
                    coalesce(hand_open AND tables.hand = hands.hand, false) \
                FROM hands LEFT JOIN tables ON id = table_id WHERE hands.hand > $1 ORDER BY hands.hand LIMIT $2";
@@ -48,7 +48,7 @@ fn reseal_query(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> TypedQuery<
 #[async_trait]
 impl DeckKeys for PostgresStore {
     async fn decks(&self, after: Option<HandId>, limit: u32) -> Result<Vec<StoredDeck>, StoreError> {
-        let page = self.pool.read(|| decks(after, limit)).await?;
+        let page = self.pool.read(|| stored_decks_query(after, limit)).await?;
         // An empty page tells the caller that there are no more decks, so check that no partition is missing.
         if page.is_empty() {
             check_months(&self.pool, ALL_HANDS).await?;
@@ -105,7 +105,7 @@ impl PostgresStore {
     /// usual statement timeout.
     async fn is_key_needed(&self, key_id: &[u8]) -> Result<bool, StoreError> {
         let sql = "SELECT EXISTS (SELECT FROM hands WHERE key_id = $1)";
-        let search = self.shares.lists.read_slowly::<(bool,)>(sqlx::query_as(sql).bind(key_id.to_vec()));
+        let search = self.shares.lists.read_slow::<(bool,)>(sqlx::query_as(sql).bind(key_id.to_vec()));
         let notice = "still searching all hands for this key: check pg_stat_activity for a lock wait";
         Ok(waits::warn_if_slow(notice, search).await? == [(true,)])
     }

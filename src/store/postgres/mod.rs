@@ -112,7 +112,7 @@ impl PostgresStore {
     }
 
     /// Returns whether the store's database role owns the schema, and whether it may deposit and withdraw chips.
-    pub(crate) async fn is_owner_and_cashier(&self) -> Result<(bool, bool), StoreError> {
+    pub(crate) async fn role_privileges(&self) -> Result<(bool, bool), StoreError> {
         let query = || sqlx::query_as::<_, (i64, bool, bool, bool, bool)>(include_str!("migrate/server.sql"));
         let (.., is_owner, is_cashier) = self.pool.read(query).await?.pop().unwrap_or_default();
         Ok((is_owner, is_cashier))
@@ -120,7 +120,7 @@ impl PostgresStore {
 
     /// Lets lists and audits use all connections. This is for subcommands that do not run any games.
     pub(crate) fn without_list_limit(mut self) -> PostgresStore {
-        self.shares.lists = self.pool.share(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
+        self.shares.lists = self.pool.new_share(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
         self
     }
 
@@ -132,7 +132,7 @@ impl PostgresStore {
         hand: Option<HandId>,
         query: impl Fn() -> TypedQuery<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
-        if hand.zip(self.clock.now()).is_some_and(|(hand, now)| hand.is_old(now)) {
+        if hand.zip(self.clock.now()).is_some_and(|(hand, now)| hand.is_over_a_day_old(now)) {
             self.pool.read_unless_locked(query).await
         } else {
             self.pool.read(query).await

@@ -152,7 +152,7 @@ impl Notifier {
             let server = servers.primary().await;
             tokio::select! {
                 Err(error) = self.run_once(&servers, server) => tracing::debug!(%error, "notification listener failed"),
-                () = servers.until_out_of_use(server) => {}
+                () = servers.wait_while_in_use(server) => {}
             }
             self.outgoing.lock().watching_echoed = None;
             tokio::time::sleep(RETRY_INTERVAL).await;

@@ -15,7 +15,7 @@ const STORED_AT_MICROS: &str = "(extract(epoch FROM stored_at) * 1000000)::bigin
 impl PostgresStore {
     /// Runs the statements in `first` and then adds a staff record, in one transaction. If the request is a duplicate,
     /// everything is rolled back. Returns `Conflict` if one of the statements matches no row.
-    pub(super) async fn add_staff_record_after(
+    pub(super) async fn write_with_staff_record(
         &self,
         mut first: Vec<Statement>,
         request: &StaffRequest,
@@ -25,7 +25,7 @@ impl PostgresStore {
         first.push(query("SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))"));
         let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request.clone();
         let insert = query_as(staff::insert_sql(STORED_AT_MICROS)).bind(kind.name()).bind(subject).bind(reason);
-        let mut rows = self.pool.write_after(first, insert.bind(caller).bind(id).bind(hash).bind(case_id)).await?;
+        let mut rows = self.pool.write_guarded(first, insert.bind(caller).bind(id).bind(hash).bind(case_id)).await?;
         staff::decode_record(rows.pop().ok_or(StoreError::Conflict)?)
     }
 }
@@ -35,7 +35,7 @@ impl StaffStore for PostgresStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
         let first = if request.kind.is_suspension() { &[LOCK_PLAYER, staff::ADD_PENDING][..] } else { &[] };
         let first = first.iter().map(|sql| query(*sql).bind(request.subject.clone())).collect();
-        self.add_staff_record_after(first, request).await
+        self.write_with_staff_record(first, request).await
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
@@ -44,7 +44,7 @@ impl StaffStore for PostgresStore {
             query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
         };
         // Force index order. Without statistics, as after a restore, the planner would sort all rows for each page.
-        self.pool.read_in_order(select).await?.into_iter().map(staff::decode_record).collect()
+        self.pool.read_in_index_order(select).await?.into_iter().map(staff::decode_record).collect()
     }
 
     async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<PendingSuspension>, StoreError> {
@@ -55,7 +55,7 @@ impl StaffStore for PostgresStore {
             .collect()
     }
 
-    async fn remove_pending(&self, id: &str) -> Result<(), StoreError> {
+    async fn clear_pending_suspension(&self, id: &str) -> Result<(), StoreError> {
         self.pool.write(query_as::<_, ()>(staff::REMOVE_PENDING).bind(id.to_owned())).await.map(drop)
     }
 }

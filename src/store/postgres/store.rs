@@ -18,7 +18,7 @@ use crate::record::{Micros, Sealed, Tip};
 use crate::store::batch::validate_commit;
 use crate::store::hand_lists::group_by_hand;
 use crate::store::hand_search;
-use crate::store::months::Months;
+use crate::store::months::MonthlyPartitions;
 use crate::store::{
     AuditReads, AuditedHand, CatchUp, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter,
     LogStore, OpenHand, Parts, Position, Progress, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store,
@@ -105,8 +105,11 @@ impl Store for PostgresStore {
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError> {
         let query = || lists::lobby_query(filter, before, limit);
         // With a player filter, look up the player's few tables by ID and sort them. Otherwise, read in index order.
-        let rows =
-            if filter.player.is_some() { self.pool.read(query).await? } else { self.pool.read_in_order(query).await? };
+        let rows = if filter.player.is_some() {
+            self.pool.read(query).await?
+        } else {
+            self.pool.read_in_index_order(query).await?
+        };
         Ok(rows.into_iter().map(lists::LobbyRow::into_keyed_row).collect())
     }
 
@@ -191,7 +194,7 @@ impl Store for PostgresStore {
         Ok(moved.into_iter().map(|(table,)| TableId(table.into_bytes())).collect())
     }
 
-    async fn oldest_dealer(&self) -> Result<i64, StoreError> {
+    async fn oldest_dealer_schema(&self) -> Result<i64, StoreError> {
         Ok(self.pool.read(oldest_dealer_query).await?.pop().map_or(1, |(oldest,)| oldest))
     }
 
@@ -224,7 +227,7 @@ impl Store for PostgresStore {
 
 #[async_trait]
 impl CatchUp for PostgresStore {
-    async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
+    async fn read_progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
         state::decode_progress(self.read_in_partition(Some(hand), || state::progress_query(table, hand, seen)).await?)
     }
 }
@@ -237,7 +240,7 @@ impl Writable for PostgresStore {
 }
 
 #[async_trait]
-impl Months for PostgresStore {
+impl MonthlyPartitions for PostgresStore {
     async fn check_range(&self, ids: (HandId, HandId)) -> Result<(), StoreError> {
         hand_lists::check_months(&self.pool, ids).await
     }
@@ -256,7 +259,7 @@ impl AuditReads for PostgresStore {
         if ids.is_empty() {
             return Ok(Vec::new());
         }
-        audit::decode_audited(&hands, self.shares.lists.read(|| audit::hand_contents_query(&ids)).await?)
+        audit::decode_audited_hands(&hands, self.shares.lists.read(|| audit::hand_contents_query(&ids)).await?)
     }
 
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError> {
@@ -283,8 +286,7 @@ impl AuditReads for PostgresStore {
             }
         }
         for (what, missing, sql) in audit::RECORD_ORPHAN_CHECKS {
-            let names: Vec<(String,)> =
-                self.shares.lists.read_slowly(sqlx::query_as(sql).bind(i64::from(limit))).await?;
+            let names: Vec<(String,)> = self.shares.lists.read_slow(sqlx::query_as(sql).bind(i64::from(limit))).await?;
             strays.extend(names.into_iter().map(|(name,)| Stray { what: format!("{what} {name}"), missing }));
         }
         Ok(strays)
@@ -294,7 +296,7 @@ impl AuditReads for PostgresStore {
         // Use the long timeout, because this query scans all deposits and withdrawals.
         self.shares
             .lists
-            .read_slowly(audit::default_total_query())
+            .read_slow(audit::default_total_query())
             .await?
             .pop()
             .map_or(Ok(Total::default()), audit::decode_total)
@@ -308,7 +310,7 @@ impl HandLists for PostgresStore {
     }
 
     async fn last_end(&self) -> Result<u64, StoreError> {
-        hand_lists::last_end(&self.shares.lists).await
+        hand_lists::last_end_number(&self.shares.lists).await
     }
 
     async fn ends(&self, query: &HandQuery, after: u64, until: u64, limit: u32) -> Result<Vec<HandEnd>, StoreError> {

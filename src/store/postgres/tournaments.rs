@@ -40,17 +40,17 @@ impl ClockStore for PostgresStore {
             .swap_parameters()
             .into_iter()
             .fold(query(SWAP_CLOCK).bind(change.key.currency.to_string()), Query::bind);
-        self.add_staff_record_after(vec![swap], request).await
+        self.write_with_staff_record(vec![swap], request).await
     }
 
     async fn record_heartbeats(&self, now: Micros) -> Result<(), StoreError> {
         let heartbeat = query_as::<_, ()>(RECORD_HEARTBEAT).bind(now.0).bind(TournamentClock::MAX_GAP);
         // Serialise heartbeats, because two dealers could otherwise lock the rows in different orders and deadlock.
         let lock = query("SELECT pg_advisory_xact_lock(hashtext('razz_tournament_clocks'))");
-        self.pool.write_after(vec![lock], heartbeat).await.map(drop)
+        self.pool.write_guarded(vec![lock], heartbeat).await.map(drop)
     }
 
-    async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {
+    async fn mark_clock_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {
         let mark = query_as::<_, ()>(MARK_COPIED).bind(key.currency.to_string()).bind(key.start.0);
         self.pool.write(mark.bind(i64::from(version))).await.map(drop)
     }

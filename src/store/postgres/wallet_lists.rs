@@ -9,7 +9,7 @@ use super::read::lists::{TransferRow, clamp_time};
 use super::values::{decode_tip, decode_wallet_key, to_i32};
 use crate::engine::PlayerId;
 use crate::store::{
-    OwnerTransfers, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
+    PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
 };
 
 /// An SQL condition that matches all wallets of player `$1`.
@@ -43,8 +43,8 @@ fn wallets_query(
 }
 
 /// Builds a query that reads a page of transfers from each of one player's wallets and merges the pages.
-fn owner_transfers_query(
-    query: &OwnerTransfers,
+fn player_transfers_query(
+    query: &PlayerTransferQuery,
     after: Option<&TransferCursor>,
     limit: u32,
 ) -> TypedQuery<TransferRow> {
@@ -86,22 +86,22 @@ impl WalletLists for PostgresStore {
         after: Option<&PlayerId>,
         limit: u32,
     ) -> Result<Vec<StoredWallet>, StoreError> {
-        let rows = self.shares.lists.read_in_order(|| wallets_query(filter, after, limit)).await?;
+        let rows = self.shares.lists.read_in_index_order(|| wallets_query(filter, after, limit)).await?;
         let wallet = |(key, seq, hash, balance): (String, _, _, _)| {
             Ok(StoredWallet { player: decode_wallet_key(&key)?, tip: decode_tip(seq, hash)?, balance })
         };
         rows.into_iter().map(wallet).collect()
     }
 
-    async fn transfers_of_owner(
+    async fn player_transfers(
         &self,
-        query: &OwnerTransfers,
+        query: &PlayerTransferQuery,
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
         self.shares
             .lists
-            .read(|| owner_transfers_query(query, after, limit))
+            .read(|| player_transfers_query(query, after, limit))
             .await?
             .into_iter()
             .map(TransferRow::decode)

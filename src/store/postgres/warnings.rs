@@ -21,7 +21,7 @@ const NOTICE_TARGET: &str = "sqlx::postgres::notice";
 
 /// The first dispatcher captures warnings. The second is never used, but must exist: with only one dispatcher,
 /// `tracing` asks just the thread's default subscriber whether a callsite is enabled, and caches the result. A single
-/// warning outside [`with_warning`] would then disable all later warnings.
+/// warning outside [`capture_warning`] would then disable all later warnings.
 static DISPATCHERS: LazyLock<[Dispatch; 2]> =
     LazyLock::new(|| [Dispatch::new(WarningCapture), Dispatch::new(WarningCapture)]);
 
@@ -32,7 +32,7 @@ thread_local! {
 
 /// Runs `work` and returns its result with the server's last warning, if any. Other log lines from sqlx are discarded
 /// meanwhile.
-pub(super) async fn with_warning<T>(
+pub(super) async fn capture_warning<T>(
     work: impl Future<Output = Result<T, sqlx::Error>>,
 ) -> Result<(T, Option<String>), sqlx::Error> {
     let mut work = pin!(work);
@@ -97,9 +97,9 @@ mod tests {
     #[tokio::test]
     async fn warning_outside_commit_does_not_hide_later_warnings() {
         let warn = || tracing::warn!(target: NOTICE_TARGET, "not replicated");
-        assert_eq!(with_warning(async { Ok(()) }).await.expect("done").1, None);
+        assert_eq!(capture_warning(async { Ok(()) }).await.expect("done").1, None);
         warn();
-        let warned = with_warning(async {
+        let warned = capture_warning(async {
             warn();
             Ok(())
         });

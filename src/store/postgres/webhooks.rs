@@ -65,7 +65,7 @@ impl WebhookStore for PostgresStore {
         self.shares.webhooks.write(holder_query::<()>(holder, sql)).await.map(drop)
     }
 
-    async fn set_post_end(&self, holder: &LeaseHolder, old: u64, new: Option<u64>) -> Result<(), StoreError> {
+    async fn set_delivery_end(&self, holder: &LeaseHolder, old: u64, new: Option<u64>) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET post_end = $4 \
                    WHERE name = $1 AND abs(post_end) = $3 AND (holder = $2 OR not_before <= now())";
         self.shares

@@ -166,7 +166,7 @@ impl Connection {
     }
 
     /// Like `open_reader`, but migrates an older schema in a temporary copy.
-    pub async fn open_current_reader(path: &Path) -> Result<(Connection, Option<PrivateCopy>), StoreError> {
+    pub async fn open_migrated_reader(path: &Path) -> Result<(Connection, Option<PrivateCopy>), StoreError> {
         loop {
             let (mut connection, schema, mut copy) = Connection::open_reader(path).await?;
             if schema == Schema::Current {
@@ -197,8 +197,8 @@ impl Connection {
         }
     }
 
-    /// See [`super::SqliteStore::simulate`].
-    pub async fn simulate(&mut self, clock: World) -> Result<(), StoreError> {
+    /// See [`super::SqliteStore::use_simulated_clock`].
+    pub async fn use_simulated_clock(&mut self, clock: World) -> Result<(), StoreError> {
         sqlx::query("PRAGMA synchronous = OFF").execute(self.get().await?).await.map_err(store_error)?;
         self.clock = Some(clock);
         Ok(())
@@ -262,14 +262,14 @@ impl Connection {
         }
         // Read the file's device and inode numbers only after connecting. They can change when the file is first opened
         // for writing, because an overlay file system then copies it.
-        self.identity = self.identity.or_else(|| file::identity(self.path()));
+        self.identity = self.identity.or_else(|| file::file_id(self.path()));
         Ok(open)
     }
 
     /// Fails if the file has been deleted or replaced since it was opened, because further commits would go to the
     /// unlinked file and be lost. Reacquires the writer's lock if the lock file was deleted.
     pub async fn check_file(&mut self) -> Result<(), StoreError> {
-        if self.identity.is_some() && file::identity(self.path()) != self.identity {
+        if self.identity.is_some() && file::file_id(self.path()) != self.identity {
             let path = self.path().display();
             return Err(StoreError::Unusable(format!("{path} was deleted or replaced while the dealer was running")));
         }

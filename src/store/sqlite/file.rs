@@ -133,7 +133,7 @@ fn check_not_truncated(path: &Path) -> Result<(), StoreError> {
 }
 
 /// Returns the device and inode numbers, which distinguish the file from a replacement at the same path.
-pub(super) fn identity(path: &Path) -> Option<(u64, u64)> {
+pub(super) fn file_id(path: &Path) -> Option<(u64, u64)> {
     std::fs::metadata(path).ok().map(|file| (file.dev(), file.ino()))
 }
 
@@ -164,7 +164,7 @@ pub(super) async fn detect_schema(conn: &mut SqliteConnection) -> Result<Schema,
         return Err(StoreError::Corrupt("it is a database of another program".to_owned()));
     }
     let checksums = sqlx::query_as(migrations::SELECT_CHECKSUMS).fetch_all(&mut *conn).await.map_err(store_error)?;
-    migrations::check_released(&checksums)?;
+    migrations::reject_pre_release(&checksums)?;
     let sql = "SELECT version, checksum FROM _sqlx_migrations ORDER BY version DESC";
     let applied: Vec<(i64, Vec<u8>)> = sqlx::query_as(sql).fetch_all(conn).await.map_err(store_error)?;
     for (version, checksum) in &applied {

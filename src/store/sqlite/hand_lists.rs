@@ -70,7 +70,12 @@ impl HandIndexes for SqliteStore {
         self.read_list(query_as(sql).bind(requested.to_string()).bind(first).bind(limit)).await
     }
 
-    async fn hands_by_end(&self, numbers: &RangeInclusive<u64>, _: &Range<HandId>, limit: u32) -> ScanResult<HandEnd> {
+    async fn hands_by_end_number(
+        &self,
+        numbers: &RangeInclusive<u64>,
+        _: &Range<HandId>,
+        limit: u32,
+    ) -> ScanResult<HandEnd> {
         let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN ? AND ? ORDER BY ended LIMIT ?";
         let query = query_as(sql).bind(Seq(*numbers.start())).bind(Seq(*numbers.end())).bind(limit);
         Ok(self.read_list(query).await?.into_iter().map(|(Seq(number), hand)| HandEnd { number, hand }).collect())

@@ -69,7 +69,7 @@ impl WriterLock {
 
     /// Whether the lock's path still refers to the locked file.
     pub fn is_in_place(&self) -> bool {
-        self.file.metadata().is_ok_and(|locked| file::identity(&self.path) == Some((locked.dev(), locked.ino())))
+        self.file.metadata().is_ok_and(|locked| file::file_id(&self.path) == Some((locked.dev(), locked.ino())))
     }
 }
 

@@ -14,7 +14,7 @@ use crate::evidence::{Subject, Subtree};
 use crate::store::log::{decode_leaves, decode_linked_records, decode_state, decode_subtrees, to_bigint};
 use crate::store::reports::ReportStore;
 use crate::store::webhooks::WebhookStore;
-use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, Store, StoreError, StoredLeaf, StoredLog};
+use crate::store::{HeadUpdate, LinkedRecord, LogAudit, LogStore, Store, StoreError, StoredLeaf, StoredLog};
 
 #[async_trait]
 impl LogStore for SqliteStore {
@@ -24,11 +24,11 @@ impl LogStore for SqliteStore {
         decode_state(self.connection.lock().await.fetch_rows(query_as(sql).bind(EPOCH.0)).await?.pop())
     }
 
-    async fn append(&self, _limit: u32) -> Result<u64, StoreError> {
+    async fn append_queued(&self, _limit: u32) -> Result<u64, StoreError> {
         Ok(0)
     }
 
-    async fn advance(&self, from: &StoredLog, to: &Advance) -> Result<bool, StoreError> {
+    async fn update_head(&self, from: &StoredLog, to: &HeadUpdate) -> Result<bool, StoreError> {
         let mut connection = self.connection.lock().await;
         let advanced = advance(connection.get().await?, from, to).await.map_err(store_error);
         if advanced.as_ref().is_err_and(StoreError::is_outage) {
@@ -52,7 +52,7 @@ impl LogStore for SqliteStore {
         decode_subtrees(level, self.read_list(query).await?)
     }
 
-    async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
+    async fn find_leaves(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
         // The expression must match that of the index `tlog_keys`.
         let sql = "SELECT n, leaf FROM tlog_leaves \
                    WHERE substr(leaf, 1, 10 + unicode(CAST(substr(leaf, 2, 1) AS TEXT))) = ? ORDER BY n";
@@ -96,7 +96,7 @@ async fn reset(conn: &mut SqliteConnection) -> Result<(), sqlx::Error> {
     transaction.commit().await
 }
 
-async fn advance(conn: &mut SqliteConnection, from: &StoredLog, to: &Advance) -> Result<bool, sqlx::Error> {
+async fn advance(conn: &mut SqliteConnection, from: &StoredLog, to: &HeadUpdate) -> Result<bool, sqlx::Error> {
     let mut transaction = begin_write(conn).await?;
     let sql = "UPDATE tlog_head SET size = ?, root = ?, checkpoint = coalesce(?, checkpoint) \
                WHERE size = ? AND checkpoint IS ?";

@@ -39,7 +39,7 @@ impl LogAudit for SqliteStore {
         Ok(decode_known_leaves(self.read_slow(query).await?))
     }
 
-    async fn queued(&self, _after: i64, _limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError> {
+    async fn queued_leaves(&self, _after: i64, _limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError> {
         Ok(Vec::new())
     }
 
@@ -70,7 +70,7 @@ impl LogAudit for SqliteStore {
         self.read_slow(query).await
     }
 
-    async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
+    async fn ended_hands_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
         self.read_slow(query_as(ENDS_FROM).bind(first).bind(limit)).await
     }
 }

@@ -101,14 +101,14 @@ impl SqliteStore {
     #[doc(hidden)]
     pub async fn open_reader(path: &Path) -> Result<SqliteStore, StoreError> {
         file::check_existing(path)?;
-        let (connection, _copy) = Box::pin(Connection::open_current_reader(path)).await?;
+        let (connection, _copy) = Box::pin(Connection::open_migrated_reader(path)).await?;
         SqliteStore::from_connection(connection).await
     }
 
     /// Timestamps records with `clock`, and stops commits from waiting for the disk. Use this only on a temporary
     /// database. Idle times are still measured against real time, so do not run jobs while `clock` differs from it.
-    pub(crate) async fn simulate(&self, clock: World) -> Result<(), StoreError> {
-        self.connection.lock().await.simulate(clock).await
+    pub(crate) async fn use_simulated_clock(&self, clock: World) -> Result<(), StoreError> {
+        self.connection.lock().await.use_simulated_clock(clock).await
     }
 
     async fn from_connection(connection: Connection) -> Result<SqliteStore, StoreError> {
@@ -162,7 +162,7 @@ impl Store for SqliteStore {
     }
 
     /// Returns `i64::MAX`, because SQLite has no rolling upgrades: older dealers refuse to open a migrated file.
-    async fn oldest_dealer(&self) -> Result<i64, StoreError> {
+    async fn oldest_dealer_schema(&self) -> Result<i64, StoreError> {
         Ok(i64::MAX)
     }
 

@@ -64,7 +64,7 @@ impl FromRow<'_, SqliteRow> for StoredTransfer {
             (Some((table, seq)), Some(Some(seat))) => TransferKind::BuyIn { table, seq, seat },
             _ => return Err(decode_error("a transfer has half of another side")),
         };
-        let transfer = Transfer::of_wallet(&decode_wallet_key(row)?, chips, kind);
+        let transfer = Transfer::for_wallet(&decode_wallet_key(row)?, chips, kind);
         Ok(StoredTransfer { stored: StoredRecord::from_row(row)?, transfer })
     }
 }

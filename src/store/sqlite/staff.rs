@@ -34,7 +34,7 @@ pub(super) async fn check_suspension(conn: &mut SqliteConnection, commit: &Commi
 impl SqliteStore {
     /// Runs the statements in `first` and then adds a staff record, in one transaction. If the request is a duplicate,
     /// everything is rolled back. Fails with `Conflict` if one of the statements affects no row.
-    pub(super) async fn add_staff_record_after(
+    pub(super) async fn write_with_staff_record(
         &self,
         first: Vec<Query<'static, Sqlite, SqliteArguments>>,
         request: &StaffRequest,
@@ -70,7 +70,7 @@ impl SqliteStore {
 impl StaffStore for SqliteStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
         let pending = request.kind.is_suspension().then(|| query(staff::ADD_PENDING).bind(request.subject.clone()));
-        self.add_staff_record_after(Vec::from_iter(pending), request).await
+        self.write_with_staff_record(Vec::from_iter(pending), request).await
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
@@ -94,7 +94,7 @@ impl StaffStore for SqliteStore {
         Ok(rows.into_iter().map(|(id, player)| PendingSuspension { id, player }).collect())
     }
 
-    async fn remove_pending(&self, id: &str) -> Result<(), StoreError> {
+    async fn clear_pending_suspension(&self, id: &str) -> Result<(), StoreError> {
         self.connection.lock().await.fetch_rows(query_as::<_, ()>(staff::REMOVE_PENDING).bind(id)).await.map(drop)
     }
 }

@@ -27,7 +27,7 @@ async fn new_store() -> (SqliteStore, tempfile::TempDir) {
 }
 
 #[tokio::test]
-async fn commands_lists_and_slow_reads_run_concurrently() {
+async fn commands_run_concurrently_with_lists_and_slow_reads() {
     let (store, _folder) = new_store().await;
     let mut slow = store.slow_reads.lock().await;
     let read = raw_sql("BEGIN; SELECT * FROM hand_records");

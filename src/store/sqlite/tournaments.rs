@@ -37,7 +37,7 @@ impl ClockStore for SqliteStore {
             .swap_parameters()
             .into_iter()
             .fold(query(SWAP_CLOCK).bind(change.key.currency.to_string()), Query::bind);
-        self.add_staff_record_after(vec![swap], request).await
+        self.write_with_staff_record(vec![swap], request).await
     }
 
     async fn record_heartbeats(&self, now: Micros) -> Result<(), StoreError> {
@@ -45,7 +45,7 @@ impl ClockStore for SqliteStore {
         self.connection.lock().await.fetch_rows(beat).await.map(drop)
     }
 
-    async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {
+    async fn mark_clock_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {
         let mark = query_as::<_, ()>(MARK_COPIED).bind(key.currency.to_string()).bind(key.start.0);
         self.connection.lock().await.fetch_rows(mark.bind(i64::from(version))).await.map(drop)
     }

@@ -7,7 +7,7 @@ use sqlx::{AssertSqlSafe, query_as};
 use super::SqliteStore;
 use crate::engine::PlayerId;
 use crate::store::{
-    OwnerTransfers, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
+    PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
 };
 
 /// Matches the wallet keys of player `?1`. A key is the player's ID, optionally followed by a space and a currency. The
@@ -36,9 +36,9 @@ impl WalletLists for SqliteStore {
         self.read_list(query.bind(limit)).await
     }
 
-    async fn transfers_of_owner(
+    async fn player_transfers(
         &self,
-        query: &OwnerTransfers,
+        query: &PlayerTransferQuery,
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {

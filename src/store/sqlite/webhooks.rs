@@ -59,7 +59,7 @@ impl WebhookStore for SqliteStore {
         Ok(())
     }
 
-    async fn set_post_end(&self, holder: &LeaseHolder, _old: u64, new: Option<u64>) -> Result<(), StoreError> {
+    async fn set_delivery_end(&self, holder: &LeaseHolder, _old: u64, new: Option<u64>) -> Result<(), StoreError> {
         let query = query_as::<_, ()>("UPDATE webhooks SET post_end = ? WHERE name = ?");
         self.connection.lock().await.fetch_rows(query.bind(new.map(to_bigint)).bind(&holder.webhook)).await.map(drop)
     }

@@ -16,7 +16,7 @@ pub(crate) use check::{Content, Fault};
 pub(crate) use records::read_contents;
 
 use super::tiles::Tiles;
-use super::{Hashed, Log, LogError};
+use super::{HashedHead, Log, LogError};
 use crate::evidence::tree::TILE_HEIGHT;
 use crate::evidence::{Frontier, Head};
 
@@ -55,7 +55,7 @@ impl Entry {
 /// A reader of the log. Between reads, it holds no connection and at most one tile of leaves.
 pub(crate) struct Feed {
     log: Arc<Log>,
-    hashed: watch::Receiver<Hashed>,
+    hashed: watch::Receiver<HashedHead>,
     /// The tree of the leaves returned so far.
     tree: Frontier,
     /// The next leaves to return. They have already been proved to be in the hashed tree.
@@ -81,13 +81,13 @@ impl Feed {
     /// because a damaged record does not stop a reader.
     ///
     /// # Errors
-    /// `Forked` if a leaf cannot be proved, including an old leaf that `Log::turn` would never read again.
+    /// `Forked` if a leaf cannot be proved, including an old leaf that `Log::run_once` would never read again.
     pub async fn check(log: &Arc<Log>) -> Result<(), LogError> {
         log.catch_up().await?;
         let end = log.status().size;
         let mut feed = Feed::open(Arc::clone(log), Start::After(Head::default())).await?;
         while feed.tree.size() < end {
-            feed.prove_leaves().await.inspect_err(|error| log.suspect_if_forked(feed.tree.size(), error))?;
+            feed.prove_leaves().await.inspect_err(|error| log.recheck_if_forked(feed.tree.size(), error))?;
             for leaf in feed.proved.drain(..) {
                 feed.tree.push(&leaf);
             }
@@ -100,9 +100,9 @@ impl Feed {
         self.tree.head()
     }
 
-    /// Waits until [`Feed::read_message`] would return entries or an error. Does not access the store, and is cancel
+    /// Waits until [`Feed::read`] would return entries or an error. Does not access the store, and is cancel
     /// safe.
-    pub async fn ready(&mut self) {
+    pub async fn wait_until_ready(&mut self) {
         let size = self.tree.size();
         // This cannot fail, because the sender lives as long as `self.log`.
         let _ = self.hashed.wait_for(|hashed| hashed.head.size > size || hashed.fork.is_some()).await;
@@ -116,7 +116,7 @@ impl Feed {
     /// if the next entry needs a newer dealer version.
     pub async fn read(&mut self) -> Result<Vec<Entry>, LogError> {
         if let Err(error) = self.prove_leaves().await {
-            self.log.suspect_if_forked(self.tree.size(), &error);
+            self.log.recheck_if_forked(self.tree.size(), &error);
             if matches!(error, LogError::Forked(_)) {
                 tree_at_cursor(&self.log, self.cursor()).await?;
             }
@@ -132,9 +132,9 @@ impl Feed {
     }
 
     /// Reads and proves more leaves if none are buffered. This is where a modified leaf is detected, because
-    /// `Log::turn` checks only the stored subtree hashes.
+    /// `Log::run_once` checks only the stored subtree hashes.
     async fn prove_leaves(&mut self) -> Result<(), LogError> {
-        let Hashed { head, fork } = self.hashed.borrow().clone();
+        let HashedHead { head, fork } = self.hashed.borrow().clone();
         if let Some(why) = fork {
             return Err(LogError::Forked(why));
         }

@@ -105,7 +105,7 @@ async fn previous_logged_hashes(store: &dyn Store, subject: &Subject) -> Result<
     if let Subject::Table { seq, .. } | Subject::Wallet { seq, .. } = &mut before {
         *seq = Seq(seq.0.saturating_sub(1));
     }
-    let found = match log_store(store)?.find(&before).await {
+    let found = match log_store(store)?.find_leaves(&before).await {
         Err(StoreError::Corrupt(_)) => Vec::new(),
         found => found?,
     };

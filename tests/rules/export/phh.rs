@@ -64,7 +64,7 @@ fn phh_export_writes_hidden_cards_as_question_marks() {
 
 /// R37: each pot's rake is attributed to the players in proportion to what they put into that pot.
 #[test]
-fn r37_rake_is_attributed_to_players_per_pot() {
+fn r37_rake_of_each_pot_is_attributed_to_its_contributors() {
     let three_pots = include_str!("../../fuzz/inputs/histories/r37-rake-over-three-pots.phh");
     let heads_up = replace_once(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb', 'p1 cbr 10', 'p2 cc'");
     let heads_up = heads_up + "_rake_amount = 1\n_rake_step = 20\n";

@@ -133,7 +133,7 @@ fn seeded_bots_are_deterministic_and_use_varied_actions() {
 
 /// A seed must always give the same game, so that old runs can be reproduced.
 #[test]
-fn seeded_decks_and_dice_match_pinned_values() {
+fn seeded_decks_and_random_numbers_match_pinned_values() {
     let first: Vec<String> = players::deck(1, 1).order()[..8].iter().map(Card::to_string).collect();
     assert_eq!(first.join(" "), "Td 6h 9c 2s 5c 9s 6d Ac");
     assert_ne!(players::deck(1, 1), players::deck(1, 2));

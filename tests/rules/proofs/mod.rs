@@ -176,7 +176,7 @@ fn card_proof_with_any_flipped_bit_is_rejected() {
 }
 
 #[test]
-fn proof_for_invalid_positions_cannot_be_created() {
+fn creating_proof_for_invalid_positions_fails() {
     let commitment = CommittedDeck::from_seed(HAND_REF, Seed::new([6; 32])).commitment;
     assert_eq!(commitment.card_proof(52), Err(ProofError::PositionBeyond { position: 52 }));
     let refused: [(&[u8], ProofError); 4] = [
@@ -197,7 +197,7 @@ fn proof_for_invalid_positions_cannot_be_created() {
 /// A leaf depends on both the hand and the salts. An attacker without the salt therefore cannot guess the card by
 /// trial, and a proof for one hand is not valid for another.
 #[test]
-fn leaves_differ_across_hands_and_salts() {
+fn merkle_leaves_depend_on_both_hand_and_salts() {
     let deck = order(&Seed::new([1; 32]));
     let other_hand = HandRef([8; 16]);
     let key = SaltsKey::new([1; 32]);

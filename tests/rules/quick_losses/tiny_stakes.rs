@@ -46,7 +46,7 @@ fn tiny_stakes_steps(random: &mut ChaCha8Rng) -> [Step; 4] {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn tiny_stakes_do_not_affect_large_loss_verdict() {
+fn play_at_tiny_stakes_does_not_affect_whether_large_loss_is_flagged() {
     let mut listed = 0;
     for seed in 0..300 {
         let random = &mut ChaCha8Rng::seed_from_u64(seed);
@@ -73,7 +73,7 @@ fn tiny_stakes_do_not_affect_large_loss_verdict() {
 }
 
 #[test]
-fn receivers_share_of_loss_is_measured_in_chips() {
+fn each_opponents_share_of_a_loss_is_measured_in_chips() {
     let dump = [Sit(200_000), Stakes(2000), Lose(20, 10_000, "partner")];
     for (small_bet, each, chips, share) in [(2, 22, 200_000, 1.0), (200, 1000, 250_000, 0.8)] {
         let other = [Table(1), Sit(50 * each), Stakes(small_bet), Lose(50, each, "stranger")];

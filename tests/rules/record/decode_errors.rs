@@ -81,7 +81,7 @@ fn assert_errors_contain(cases: &[(String, &str)]) {
 }
 
 #[test]
-fn error_names_invalid_hand_record_field() {
+fn invalid_field_of_hand_record_is_named_in_error() {
     let dealt = |seat, position, card| event_error(Kind::CardDealt(pb::CardDealt { seat, position, card }));
     let raised = |to| event_error(Kind::Raised(pb::Wager { seat: 2, to, all_in: false }));
     let shown = pb::HandShown { seat: 2, cards: vec![pb::ShownCard { position: 0, card: None }] };
@@ -128,7 +128,7 @@ fn error_names_invalid_hand_record_field() {
 
 /// The first record of a hand links the hand to its table and to the previous hand. No other record has these links.
 #[test]
-fn hand_start_is_required_in_first_record_only() {
+fn start_field_is_required_in_first_hand_record_and_forbidden_in_others() {
     let link = |edit: fn(&mut pb::HandStart)| start_error(|message| edit(message.start.as_mut().expect("a start")));
     let set = "start must be set if the record opens a hand, and only then";
     assert_errors_contain(&[
@@ -144,7 +144,7 @@ fn hand_start_is_required_in_first_record_only() {
 }
 
 #[test]
-fn error_names_invalid_table_record_field() {
+fn invalid_field_of_table_record_is_named_in_error() {
     use table_event::Kind::{ChipsAdded, SeatLeft, SeatTaken};
     let occupied = "must be a seat that is occupied in the state";
     let left = |player_id: &str| {
@@ -185,7 +185,7 @@ fn error_names_invalid_table_record_field() {
 }
 
 #[test]
-fn error_names_invalid_cut_field() {
+fn invalid_field_of_cut_is_named_in_error() {
     let made = |seat, cut, next| {
         event_error(Kind::CutMade(pb::CutMade { seat, cut: vec![1; cut], next_pledge: vec![1; next] }))
     };
@@ -227,7 +227,7 @@ fn error_names_invalid_cut_field() {
 }
 
 #[test]
-fn error_names_invalid_wallet_record_field() {
+fn invalid_field_of_wallet_record_is_named_in_error() {
     let at_table = |edit: fn(&mut pb::AtTable)| {
         transfer_error(|moved| {
             let Some(transfer::Kind::BuyIn(at)) = &mut moved.kind else { panic!("no buy-in") };
@@ -250,7 +250,7 @@ fn error_names_invalid_wallet_record_field() {
 
 /// A settlement that opens the deck must contain a valid seed or script.
 #[test]
-fn error_names_invalid_opened_deck_field() {
+fn invalid_field_of_opened_deck_is_named_in_error() {
     use pb::deck_secret::{From, Script};
     let deck = |from| action_error(|message| message.deck = Some(pb::DeckSecret { from }));
     let script = |order: Vec<u8>, key: usize| deck(Some(From::Script(Script { order, salts_key: vec![1; key] })));

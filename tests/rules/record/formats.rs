@@ -129,7 +129,7 @@ fn format_number(bytes: &[u8]) -> u8 {
 }
 
 #[test]
-fn new_fields_raise_format_and_fail_in_older_formats() {
+fn record_with_new_fields_uses_newer_format_and_is_invalid_in_older_ones() {
     let newest =
         super::cut::format_5_records().into_iter().chain(with_clocks()).chain(with_guests()).map(|record| (5, record));
     for (number, record) in format_4_records().into_iter().map(|record| (4, record)).chain(newest) {
@@ -157,7 +157,7 @@ fn record_without_new_fields_keeps_older_format() {
 }
 
 #[test]
-fn error_names_out_of_range_field_of_newer_format() {
+fn invalid_field_added_by_newer_format_is_named_in_error() {
     fn settings(state: &mut pb::TableState) -> &mut pb::TableSettings {
         state.settings.as_mut().expect("settings")
     }

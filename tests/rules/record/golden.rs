@@ -197,7 +197,7 @@ pub fn buy_in() -> WalletRecord {
     let trace = "00-0af7-b7ad-01".into();
     WalletRecord {
         origin: Origin { at: Micros(-5), actor: "dealer".into(), trace, ..origin() },
-        transfer: Transfer::of_wallet(&player("lucja-7"), chips(500), kind),
+        transfer: Transfer::for_wallet(&player("lucja-7"), chips(500), kind),
         balance: razz_dealer::engine::Chips::MAX,
     }
 }

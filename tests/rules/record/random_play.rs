@@ -261,7 +261,7 @@ pub fn wallet_history() -> Vec<WalletRecord> {
     ];
     let mut balance = Chips::ZERO;
     let record = |(kind, chips)| {
-        let transfer = Transfer::of_wallet(&player("lucja-7"), chips, kind);
+        let transfer = Transfer::for_wallet(&player("lucja-7"), chips, kind);
         balance = transfer.balance_after(balance).expect("enough chips");
         let origin = Origin { trace: "00-0af7-b7ad-01".into(), ..origin("w") };
         WalletRecord { origin, transfer, balance }

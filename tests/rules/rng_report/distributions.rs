@@ -67,7 +67,7 @@ fn kolmogorov_smirnov_tail_matches_reference_values() {
 }
 
 #[test]
-fn kolmogorov_smirnov_distance_is_two_sided_maximum() {
+fn kolmogorov_smirnov_distance_is_largest_deviation_in_either_direction() {
     assert_close(distance(vec![0.5]), 0.5, 1e-12);
     assert_close(distance(vec![0.9, 0.3, 0.6]), 0.3, 1e-12);
     assert_close(distance(vec![0.1, 0.2, 0.3, 0.4]), 0.6, 1e-12);

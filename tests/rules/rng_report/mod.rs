@@ -82,7 +82,7 @@ fn report_fails_without_entropy() {
 /// Tries values just inside and just outside both limits. A p-value fails if it is too close to 0 or to 1.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn p_values_beyond_limits_fail_report() {
+fn rng_report_fails_if_a_p_value_is_too_close_to_0_or_1() {
     let report = run_report(100_000, |hand| fair_shuffle(2, hand));
     let with = |p: f64, evenness: f64| {
         let mut changed = report.clone();

@@ -15,7 +15,7 @@ fn club_with_pair(bond: Relationship) -> Plan {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn detector_finds_eight_of_ten_blatant_pairs_per_kind() {
+fn detector_finds_at_least_8_of_10_blatant_pairs_for_each_kind_of_cheating() {
     let score = score([room(101, 1000, 1.0)]);
     assert!(score.found.iter().all(|&found| found >= 8) && score.honest <= 1, "{score:?}");
 }
@@ -93,7 +93,7 @@ fn tiny_stakes_do_not_hide_chip_dumping() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn checks_after_timeout_are_not_soft_play() {
+fn automatic_checks_on_timeout_do_not_count_as_soft_play() {
     let verdict = examine(club_with_pair(Relationship::SoftPlay).play().map(|(hand, events)| {
         let absent = |event| match event {
             Event::Checked { seat } if hand.player_id(seat).is_some_and(|id| id.as_str() == player_id(0)) => {
@@ -133,7 +133,7 @@ fn detector_tolerates_damaged_hand_facts() {
 }
 
 #[test]
-fn simulated_turn_is_same_from_view_and_hand() {
+fn simulator_derives_same_turn_from_public_view_as_from_full_hand() {
     for (_, events) in club_with_pair(Relationship::Friends).play().step_by(30) {
         let mut hand = Hand::default();
         for event in &events {

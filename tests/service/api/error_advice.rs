@@ -38,7 +38,7 @@ async fn close_table_error_advises_clearing_deal_after() {
 }
 
 #[tokio::test]
-async fn add_chips_error_reports_remaining_allowance() {
+async fn add_chips_error_says_how_many_chips_can_still_be_added() {
     let mut s =
         start_with_three_players(pb::TableSettings { max_buy_in: 230, ..settings(pb::RulesPreset::Pokerstars) }).await;
     let mut hand = s.deal().await;

@@ -103,10 +103,10 @@ async fn invalid_seat_and_wallet_commands_are_rejected() {
     s.stop().await;
 }
 
-support::on_both_stores!(wallet_and_table_hold_exactly_the_chip_limit);
+support::on_both_stores!(wallet_and_table_accept_chips_up_to_the_limit_but_no_more);
 
 /// A wallet and a table can hold exactly 10^15 chips, but not one unit more.
-async fn wallet_and_table_hold_exactly_the_chip_limit(db: &TestDb) {
+async fn wallet_and_table_accept_chips_up_to_the_limit_but_no_more(db: &TestDb) {
     const LIMIT: i64 = 1_000_000_000_000_000;
     let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Pokerstars, false).await;

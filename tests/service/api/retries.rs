@@ -217,7 +217,7 @@ async fn retried_commands_take_effect_once() {
 /// A retry succeeds even if the wallet could not pay a second time. A different request with the same ID still fails
 /// with `REQUEST_ID_REUSED`.
 #[tokio::test]
-async fn retry_succeeds_when_wallet_cannot_pay_again() {
+async fn retry_succeeds_even_if_wallet_could_not_pay_a_second_time() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let added = change!(tables.add_chips(add_chips(1, 300)));
     let id = fresh_id();

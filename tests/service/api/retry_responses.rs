@@ -38,7 +38,7 @@ async fn retry_changes_nothing_and_returns_current_state() {
 }
 
 #[tokio::test]
-async fn concurrent_copies_of_action_apply_once_with_equal_responses() {
+async fn concurrent_duplicate_actions_apply_once_and_get_same_response() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let dealt = s.deal().await;
     let act = s.choose_action(&dealt).expect("an act");

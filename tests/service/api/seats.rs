@@ -70,7 +70,7 @@ async fn table_enforces_seat_count_and_buy_in_limits() {
 /// A player who leaves with winnings and returns within the window must bring them back, even if that exceeds the
 /// maximum buy-in.
 #[tokio::test]
-async fn player_returning_within_window_must_bring_back_winnings() {
+async fn player_who_rejoins_within_return_window_must_bring_back_winnings() {
     let mut s = TestServer::start().await;
     let window = |nanos| Some(prost_types::Duration { seconds: 0, nanos });
     let base = settings(pb::RulesPreset::Pokerstars);

@@ -88,7 +88,7 @@ async fn invalid_tournament_settings_are_reported_by_field() {
 }
 
 #[tokio::test]
-async fn tournament_table_reports_and_deals_at_current_level() {
+async fn tournament_table_reports_current_level_and_deals_at_its_stakes() {
     let mut s = TestServer::start().await;
     let table = s.create_table(tournament_settings()).await;
     assert_eq!(table.level, Some(pb::CurrentLevel { next_level_time: FAR_FUTURE, ..pb::CurrentLevel::default() }));
@@ -134,7 +134,7 @@ async fn display_name_accepts_only_visible_text() {
 }
 
 #[tokio::test]
-async fn close_after_hand_on_idle_table_pays_out_immediately() {
+async fn closing_idle_table_with_after_hand_flag_pays_out_immediately() {
     for was_closed in [false, true] {
         let mut s = TestServer::with_table(pb::RulesPreset::Club, true).await;
         let total = s.total_chips().await;
@@ -185,7 +185,7 @@ async fn lobby_filters_tournaments_by_current_level(db: &TestDb) {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn lobby_pages_with_long_schedules_are_limited_in_bytes() {
+async fn lobby_can_page_through_many_tournaments_with_long_schedules() {
     let mut server = TestServer::start().await;
     let mut settings = tournament_settings();
     let stakes = Some(pb::Stakes { small_bet: 4 << 30, ante: Some(1 << 30), bring_in: 2 << 30 });

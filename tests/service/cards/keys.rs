@@ -17,7 +17,7 @@ use support::wait::eventually;
 on_both_stores!(
     hidden_cards_are_unreadable_without_deck_key,
     rewrapped_decks_are_readable_without_old_key,
-    retire_rejects_key_in_use_or_unknown,
+    retiring_a_key_fails_if_it_is_in_use_or_unknown,
     retired_key_cannot_encrypt_decks,
     concurrent_rewraps_leave_all_decks_readable,
     keys_list_shows_deck_counts_per_key,
@@ -145,7 +145,7 @@ async fn concurrent_rewraps_leave_all_decks_readable(db: &TestDb) {
     store.close().await;
 }
 
-async fn retire_rejects_key_in_use_or_unknown(db: &TestDb) {
+async fn retiring_a_key_fails_if_it_is_in_use_or_unknown(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 3).await;
     dealer.play_hand().await;
     dealer.close().await;

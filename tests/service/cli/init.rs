@@ -274,7 +274,7 @@ async fn init_checks_restored_folder_against_its_database() {
 }
 
 #[test]
-fn misplaced_secret_is_neither_printed_nor_sent() {
+fn secret_passed_as_wrong_argument_is_neither_printed_nor_sent() {
     let dir = InitDir::new(&[]);
     dir.init(&[], 0, "is ready");
     let serve = dir.serve();

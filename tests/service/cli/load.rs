@@ -34,7 +34,7 @@ async fn check_journal(database: &Path, journal_path: &Path) -> u64 {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn load_report_and_journal_match_the_database() {
+async fn load_test_report_and_journal_match_the_database() {
     let folder = tempfile::tempdir().expect("a folder");
     let database = folder.path().join("load.db");
     let journal_path = folder.path().join("journal");
@@ -58,7 +58,7 @@ async fn load_report_and_journal_match_the_database() {
 }
 
 #[tokio::test]
-async fn embedded_dealer_of_load_updates_reports() {
+async fn dealer_embedded_in_load_test_keeps_reports_up_to_date() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("load.db").display());
     let journal_path = folder.path().join("journal");
@@ -74,7 +74,7 @@ async fn embedded_dealer_of_load_updates_reports() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn load_plays_through_several_addresses() {
+async fn load_test_plays_through_several_dealer_addresses() {
     let folder = tempfile::tempdir().expect("a folder");
     let database = folder.path().join("load.db");
     let journal_path = folder.path().join("journal");
@@ -89,7 +89,7 @@ async fn load_plays_through_several_addresses() {
 
 #[test]
 #[ignore = "needs an idle machine: tests/run"]
-fn load_watchers_receive_updates_from_another_run() {
+fn load_test_watchers_receive_updates_from_separate_load_test() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = ServeProcess::start(&folder.path().join("load.db"));
     let addr = serve.addr().to_string();
@@ -113,7 +113,7 @@ fn load_watchers_receive_updates_from_another_run() {
 }
 
 #[test]
-fn load_repeat_measures_same_tables_per_input_line() {
+fn load_test_with_repeat_flag_reruns_on_same_tables_for_each_input_line() {
     let folder = tempfile::tempdir().expect("a folder");
     let input = folder.path().join("input");
     let journal_path = folder.path().join("journal");
@@ -137,7 +137,7 @@ fn load_repeat_measures_same_tables_per_input_line() {
 
 #[test]
 #[ignore = "needs an idle machine: tests/run"]
-fn load_reports_ratio_for_each_echo_baseline() {
+fn load_test_reports_throughput_relative_to_each_echo_baseline() {
     let folder = tempfile::tempdir().expect("a folder");
     let scratch = format!("sqlite:{}", folder.path().join("scratch.db").display());
     let report = run_load(&["--tables", "2", "--seconds", "2", "--warm-up", "0", "--echo", "--scratch", &scratch]);
@@ -152,7 +152,7 @@ fn load_reports_ratio_for_each_echo_baseline() {
 }
 
 #[test]
-fn load_rejects_missing_or_conflicting_options() {
+fn load_command_rejects_missing_or_conflicting_options() {
     for args in [
         &["--tables", "1"][..],
         &["--tables", "1", "--seconds", "1", "--hands", "1"],

@@ -120,5 +120,5 @@ async fn reading_old_hand_in_locked_partition_returns_busy() {
         [store.hand(old).await.err(), store.deck(old).await.err(), store.position(table, Some(old)).await.err()];
     assert_eq!(errors, [const { Some(StoreError::Busy) }; 3]);
     let catch_up = store.parts().catch_up.expect("Postgres is shared");
-    assert_eq!(catch_up.progress(table, old, razz_dealer::ledger::Seq(1)).await, Err(StoreError::Busy));
+    assert_eq!(catch_up.read_progress(table, old, razz_dealer::ledger::Seq(1)).await, Err(StoreError::Busy));
 }

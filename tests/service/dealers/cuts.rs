@@ -25,7 +25,7 @@ async fn seat_cutters(client: &mut Client, millis: i32, players: i32) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn cuts_sent_to_two_dealers_each_count_once() {
+async fn cut_sent_to_two_dealers_counts_only_once() {
     let fleet = Fleet::create().await;
     let mut members = fleet.start_members(2, 44).await;
     seat_cutters(&mut members[0].client, 10_000, 7).await;

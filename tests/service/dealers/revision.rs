@@ -10,7 +10,7 @@ use support::database::run;
 use support::test_dealer::{TABLE, TestDb, TestDealer, context, player, sealing_key, seat, settings};
 
 support::on_both_stores! {
-    only_the_platform_can_cancel_its_removal_of_a_player,
+    player_removed_by_platform_cannot_cancel_the_removal,
 }
 
 /// Runs steps such as `platform:leave player:in` for player 1 during a hand. Returns the number of rejected steps, and
@@ -39,7 +39,7 @@ async fn run_steps(dealer: &mut TestDealer, script: &str) -> (usize, bool) {
     (refused, has_left)
 }
 
-async fn only_the_platform_can_cancel_its_removal_of_a_player(db: &TestDb) {
+async fn player_removed_by_platform_cannot_cancel_the_removal(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 2).await;
     #[rustfmt::skip]
     let cases = [
@@ -71,7 +71,7 @@ async fn revision_and_format(dealer: &TestDealer, hand: u64) -> (u32, u32) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn new_rules_apply_from_first_hand_after_migrate_finish() {
+async fn new_rules_apply_to_hands_dealt_after_upgrade_is_finished() {
     let db = TestDb::postgres().await;
     let as_after_an_upgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 1";
     run(&db.url(), as_after_an_upgrade).await;

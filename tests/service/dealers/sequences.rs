@@ -9,7 +9,7 @@ const RESTART: &str = "ALTER SEQUENCE hand_ends RESTART; ALTER TABLE tlog_queue 
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn reset_sequences_never_reuse_a_number() {
+async fn numbers_are_not_reused_after_database_sequences_are_reset() {
     let db = TestDb::postgres().await;
     // No background job is running, so all leaves stay in the queue.
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;

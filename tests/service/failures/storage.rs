@@ -142,7 +142,7 @@ fn lost_or_truncated_sqlite_file_is_rejected() {
 }
 
 #[test]
-fn new_database_is_created_after_deliberate_reset() {
+fn new_database_is_created_if_old_one_was_deliberately_deleted() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = |name: &str| folder.path().join(name);
     assert_eq!(run(&["keys", "new", &file("x.db.key").display().to_string()]).code, Some(0));
@@ -156,7 +156,7 @@ fn new_database_is_created_after_deliberate_reset() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn missing_keys_for_finished_hands_are_logged() {
+async fn serve_logs_error_if_keys_of_finished_hands_are_missing() {
     let fleet = Fleet::create().await;
     let [old, new] = ["old.key", "new.key"].map(|name| fleet.path(name).display().to_string());
     for key in [&old, &new] {

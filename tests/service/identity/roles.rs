@@ -49,7 +49,7 @@ fn documented_roles(name: &str) -> Vec<Role> {
 }
 
 #[test]
-fn role_table_matches_proto_comments() {
+fn allowed_roles_of_each_method_match_its_proto_comment() {
     let table: BTreeMap<&str, &[Role]> = ROLES.iter().copied().collect();
     assert_eq!(table.len(), ROLES.len(), "a method is there twice");
     let methods = api_methods();

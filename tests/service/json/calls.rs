@@ -14,7 +14,7 @@ use crate::identity::auth_server::{AuthServer, issue_token, signing_key};
 use crate::telemetry::prometheus::{http_request, metric_value};
 
 #[tokio::test]
-async fn deposit_retried_across_encodings_is_booked_once() {
+async fn deposit_retried_in_different_encodings_is_booked_once() {
     let metrics = free_address();
     let (_folder, serve) = start_server(&["--http-json", "--metrics-listen", &metrics.to_string()]);
     let headers = [("content-type", "Application/JSON; charset=utf-8"), ("connect-timeout-ms", "9999999999")];
@@ -74,7 +74,7 @@ async fn json_views_and_errors_match_grpc() {
 
 /// Many clients send the body after the headers, so it may arrive after the dealer has rejected the request.
 #[tokio::test]
-async fn rejected_request_keeps_connection_or_announces_close() {
+async fn http_connection_stays_open_after_rejection_unless_close_is_announced() {
     let server = AuthServer::start().await;
     let mut socket = tokio::net::TcpStream::connect(server.address()).await.expect("connected");
     let head = format!("POST /razz.dealer.v1.{DEPOSIT} HTTP/1.1\r\ncontent-type: {}\r\ncontent-length: 2\r\n", JSON.1);

@@ -23,7 +23,7 @@ fn stalled_body(chunk: &'static [u8], times: usize) -> Body {
 }
 
 #[tokio::test]
-async fn invalid_json_error_names_field_and_expected_value() {
+async fn error_for_invalid_json_includes_field_and_expected_value() {
     let (_folder, serve) = start_server(&["--http-json"]);
     let http = HttpClient::new(serve.addr(), false);
     let nested = "[".repeat(10_000) + &"]".repeat(10_000);

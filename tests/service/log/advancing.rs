@@ -17,7 +17,7 @@ use support::witness::{KEY, LogSnapshot};
 support::on_both_stores! {
     each_log_entry_has_one_leaf_and_valid_proof,
     proofs_verify_across_three_tile_levels,
-    log_key_is_rotated_without_signing_gap,
+    log_key_can_be_rotated_without_interrupting_signing,
 }
 
 fn log_with_keys(store: &Arc<dyn Store>, keys: &[&Signer]) -> Log {
@@ -100,7 +100,7 @@ async fn proofs_verify_across_three_tile_levels(db: &TestDb) {
     store.close().await;
 }
 
-async fn log_key_is_rotated_without_signing_gap(db: &TestDb) {
+async fn log_key_can_be_rotated_without_interrupting_signing(db: &TestDb) {
     let dealer = TestDealer::with_table(db, settings(), 2).await;
     let next = Signer::new(KEY.verifier().name(), &[8; 32]).expect("a key");
     let [old, both, new] = [&[&*KEY][..], &[&KEY, &next], &[&next]].map(|keys| log_with_keys(&dealer.store, keys));
@@ -130,7 +130,7 @@ async fn log_key_is_rotated_without_signing_gap(db: &TestDb) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn late_commit_is_logged_and_rollback_is_not() {
+async fn slow_transaction_enters_signed_log_only_if_it_commits() {
     let db = TestDb::postgres().await;
     let dealer = TestDealer::with_table(&db, settings(), 2).await;
     let log = log_with_keys(&dealer.store, &[&KEY]);

@@ -253,7 +253,7 @@ async fn evidence_needs_deck_key_only_for_hidden_cards() {
 
 /// Until the spectator delay has passed, the error must not reveal that the hand exists.
 #[tokio::test(flavor = "multi_thread")]
-async fn spectator_delay_hides_evidence_from_non_players_only() {
+async fn spectator_delay_hides_evidence_only_from_those_not_in_the_hand() {
     let db = TestDb::sqlite();
     let dealer = signing_dealer(&db, sealing_key(1)).await;
     dealer.set_up_table(settings(), 2).await;

@@ -11,7 +11,7 @@ use support::test_dealer::{TABLE, TestDb, TestDealer, chips, context, player, se
 use super::evidence::{play_folded_hand, start_server};
 
 support::on_both_stores! {
-    deck_openings_are_listed_once_for_any_filter,
+    each_deck_opening_that_matches_the_filter_is_listed_once,
 }
 
 const OTHER_TABLE: TableId = TableId([4; 16]);
@@ -49,7 +49,7 @@ async fn create_other_table(dealer: &TestDealer) {
 }
 
 /// This dealer has no log key, because listing the openings does not need one.
-async fn deck_openings_are_listed_once_for_any_filter(db: &TestDb) {
+async fn each_deck_opening_that_matches_the_filter_is_listed_once(db: &TestDb) {
     let dealer = TestDealer::with_table(db, settings(), 2).await;
     let first = play_folded_hand(&dealer).await.id.to_string();
     open_deck(&dealer, TABLE, 1, "a").await;
@@ -105,7 +105,7 @@ async fn deck_openings_are_listed_once_for_any_filter(db: &TestDb) {
 
 /// Simulates a long log with a gap in the leaf indexes. Neither the gap nor a damaged record may hide earlier openings.
 #[tokio::test(flavor = "multi_thread")]
-async fn list_deck_openings_scans_limited_range_per_call() {
+async fn listing_deck_openings_scans_limited_range_of_log_per_call() {
     let db = TestDb::sqlite();
     let dealer = TestDealer::with_table(&db, settings(), 2).await;
     play_folded_hand(&dealer).await;

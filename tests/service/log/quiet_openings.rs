@@ -12,7 +12,7 @@ use support::test_dealer::{TABLE, TestDb, TestDealer, context_with_id, player, s
 use support::wait::WithTimeout;
 
 support::on_both_stores! {
-    quiet_opening_is_hidden_from_watchers,
+    quiet_deck_opening_is_hidden_from_table_watchers,
 }
 
 fn quiet_opening() -> TableCommand {
@@ -38,7 +38,7 @@ async fn start_watching(dealer: &TestDealer) -> (TableWatch, TablePlace) {
 }
 
 /// The test does not need to sleep, because an unwanted empty update would arrive before the expected update.
-async fn quiet_opening_is_hidden_from_watchers(db: &TestDb) {
+async fn quiet_deck_opening_is_hidden_from_table_watchers(db: &TestDb) {
     let mut test_dealer = TestDealer::with_table(db, settings(), 3).await.with_live_updates();
     test_dealer.play_hand().await;
     let other = if test_dealer.store.is_shared() {
@@ -93,7 +93,7 @@ async fn quiet_opening_is_hidden_from_watchers(db: &TestDb) {
 /// The test makes more quiet openings than a single read of the store returns.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn resumed_watch_skips_many_quiet_openings_after_restart() {
+async fn stream_resumed_after_restart_skips_many_quiet_deck_openings() {
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
     dealer.play_hand().await;
@@ -112,7 +112,7 @@ async fn resumed_watch_skips_many_quiet_openings_after_restart() {
 
 /// A delayed stream starts at the table record that the still hidden hand refers to.
 #[tokio::test(flavor = "multi_thread")]
-async fn delayed_spectator_stream_starts_before_quiet_opening() {
+async fn quiet_deck_opening_does_not_advance_delayed_spectator_stream() {
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await.with_live_updates();
     dealer.play_hand().await;
@@ -127,7 +127,7 @@ async fn delayed_spectator_stream_starts_before_quiet_opening() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn quiet_and_public_openings_are_distinct_requests() {
+async fn request_id_of_quiet_deck_opening_cannot_be_reused_for_public_opening() {
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
     dealer.play_hand().await;
@@ -153,7 +153,7 @@ async fn quiet_and_public_openings_are_distinct_requests() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn quiet_opening_is_rejected_until_upgrade_is_finished() {
+async fn quiet_deck_opening_is_rejected_until_upgrade_is_finished() {
     let db = TestDb::postgres().await;
     let as_after_an_upgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2";
     run(&db.url(), as_after_an_upgrade).await;

@@ -48,7 +48,7 @@ async fn running_dealer_reports_fork_until_log_is_restored() {
     let flip = "UPDATE tlog_leaves SET leaf = set_byte(leaf, 20, 255 - get_byte(leaf, 20)) WHERE n = 7";
     run_as_owner(&db, flip).await;
     log.catch_up().await.expect("nothing to do");
-    assert!(is_forked(&log.prove(&first).await) && is_forked(&log.turn().await) && log.status().is_forked);
+    assert!(is_forked(&log.prove(&first).await) && is_forked(&log.run_once().await) && log.status().is_forked);
     assert!(is_forked(&log.checkpoint(LEAVES).await) && log.checkpoint(0).await.is_ok(), "a watcher hears of it");
     run_as_owner(&db, flip).await;
     log.catch_up().await.expect("the true log is back");
@@ -57,7 +57,7 @@ async fn running_dealer_reports_fork_until_log_is_restored() {
     run_as_owner(&db, &format!("DELETE FROM tlog_leaves WHERE n = {LEAVES} - 1")).await;
     for count in [0, 1, 2] {
         make_deposits(&dealer, count).await;
-        assert!(is_forked(&log.turn().await), "after {count} more");
+        assert!(is_forked(&log.run_once().await), "after {count} more");
     }
     assert_eq!(log.status().signed_size, LEAVES);
     dealer.close().await;

@@ -124,7 +124,7 @@ pub fn python_example(script: &str) -> Command {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Python: tests/run"]
-async fn rust_and_python_verifiers_give_specified_verdicts() {
+async fn rust_and_python_verifiers_give_expected_verdict_for_each_evidence_file() {
     let cases = Box::pin(Cases::write()).await;
     cases.assert_verdicts(|| python_example("verify_evidence.py"));
     cases.assert_verdicts(|| command(&["verify"]));
@@ -146,7 +146,7 @@ async fn rust_and_python_verifiers_give_specified_verdicts() {
 
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn python_verifiers_warn_that_card_proof_omits_seat() {
+fn python_verifiers_warn_that_card_proof_does_not_prove_the_seat() {
     let proof = support::root().join("tests/compat/00c8bfa/proofs/card.json");
     for script in [&["verify_proof.py", "--proof"][..], &["verify_evidence.py"]] {
         let ended = python_example(script[0]).args(&script[1..]).arg(&proof).output_with_timeout().expect("it runs");

@@ -31,7 +31,7 @@ async fn latest_migration(conn: &mut PgConnection) -> i64 {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn migration_logs_every_record_once_despite_locked_table() {
+async fn migration_adds_each_record_to_log_once_despite_database_lock() {
     let db = TestDb::postgres().await;
     // Like an older dealer, this dealer never advances the log.
     let mut old = TestDealer::with_store(db.store().await, sealing_key(1), Decks::OsEntropy);

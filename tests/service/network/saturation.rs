@@ -77,7 +77,7 @@ impl SmallDealer {
 
 #[tokio::test(flavor = "multi_thread")]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-async fn platform_and_health_checks_connect_to_saturated_dealer() {
+async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
     let crowds = [
         ("one player", true),
         ("many players", true),
@@ -123,7 +123,7 @@ async fn platform_and_health_checks_connect_to_saturated_dealer() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-async fn player_limit_closes_oldest_connection_but_spares_gateway() {
+async fn connection_limit_per_player_closes_oldest_connection_but_not_a_shared_one() {
     let dealer = SmallDealer::start(true);
     let ann = (Role::Player, "ann");
     let mut gateway = dealer.connect(2).await;

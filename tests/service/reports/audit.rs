@@ -16,7 +16,7 @@ use super::compare::wait_for_reports;
 use super::room::Room;
 
 support::on_both_stores!(
-    tampered_report_is_a_finding: slow,
+    audit_detects_tampered_report: slow,
     concurrent_play_and_report_rebuilds_cause_no_findings: slow,
 );
 
@@ -26,7 +26,7 @@ async fn run_full_audit(store: &dyn Store) -> Report {
     report
 }
 
-async fn tampered_report_is_a_finding(db: &TestDb) {
+async fn audit_detects_tampered_report(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     Room::open(server.client.clone(), 1).await.play(2).await;
     let rake = wait_for_reports(&mut server.client).await.total_rake;

@@ -21,7 +21,10 @@ use compare::{timestamp, wait_for_reports};
 use expected::Expected;
 use room::Room;
 
-support::on_both_stores!(reports_match_export_before_and_after_rebuild: slow, later_rake_pages_ignore_new_hands);
+support::on_both_stores!(
+    reports_match_export_before_and_after_rebuild: slow,
+    later_pages_of_rake_report_exclude_hands_played_since_first_page,
+);
 
 async fn reports_match_export_before_and_after_rebuild(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
@@ -42,7 +45,7 @@ async fn reports_match_export_before_and_after_rebuild(db: &TestDb) {
     assert_eq!(wait_for_reports(&mut server.client).await.coverage.expect("a coverage").entry_count, size);
 }
 
-async fn later_rake_pages_ignore_new_hands(db: &TestDb) {
+async fn later_pages_of_rake_report_exclude_hands_played_since_first_page(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let mut room = Room::open(server.client.clone(), 2).await;
     room.play(1).await;
@@ -68,7 +71,7 @@ async fn later_rake_pages_ignore_new_hands(db: &TestDb) {
 }
 
 #[tokio::test]
-async fn report_requests_list_all_invalid_fields() {
+async fn error_for_invalid_report_request_lists_all_invalid_fields() {
     let mut server = TestServer::start().await;
     let fields = |status: tonic::Status| {
         let wrong = status.get_details_bad_request().expect("fields").field_violations;

@@ -11,8 +11,8 @@ use super::compare::{timestamp, wait_for_reports};
 use super::expected::micros;
 
 support::on_both_stores!(
-    quick_loss_is_listed_in_each_qualifying_period,
-    seat_at_another_table_does_not_hide_quick_loss
+    quick_loss_is_listed_for_any_period_in_which_it_meets_the_threshold,
+    quick_loss_is_listed_even_if_player_also_sits_at_another_table
 );
 
 /// Player 1 buys in for 800, and loses 14 hands to player 2. A large ante keeps the hands short.
@@ -50,7 +50,7 @@ async fn play_losing_hands(server: &mut TestServer) -> Vec<pb::Hand> {
     hands
 }
 
-async fn seat_at_another_table_does_not_hide_quick_loss(db: &TestDb) {
+async fn quick_loss_is_listed_even_if_player_also_sits_at_another_table(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     set_up_table(&mut server).await;
     let other = ask::create(ask::UNKNOWN_ID, ask::settings(pb::RulesPreset::Pokerstars));
@@ -64,7 +64,7 @@ async fn seat_at_another_table_does_not_hide_quick_loss(db: &TestDb) {
     assert_eq!(figures, [(434, 800)]);
 }
 
-async fn quick_loss_is_listed_in_each_qualifying_period(db: &TestDb) {
+async fn quick_loss_is_listed_for_any_period_in_which_it_meets_the_threshold(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let hands = play_chip_dump(&mut server).await;
     let end = |number: usize| micros(hands[number - 1].end_time);

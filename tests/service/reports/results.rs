@@ -21,8 +21,8 @@ use super::updates::report_store;
 
 support::on_both_stores!(
     closed_tournament_table_keeps_results_and_display_names,
-    later_pages_of_results_ignore_new_hands: slow,
-    sliced_reads_count_each_row_exactly_once,
+    later_pages_of_results_exclude_hands_played_since_first_page: slow,
+    reports_read_in_several_slices_count_each_row_exactly_once,
 );
 
 const OTHER: &str = "0198c0de-0000-7000-8000-0000000000ff";
@@ -77,7 +77,7 @@ async fn closed_tournament_table_keeps_results_and_display_names(db: &TestDb) {
     }
 }
 
-async fn later_pages_of_results_ignore_new_hands(db: &TestDb) {
+async fn later_pages_of_results_exclude_hands_played_since_first_page(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let mut room = Room::open(server.client.clone(), 2).await;
     room.play(1).await;
@@ -100,7 +100,7 @@ async fn later_pages_of_results_ignore_new_hands(db: &TestDb) {
     assert_eq!(fetch_page("", 0, &token).await, rest);
 }
 
-async fn sliced_reads_count_each_row_exactly_once(db: &TestDb) {
+async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb) {
     let plan = Plan { seed: 3, players: 8, hands: 50, pairs: Vec::new(), shared_hands: 0, cheating: 0.0 };
     let mut hands = plan.play().map(|(hand, events)| Facts::from_hand(&hand, &events));
     let facts = hands.find(|it| it.flows().any(|flow| flow.chips > it.small_bet)).expect("a large pot");

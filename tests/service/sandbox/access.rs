@@ -70,7 +70,7 @@ async fn query_reflection(address: SocketAddr, query: MessageRequest) -> Option<
 }
 
 #[tokio::test]
-async fn serve_without_access_control_hides_sandbox_service() {
+async fn serve_does_not_expose_sandbox_service_even_without_access_control() {
     let folder = tempfile::tempdir().expect("a folder");
     let real = serve(folder.path(), &[]);
     let sandbox = Sandbox::spawn(&mut command(&["sandbox"]));

@@ -118,7 +118,7 @@ async fn concurrent_case_changes_at_two_dealers_stay_consistent() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn unfinished_upgrade_from_schema_19_rejects_only_case_ids() {
+async fn case_ids_are_rejected_until_upgrade_from_schema_19_is_finished() {
     let db = TestDb::postgres().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 19").await;
     let mut s = TestServer::with_store(db.store().await).await;

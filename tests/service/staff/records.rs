@@ -10,9 +10,9 @@ use support::test_server::TestServer;
 use super::{error_reason, records, reinstate, restore, revoke, suspend};
 use crate::api::calls::{change, check_all, invalid_field, read, refusal};
 
-support::on_both_stores!(staff_requests_are_recorded_once_unless_invalid);
+support::on_both_stores!(valid_staff_requests_are_recorded_once_and_invalid_ones_are_rejected);
 
-async fn staff_requests_are_recorded_once_unless_invalid(db: &TestDb) {
+async fn valid_staff_requests_are_recorded_once_and_invalid_ones_are_rejected(db: &TestDb) {
     let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
     let first = pb::SuspendPlayerRequest { block_withdrawals: true, reason: "'); <b>=1 é".to_owned(), ..suspend(1) };
@@ -38,11 +38,11 @@ async fn staff_requests_are_recorded_once_unless_invalid(db: &TestDb) {
         (change!(staff.reinstate_player(reinstate(9))), refusal!("PLAYER_NOT_FOUND")),
         (change!(staff.suspend_player(for_player(""))), invalid_field("player_id", "1 to 64")),
         (change!(staff.suspend_player(for_player("house"))), invalid_field("player_id", "a player")),
-        (change!(staff.suspend_player(with_reason(""))), invalid_field("reason", "why")),
-        (change!(staff.suspend_player(with_reason("  "))), invalid_field("reason", "why")),
+        (change!(staff.suspend_player(with_reason(""))), invalid_field("reason", "a short explanation")),
+        (change!(staff.suspend_player(with_reason("  "))), invalid_field("reason", "a short explanation")),
         (change!(staff.suspend_player(with_reason("a\0"))), invalid_field("reason", "control")),
         (change!(staff.suspend_player(with_reason(&"x".repeat(201)))), invalid_field("reason", "1 to 200")),
-        (change!(staff.revoke_tokens(no_reason)), invalid_field("reason", "why")),
+        (change!(staff.revoke_tokens(no_reason)), invalid_field("reason", "a short explanation")),
         (change!(staff.revoke_tokens(revoke(""))), invalid_field("name", "1 to 200")),
         (read!(staff.revoke_tokens(no_request_id)), invalid_field("request_id", "1 to 64")),
         (read!(staff.suspend_player(reused)), refusal!("REQUEST_ID_REUSED")),

@@ -16,7 +16,7 @@ use super::{error_reason, records, restore, revoke};
 use crate::identity::auth_server::{AuthServer, issue_token, now_micros, signing_key};
 use crate::identity::tokens::token_with_claims;
 
-support::on_both_stores!(revocation_covers_older_and_undated_tokens_across_restart);
+support::on_both_stores!(revocation_rejects_older_and_undated_tokens_even_after_restart);
 async fn is_accepted(server: &AuthServer, token: &str) -> bool {
     let outcome =
         error_reason(server.client_with_token(token).await.server.get_server_info(pb::GetServerInfoRequest {}).await);
@@ -32,7 +32,7 @@ async fn accepted_token_names(server: &AuthServer, tokens: &[(&'static str, Stri
     names.join(" ")
 }
 
-async fn revocation_covers_older_and_undated_tokens_across_restart(db: &TestDb) {
+async fn revocation_rejects_older_and_undated_tokens_even_after_restart(db: &TestDb) {
     let server = AuthServer::with_store(db.store().await).await;
     let issued =
         |iat: Value| token_with_claims(&json!({ "sub": "lobby", "iat": iat, "exp": now_micros() / 1_000_000 + 3600 }));
@@ -128,7 +128,7 @@ async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn revocation_poll_reads_all_pages_and_detects_reused_number() {
+async fn polling_for_revocations_reads_all_pages_and_detects_reused_record_number() {
     let db = TestDb::postgres().await;
     let server = AuthServer::with_store(db.store().await).await;
     for (prefix, count) in [("many", 4001), ("restored", 1)] {

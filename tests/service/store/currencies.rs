@@ -4,7 +4,8 @@ use razz_dealer::engine::{Currency, PlayerId, TableCommand};
 use razz_dealer::ledger::{HOUSE, TransferKind};
 use razz_dealer::replay::PlayedWallet;
 use razz_dealer::store::{
-    Commit, OwnerTransfers, Store, StoreError, StoredWallet, TransferCursor, TransferQuery, TransfersOf, WalletFilter,
+    Commit, PlayerTransferQuery, Store, StoreError, StoredWallet, TransferCursor, TransferQuery, TransfersOf,
+    WalletFilter,
 };
 use support::model::{Model, chips, currency, player, request_key, transfer};
 
@@ -113,18 +114,18 @@ pub(super) async fn owner_transfers_are_listed_by_time_across_currencies(store: 
         tokio::time::sleep(std::time::Duration::from_millis(2)).await;
     }
     let lists = store.wallet_lists().expect("lists");
-    let all = OwnerTransfers { owner: player("ann"), from: None, until: None, oldest_first: true };
-    let listed = lists.transfers_of_owner(&all, None, 9).await.expect("transfers");
+    let all = PlayerTransferQuery { owner: player("ann"), from: None, until: None, oldest_first: true };
+    let listed = lists.player_transfers(&all, None, 9).await.expect("transfers");
     let time = |index: usize| Some(listed[index].stored.stored_at);
-    let cases: [(OwnerTransfers, &[i64]); 3] = [
+    let cases: [(PlayerTransferQuery, &[i64]); 3] = [
         (all.clone(), &[1, 2, 4, 5, 7]),
-        (OwnerTransfers { oldest_first: false, ..all.clone() }, &[7, 5, 4, 2, 1]),
-        (OwnerTransfers { from: time(1), until: time(4), ..all }, &[2, 4, 5]),
+        (PlayerTransferQuery { oldest_first: false, ..all.clone() }, &[7, 5, 4, 2, 1]),
+        (PlayerTransferQuery { from: time(1), until: time(4), ..all }, &[2, 4, 5]),
     ];
     for (query, expected) in cases {
         for limit in 1..=3 {
             let page = async |after: Option<TransferCursor>, limit| {
-                lists.transfers_of_owner(&query, after.as_ref(), limit).await
+                lists.player_transfers(&query, after.as_ref(), limit).await
             };
             let found = read_all_pages(limit, TransferCursor::from_transfer, page).await;
             assert_eq!(found.iter().map(|one| one.transfer.gain()).collect::<Vec<_>>(), expected, "{query:?}");

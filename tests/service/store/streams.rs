@@ -56,14 +56,15 @@ pub(super) async fn committed_records_can_be_read_back(store: SharedStore) {
     assert!(stored.idle < Duration::from_mins(1), "{:?}", stored.idle);
     if let Some(reads) = store.parts().catch_up {
         for (count, seen) in (1..).zip(&stored.records) {
-            let progress = reads.progress(model.id, hand.id, seen.seq).await.expect("read").expect("the table's");
+            let progress = reads.read_progress(model.id, hand.id, seen.seq).await.expect("read").expect("the table's");
             assert_eq!((progress.position, &progress.added.records[..]), (position, &stored.records[count..]));
             let idle = progress.added.idle;
             assert!(seen.seq == hand.tip.seq || (stored.idle..Duration::from_mins(2)).contains(&idle), "{idle:?}");
         }
-        let ahead = reads.progress(model.id, hand.id, hand.tip.seq.next()).await.expect("read").expect("the table's");
+        let ahead =
+            reads.read_progress(model.id, hand.id, hand.tip.seq.next()).await.expect("read").expect("the table's");
         assert!(ahead.added.records.is_empty() && ahead.position.hand.seq <= hand.tip.seq, "{ahead:?}");
-        assert_eq!(reads.progress(TableId([9; 16]), hand.id, hand.tip.seq).await, Ok(None));
+        assert_eq!(reads.read_progress(TableId([9; 16]), hand.id, hand.tip.seq).await, Ok(None));
     }
     let played = PlayedHand::replay(hand.id, &stored.records).expect("one chain from the first record on");
     assert_eq!(played.hand.outcome(), model.table.hand().outcome());

@@ -33,7 +33,7 @@ async fn create_transfers(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)
     commit_after_delay(store, &mut first, |model| model.leave(1, "leave")).await;
     commit_after_delay(store, &mut first, |model| model.withdraw(1, "withdraw", 4)).await;
 
-    let of = |player, units, kind| Transfer::of_wallet(&player, chips(units), kind);
+    let of = |player, units, kind| Transfer::for_wallet(&player, chips(units), kind);
     let of_player = |units, kind| of(player.clone(), units, kind);
     let table = first.id;
     let other = second.id;

@@ -58,7 +58,7 @@ fn single_span<'a>(spans: &'a [Span], name: &str) -> &'a Span {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn action_trace_metrics_and_logs_are_flushed_on_shutdown() {
+async fn traces_metrics_and_logs_of_an_action_are_flushed_on_shutdown() {
     let (received, collector) = Collector::start().await;
     let folder = tempfile::tempdir().expect("a folder");
     let mut command = serve_with_collector(&folder.path().join("x.db"), collector);

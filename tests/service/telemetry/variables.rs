@@ -44,7 +44,7 @@ fn received_signals(received: &Collector) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn otel_variables_route_each_signal() {
+async fn otel_variables_select_where_traces_metrics_and_logs_are_sent() {
     // Each row holds the variables, the signals expected at collectors A and B, and the expected warning.
     for (variables, at_a, at_b, warning) in [
         ("*_ENDPOINT=@A SDK_DISABLED=TRUE *_LOGS_ENDPOINT=@B *_PROTOCOL=http/protobuf", "", "", ""),

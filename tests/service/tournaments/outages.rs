@@ -19,9 +19,9 @@ use super::{
 };
 
 on_both_stores!(
-    tables_stay_at_same_level_through_pauses_move_and_outage,
-    restart_rewinds_out_of_break_and_finishes_copying_pause,
-    heartbeats_run_only_while_an_open_table_needs_them,
+    tournament_tables_keep_same_level_through_pauses_player_move_and_outage,
+    restart_rewinds_clock_to_before_break_and_copies_stored_pause_to_tables,
+    tournament_clock_has_heartbeats_only_while_an_open_table_needs_them,
 );
 
 /// Moves the last heartbeat three hours back, to simulate an outage.
@@ -86,7 +86,7 @@ async fn play_until_second_hand(clients: &mut [Client; 2], mut settings: pb::Tab
     pause_state(&resumed.table.expect("a table")).1
 }
 
-async fn tables_stay_at_same_level_through_pauses_move_and_outage(db: &TestDb) {
+async fn tournament_tables_keep_same_level_through_pauses_player_move_and_outage(db: &TestDb) {
     let (dealers, mut clients) = start_dealers(db, None).await;
     let began = now_ms();
     let before = play_until_second_hand(&mut clients, cup_settings(3 * HOUR + 60, true)).await;
@@ -111,7 +111,7 @@ async fn tables_stay_at_same_level_through_pauses_move_and_outage(db: &TestDb) {
     db.reconcile().await;
 }
 
-async fn restart_rewinds_out_of_break_and_finishes_copying_pause(db: &TestDb) {
+async fn restart_rewinds_clock_to_before_break_and_copies_stored_pause_to_tables(db: &TestDb) {
     let dealer = db.serve();
     let settings = cup_settings(4 * HOUR + 60, true);
     let client = &mut dealer.client().await;
@@ -136,7 +136,7 @@ async fn restart_rewinds_out_of_break_and_finishes_copying_pause(db: &TestDb) {
     db.reconcile().await;
 }
 
-async fn heartbeats_run_only_while_an_open_table_needs_them(db: &TestDb) {
+async fn tournament_clock_has_heartbeats_only_while_an_open_table_needs_them(db: &TestDb) {
     let dealer = db.serve();
     let client = &mut dealer.client().await;
     open_table(client, TABLE, &cup_settings(1, false), &[]).await;
@@ -202,7 +202,7 @@ async fn check_real_outage(db: TestDb, fault: Fault) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run --long"]
-async fn real_outage_of_three_levels_stops_tournament_clock() {
+async fn tournament_clock_stops_during_real_outage_that_lasts_three_levels() {
     let on_server = async |fault| Box::pin(check_real_outage(TestDb::postgres().await, fault)).await;
     let on_file = Box::pin(check_real_outage(TestDb::sqlite(), Fault::Kill));
     tokio::join!(on_file, on_server(Fault::Kill), on_server(Fault::Freeze), on_server(Fault::LoseDatabase));

@@ -26,7 +26,7 @@ async fn dealer_with_hour_delay(db: &TestDb) -> (TestDealer, Arc<FaultyStore>) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn newly_seated_watcher_skips_delay_despite_full_queue() {
+async fn spectator_who_takes_seat_skips_delay_even_with_many_updates_queued() {
     let db = TestDb::postgres().await;
     let (dealer, _) = dealer_with_hour_delay(&db).await;
     let mut watch = dealer.watch(&viewer(3), None).await;
@@ -47,7 +47,7 @@ async fn newly_seated_watcher_skips_delay_despite_full_queue() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn seat_change_does_not_reveal_winner_to_spectators() {
+async fn stack_of_player_who_changes_seats_does_not_reveal_winner_to_spectators() {
     let db = TestDb::postgres().await;
     let (mut dealer, _) = dealer_with_hour_delay(&db).await;
     dealer.play_hand().await;
@@ -135,7 +135,7 @@ async fn resume_token_with_another_tables_hand_is_rejected() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn spectator_who_takes_seat_gets_pending_deal_with_its_hand() {
+async fn spectator_who_takes_seat_sees_the_delayed_hand_in_next_update() {
     let db = TestDb::postgres().await;
     let (dealer, _) = dealer_with_hour_delay(&db).await;
     let mut watch = dealer.watch(&viewer(3), None).await;

@@ -18,8 +18,8 @@ const LONG_DELAY_MS: u32 = 600_000;
 
 support::on_both_stores! {
     hand_is_hidden_from_spectators_until_delay_passes,
-    action_with_spectator_as_viewer_is_rejected,
-    retry_by_former_player_respects_spectator_delay,
+    action_is_rejected_if_response_is_requested_for_a_spectator,
+    player_who_has_left_cannot_bypass_spectator_delay_by_retrying,
     hand_keeps_its_initial_spectator_delay,
     watcher_who_takes_seat_gets_updates_without_delay,
     spectator_stream_starts_at_last_released_hand,
@@ -73,7 +73,7 @@ async fn hand_is_hidden_from_spectators_until_delay_passes(db: &TestDb) {
 }
 
 /// Without the delay, a player who has left could follow the next hand by retrying `LeaveSeat`.
-async fn retry_by_former_player_respects_spectator_delay(db: &TestDb) {
+async fn player_who_has_left_cannot_bypass_spectator_delay_by_retrying(db: &TestDb) {
     let (mut test_dealer, store) = dealer_with_movable_clock(db, 3, LONG_DELAY_MS).await;
     let leave = TableCommand::LeaveSeat { player: player(3), after_hand: false };
     let own = RequestContext { actor: "player:p3".to_owned(), ..context() };
@@ -90,7 +90,7 @@ async fn retry_by_former_player_respects_spectator_delay(db: &TestDb) {
 }
 
 /// A platform can request the response to an action as any player, including a spectator.
-async fn action_with_spectator_as_viewer_is_rejected(db: &TestDb) {
+async fn action_is_rejected_if_response_is_requested_for_a_spectator(db: &TestDb) {
     let (mut test_dealer, _) = dealer_with_movable_clock(db, 2, LONG_DELAY_MS).await;
     let hand = test_dealer.deal().await;
     let (seat, action) = test_dealer.bots.choose(&hand.view).expect("a turn");

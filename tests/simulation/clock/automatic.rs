@@ -68,7 +68,7 @@ async fn zero_deal_delay_deals_next_hand_immediately() {
 
 /// The table is closed, and the dealer dies before it frees the seat of a player who is leaving.
 #[tokio::test]
-async fn player_leaving_closed_table_is_paid_after_dealer_dies() {
+async fn player_leaving_closed_table_is_paid_even_if_dealer_dies() {
     let mut settings = settings();
     settings.hand.clock = Clock::default();
     let mut room = Room::new(settings, 2, 2).await;
@@ -125,7 +125,7 @@ async fn leaving_player_is_folded_and_unseated_at_hand_end() {
 
 /// The first dealer still holds the timer of a long turn, when the second dealer ends the hand and dies.
 #[tokio::test]
-async fn stale_timer_does_not_prevent_takeover() {
+async fn stale_timer_does_not_stop_dealer_from_taking_over_table() {
     let mut settings = TableSettings { deal_after_ms: Some(3_000), ..settings() };
     settings.hand.clock.time_bank_ms = 60_000;
     let mut room = Room::new(settings, 2, 2).await;
@@ -139,7 +139,7 @@ async fn stale_timer_does_not_prevent_takeover() {
 
 /// The dealer dies before it settles the hand.
 #[tokio::test]
-async fn long_action_clock_does_not_delay_settlement_takeover() {
+async fn surviving_dealer_settles_hand_without_waiting_for_long_action_clock() {
     let mut settings = settings();
     settings.hand.clock.time_to_act_ms = 3_600_000;
     settings.hand.settle_after_ms = 5_000;
@@ -154,7 +154,7 @@ async fn long_action_clock_does_not_delay_settlement_takeover() {
 
 /// `recover` settles the hands that it lists as due, even if the time to act is longer than the wait for `Settle`.
 #[tokio::test]
-async fn settle_due_settles_hand_only_after_delay() {
+async fn settle_due_skips_hand_until_its_settlement_delay_has_passed() {
     let mut settings = settings();
     settings.hand.settle_after_ms = 5_000;
     let mut room = Room::new(settings, 2, 2).await;

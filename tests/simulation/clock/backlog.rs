@@ -74,7 +74,7 @@ async fn r38_late_action_during_timer_backlog_uses_time_bank() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn r40_stalled_timer_backlog_restarts_remaining_clocks() {
+async fn r40_stall_during_timer_backlog_restarts_remaining_action_clocks() {
     let room = room_halfway_through_backlog().await;
     room.pause(1_000);
     let [timed_out, restarted] = drain_backlog(room).await;

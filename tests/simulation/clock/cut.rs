@@ -25,7 +25,7 @@ async fn room_awaiting_cuts(dealers: usize) -> Room {
 }
 
 #[tokio::test]
-async fn cut_time_starts_at_opening_and_action_clock_at_deal() {
+async fn cut_timer_starts_when_hand_opens_and_action_clock_when_cards_are_dealt() {
     for both_cut in [false, true] {
         let mut room = room_awaiting_cuts(2).await;
         room.wait(3_000).await;
@@ -47,7 +47,7 @@ async fn cut_time_starts_at_opening_and_action_clock_at_deal() {
 }
 
 #[tokio::test]
-async fn late_cut_is_accepted_until_deck_is_cut() {
+async fn cut_after_deadline_is_accepted_until_dealer_cuts_the_deck() {
     let mut room = room_awaiting_cuts(2).await;
     room.pause(5_500);
     room.cut(1, 1, 1).await.expect("no dealer was faster");
@@ -58,7 +58,7 @@ async fn late_cut_is_accepted_until_deck_is_cut() {
 }
 
 #[tokio::test]
-async fn dead_cutting_program_delays_only_one_hand() {
+async fn player_who_stops_sending_cuts_delays_only_one_hand() {
     let mut room = room_awaiting_cuts(1).await;
     assert!(room.cut(0, 1, 1).await.expect("in time").cut.is_some());
     room.wait(5_000).await;
@@ -88,7 +88,7 @@ async fn wait_for_cuts_ends_promptly_after_dealer_is_killed() {
 }
 
 #[tokio::test]
-async fn long_turn_after_cut_is_taken_over_without_polling() {
+async fn second_dealer_does_not_poll_after_cut_but_takes_over_if_first_dies() {
     let mut room = room_awaiting_cuts(2).await;
     // The second dealer loads the hand once, and learns that the deck has been cut.
     room.wait(15_000).await;

@@ -46,7 +46,7 @@ fn timed_out_fold_events(seat: u8) -> [String; 2] {
 }
 
 #[tokio::test]
-async fn r42_player_absent_via_other_dealer_is_folded_immediately() {
+async fn r42_player_who_sits_out_or_leaves_via_other_dealer_is_folded_immediately() {
     for (turn, leaves) in [(1, false), (2, false), (1, true), (2, true)] {
         let (mut room, seen, order) = deal_tournament_hand().await;
         let leave = TableCommand::LeaveSeat { player: player(order[turn]), after_hand: true };
@@ -57,7 +57,7 @@ async fn r42_player_absent_via_other_dealer_is_folded_immediately() {
 }
 
 #[tokio::test]
-async fn r42_sit_in_via_other_dealer_restores_full_time() {
+async fn r42_sitting_in_via_other_dealer_restores_full_time_to_act() {
     let (mut room, seen, [_, second, _]) = deal_tournament_hand().await;
     room.change(sit_out(second, true)).await;
     change_via_second_dealer(&mut room, sit_out(second, false)).await;
@@ -69,7 +69,7 @@ async fn r42_sit_in_via_other_dealer_restores_full_time() {
 }
 
 #[tokio::test]
-async fn r42_sit_out_takes_effect_after_its_dealer_dies() {
+async fn r42_sit_out_takes_effect_even_if_dealer_that_received_it_dies() {
     let (mut room, seen, [_, second, _]) = deal_tournament_hand().await;
     change_via_second_dealer(&mut room, sit_out(second, true)).await;
     room.dealers[1] = None;
@@ -115,7 +115,7 @@ async fn r38_reconnect_via_other_dealer_keeps_announced_deadline() {
 const FOLD_TO_BRING_IN: [Action; 3] = [Action::BringIn, Action::Fold, Action::Fold];
 
 #[tokio::test]
-async fn r45_leave_via_other_dealer_frees_seats_at_hand_end() {
+async fn r45_leave_or_close_via_other_dealer_frees_seats_when_hand_ends() {
     // Closing the table causes four events: three players leave, and then the table closes.
     for (command, expected_events) in
         [(TableCommand::LeaveAfterPlay { player: player(1) }, 1), (TableCommand::CloseAfterHand, 4)]

@@ -32,7 +32,7 @@ async fn play_out(room: &mut Room) {
 }
 
 #[tokio::test]
-async fn sit_out_limit_counts_from_sit_out_or_from_enabling_limit() {
+async fn sit_out_limit_runs_from_when_player_sat_out_or_limit_was_enabled() {
     let unlimited = || TableCommand::ChangeSettings(settings());
     // Each case lists the commands to send 30 seconds after player 1 sits out, and how many seconds after those
     // commands the player loses the seat.

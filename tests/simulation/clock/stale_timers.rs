@@ -28,7 +28,7 @@ async fn commit_ahead_of_timer(room: &mut Room, millis: i64, change: TableComman
 }
 
 #[tokio::test]
-async fn sit_in_ahead_of_queued_time_out_restores_full_time() {
+async fn sitting_in_just_before_queued_time_out_restores_full_time_to_act() {
     for time_to_act_ms in [15_000, 0] {
         let mut settings = settings();
         settings.hand.clock = Clock { time_to_act_ms, ..Clock::default() };
@@ -47,7 +47,7 @@ async fn sit_in_ahead_of_queued_time_out_restores_full_time() {
 
 /// Also covers a timer that fires late, which would otherwise restart the clock.
 #[tokio::test]
-async fn disconnect_ahead_of_queued_time_out_grants_reconnect_time() {
+async fn disconnecting_just_before_queued_time_out_grants_reconnect_time() {
     for late in [0, 500] {
         let mut room = Room::new(with_clock(0, 20_000), 1, 3).await;
         room.deal().await;

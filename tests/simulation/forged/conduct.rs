@@ -263,7 +263,7 @@ async fn early_time_out_of_absent_player_is_only_a_warning() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn accumulated_backward_time_steps_cause_warning() {
+async fn small_backward_time_steps_that_add_up_cause_audit_warning() {
     let forgery = Forgery::new().await;
     let first = &forgery.originals.iter().find(|it| matches!(it.stream, Stream::Hand(_))).expect("a hand").stream;
     forgery.rewrite(|Original { stream, record }| {

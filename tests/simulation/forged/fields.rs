@@ -125,7 +125,7 @@ fn documented_fields(heading: &str) -> BTreeSet<String> {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn every_forged_field_is_detected_or_documented() {
+async fn forging_any_record_field_is_detected_unless_documented_as_undetectable() {
     let forgery = Forgery::new().await;
     let pool = DescriptorPool::decode(DESCRIPTORS).expect("descriptors");
     let messages = pool.all_messages();

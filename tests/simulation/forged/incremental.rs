@@ -1,7 +1,7 @@
-//! Audits each forgery both in full and incrementally, from the marks just before the forged record. The tests
-//! therefore fail if the marks lack state that a check needs.
+//! Audits each forgery both in full and incrementally, from the baselines just before the forged record. The tests
+//! therefore fail if the baselines lack state that a check needs.
 
-use razz_dealer::audit::{Extent, Marks, Report, Scope, Witness, check_since};
+use razz_dealer::audit::{Baselines, Extent, Report, Scope, Witness, check_since};
 use razz_dealer::evidence::{Leaf, Subject};
 
 use super::Forgery;
@@ -25,33 +25,34 @@ impl Forgery {
     }
 
     /// Runs an audit against a log whose head covers the first `hashed` leaves.
-    async fn audit(&self, hashed: usize, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
+    async fn audit(&self, hashed: usize, earlier: &Baselines, extent: Extent) -> (Report, Option<Baselines>) {
         let log = AuditedLog::new(self.leaves(), hashed);
         self.store.data().audited_log = log;
-        let (report, marks) = check_since(&*self.store, &Scope::default(), earlier, extent, &mut |_| {}).await;
-        (report, marks.expect("a whole audit"))
+        let (report, baselines) = check_since(&*self.store, &Scope::default(), earlier, extent, &mut |_| {}).await;
+        (report, baselines.expect("a whole audit"))
     }
 
-    /// Audits the original history at each size of the log, and saves the resulting marks.
-    pub(super) async fn collect_marks(&mut self) {
+    /// Audits the original history at each size of the log, and saves the resulting baselines.
+    pub(super) async fn collect_baselines(&mut self) {
         for hashed in 0..=self.leaves().len() {
-            let (report, marks) = self.audit(hashed, self.marks.last().unwrap_or(&Marks::default()), Extent::New).await;
+            let (report, baselines) =
+                self.audit(hashed, self.baselines.last().unwrap_or(&Baselines::default()), Extent::New).await;
             assert_eq!((report.records.findings, report.log, report.warnings), (vec![], vec![], vec![]));
-            self.marks.push(marks.expect("marks"));
+            self.baselines.push(baselines.expect("baselines"));
         }
     }
 
-    /// Returns the report of a full audit, which must detect the rewritten log if its marks cover the forged record.
-    /// Also checks that an incremental audit from just before the forged record reaches the same verdict.
+    /// Returns the report of a full audit, which must detect the rewritten log if its baselines cover the forged
+    /// record. Also checks that an incremental audit from just before the forged record reaches the same verdict.
     pub(super) async fn reconcile(&self) -> Report {
         let leaves = self.leaves();
         let honest = self.store.data().log.queue.clone();
         let all = leaves.len();
         let same = leaves.iter().zip(&honest).take_while(|(one, other)| one == other).count();
-        let (full, marks) = self.audit(all, &self.marks[all], Extent::Full).await;
+        let (full, baselines) = self.audit(all, &self.baselines[all], Extent::Full).await;
         let is_rewritten = full.log.iter().any(|found| found.witness == Witness::Checkpoint);
-        assert_eq!([is_rewritten, marks.is_none()], [same < all; 2], "{:#?}", full.log);
-        let (incremental, _) = self.audit(all, &self.marks[same], Extent::New).await;
+        assert_eq!([is_rewritten, baselines.is_none()], [same < all; 2], "{:#?}", full.log);
+        let (incremental, _) = self.audit(all, &self.baselines[same], Extent::New).await;
         let verdict = |report: &Report| report.records.findings.is_empty().then(|| report.warnings.clone());
         assert_eq!(verdict(&incremental), verdict(&full), "after leaf {same}: {incremental:#?}\n{full:#?}");
         full
@@ -60,14 +61,14 @@ impl Forgery {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn incremental_audit_from_any_leaf_matches_full_audit_marks() {
+async fn incremental_audit_from_any_leaf_matches_full_audit_baselines() {
     let forgery = Forgery::new().await;
-    let all = forgery.marks.len() - 1;
-    assert_eq!(forgery.marks[all].hands(), forgery.store.data().hands.len() as u64);
-    for (hashed, marks) in forgery.marks.iter().enumerate() {
-        assert_eq!(forgery.audit(hashed, &Marks::default(), Extent::Full).await.1.as_ref(), Some(marks));
-        let (report, next) = forgery.audit(all, marks, Extent::New).await;
-        assert_eq!(next.as_ref(), forgery.marks.last(), "after leaf {hashed}");
-        assert_eq!(marks.hands() + report.records.progress.hands, forgery.marks[all].hands());
+    let all = forgery.baselines.len() - 1;
+    assert_eq!(forgery.baselines[all].hand_count(), forgery.store.data().hands.len() as u64);
+    for (hashed, baselines) in forgery.baselines.iter().enumerate() {
+        assert_eq!(forgery.audit(hashed, &Baselines::default(), Extent::Full).await.1.as_ref(), Some(baselines));
+        let (report, next) = forgery.audit(all, baselines, Extent::New).await;
+        assert_eq!(next.as_ref(), forgery.baselines.last(), "after leaf {hashed}");
+        assert_eq!(baselines.hand_count() + report.records.progress.hands, forgery.baselines[all].hand_count());
     }
 }

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use prost::Message;
-use razz_dealer::audit::Marks;
+use razz_dealer::audit::Baselines;
 use razz_dealer::fairness::Root;
 use razz_dealer::pb::record as pb;
 use razz_dealer::record::{Hash, Micros, Sealed, Stream, Tip, WalletRecord};
@@ -30,8 +30,8 @@ struct Forgery {
     store: Arc<MemoryStore>,
     /// The original records, ordered so that each follows the records whose hashes it depends on.
     originals: Vec<Original>,
-    /// The marks that an audit of the original history saves, indexed by the size of the log.
-    marks: Vec<Marks>,
+    /// The baselines that an audit of the original history saves, indexed by the size of the log.
+    baselines: Vec<Baselines>,
 }
 
 impl Forgery {
@@ -40,9 +40,9 @@ impl Forgery {
     }
 
     async fn from_store(store: Arc<MemoryStore>) -> Forgery {
-        let mut forgery = Forgery { store, originals: Vec::new(), marks: Vec::new() };
+        let mut forgery = Forgery { store, originals: Vec::new(), baselines: Vec::new() };
         forgery.read_originals();
-        forgery.collect_marks().await;
+        forgery.collect_baselines().await;
         forgery
     }
 

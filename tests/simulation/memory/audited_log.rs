@@ -7,8 +7,8 @@ use async_trait::async_trait;
 use razz_dealer::evidence::{Frontier, Head, Subject, Subtree};
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::store::{
-    Advance, HandColumns, KnownLeaf, LinkedRecord, LogAudit, LogStore, SealedDeck, StoreError, StoredLeaf, StoredLog,
-    TableColumns, Total,
+    HandColumns, HeadUpdate, KnownLeaf, LinkedRecord, LogAudit, LogStore, SealedDeck, StoreError, StoredLeaf,
+    StoredLog, TableColumns, Total,
 };
 use uuid::Uuid;
 
@@ -55,11 +55,11 @@ impl LogStore for MemoryStore {
         Ok(all.into_iter().filter(|one| one.level == level && indexes.contains(&one.index)).collect())
     }
 
-    async fn append(&self, _: u32) -> StoreResult<u64> {
+    async fn append_queued(&self, _: u32) -> StoreResult<u64> {
         panic!("an audit only reads")
     }
 
-    async fn advance(&self, _: &StoredLog, _: &Advance) -> StoreResult<bool> {
+    async fn update_head(&self, _: &StoredLog, _: &HeadUpdate) -> StoreResult<bool> {
         panic!("an audit only reads")
     }
 
@@ -67,7 +67,7 @@ impl LogStore for MemoryStore {
         panic!("an audit only reads")
     }
 
-    async fn find(&self, _: &Subject) -> StoreResult<Vec<StoredLeaf>> {
+    async fn find_leaves(&self, _: &Subject) -> StoreResult<Vec<StoredLeaf>> {
         panic!("an audit reads whole series")
     }
 
@@ -101,7 +101,7 @@ impl LogAudit for MemoryStore {
         Ok(data.deposited.keys().map(|currency| (currency.as_str().to_owned(), data.total(currency))).collect())
     }
 
-    async fn queued(&self, _: i64, _: u32) -> StoreResult<Vec<(i64, Vec<u8>)>> {
+    async fn queued_leaves(&self, _: i64, _: u32) -> StoreResult<Vec<(i64, Vec<u8>)>> {
         Ok(Vec::new())
     }
 
@@ -113,7 +113,7 @@ impl LogAudit for MemoryStore {
         Ok(Vec::new())
     }
 
-    async fn ends_from(&self, _: i64, _: u32) -> StoreResult<Vec<(i64, Uuid)>> {
+    async fn ended_hands_from(&self, _: i64, _: u32) -> StoreResult<Vec<(i64, Uuid)>> {
         Ok(Vec::new())
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use razz_dealer::evidence::{Head, Leaf, Subject, Subtree, TreeHash};
 use razz_dealer::record::Hash;
-use razz_dealer::store::Advance;
+use razz_dealer::store::HeadUpdate;
 
 /// The rows that `advance` writes.
 #[derive(Clone, Default)]
@@ -41,7 +41,7 @@ impl LogRows {
         count as u64
     }
 
-    pub fn advance(&mut self, to: &Advance) {
+    pub fn advance(&mut self, to: &HeadUpdate) {
         assert!(to.head.size <= self.confirmed_leaves as u64, "a head covers leaves that a failover can lose");
         let TreeRows { head, checkpoint, subtrees } = &mut self.hashed;
         assert!(to.head.size > head.size || to.head == *head, "the log only grows");

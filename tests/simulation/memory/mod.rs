@@ -72,7 +72,7 @@ fn page<T>(rows: impl Iterator<Item = T>, limit: u32) -> Vec<T> {
 
 #[async_trait]
 impl CatchUp for MemoryStore {
-    async fn progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
+    async fn read_progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
         let Some(position) = self.position(table, Some(hand)).await? else { return Ok(None) };
         let mut data = self.data();
         let added = data.hands.get(&hand).map_or_else(StoredHand::default, |hand| {
@@ -246,7 +246,7 @@ impl Store for MemoryStore {
         self.data().commit(epoch, &commit)
     }
 
-    async fn oldest_dealer(&self) -> Result<i64, StoreError> {
+    async fn oldest_dealer_schema(&self) -> Result<i64, StoreError> {
         Ok(i64::MAX)
     }
 

@@ -129,7 +129,7 @@ impl StaffStore for SimulatedStore {
         .await
     }
 
-    async fn remove_pending(&self, id: &str) -> Result<(), StoreError> {
+    async fn clear_pending_suspension(&self, id: &str) -> Result<(), StoreError> {
         self.write(async { Ok(self.store.data().staff.pending.remove(id)) }).await.map(drop)
     }
 }
@@ -188,7 +188,7 @@ impl ClockStore for SimulatedStore {
         .await
     }
 
-    async fn mark_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {
+    async fn mark_clock_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {
         self.write(async {
             if let Some((clock, copied)) = self.store.data().staff.clocks.get_mut(key)
                 && clock.stops.version == version

@@ -93,7 +93,7 @@ impl ForgedDb {
                 Operation::Transfer(transfer) => db.append_transfer(transfer.clone(), &origin),
                 Operation::Deposit(player, amount) => {
                     let kind = if *amount > 0 { TransferKind::Deposit } else { TransferKind::Withdrawal };
-                    db.append_transfer(Transfer::of_wallet(player, chips(amount.abs()), kind), &origin)
+                    db.append_transfer(Transfer::for_wallet(player, chips(amount.abs()), kind), &origin)
                 }
             }?;
         }

@@ -113,19 +113,19 @@ async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Rece
 /// Warns about each hand whose ID is not in any receipt. Returns the number of such hands, plus the number of partly
 /// written receipt lines.
 fn warn_about_unknown_hands(receipts: &Receipts) -> usize {
-    for (table, number) in receipts.hands_not_shown() {
+    for (table, number) in receipts.hands_without_id() {
         warn(&format!(
             "no evidence for hand {number} of table {table}: it was not shown to your cutting program, so no receipt \
              has its ID"
         ));
     }
-    if receipts.hands_not_shown().next().is_some() {
+    if receipts.hands_without_id().next().is_some() {
         warn(
             "`razz-dealer hands --table TABLE_ID` lists the IDs of these hands. You did not cut them, so none can \
              count as full",
         );
     }
-    receipts.hands_not_shown().count() + receipts.torn_lines()
+    receipts.hands_without_id().count() + receipts.torn_line_count()
 }
 
 /// Fetches the evidence of a hand, retrying while rate-limited. Fetching many hands soon hits a player's rate limit.

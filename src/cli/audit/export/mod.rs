@@ -25,7 +25,7 @@ use crate::history::phh;
 use crate::ledger::TableId;
 use crate::pb::{self, ExportFormat};
 use crate::store::{HandEnd, HandQuery};
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 /// Options of `export`.
 #[derive(Clone, Debug, clap::Args)]
@@ -184,7 +184,7 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
     };
     let mut export = dealer
         .begin_export(query, viewer.clone(), HandEnd::default())
-        .with_tables(format.needs_table_details())
+        .with_table_lookup(format.needs_table_details())
         .with_actors(format.has_actors());
     let mut output = args.open_output()?;
     let mut counts = Counts::default();
@@ -307,7 +307,7 @@ fn finish(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::Result<u
             "" => String::new(),
             name => format!(" of the currency {name}"),
         };
-        say!("{written} {}{currency} in {}", if written == 1 { "hand" } else { "hands" }, for_terminal(&path));
+        say!("{written} {}{currency} in {}", if written == 1 { "hand" } else { "hands" }, escape_for_terminal(&path));
     }
     Ok(counts.exit_code())
 }

@@ -8,7 +8,7 @@ use crate::cli::args::VerifierKeys;
 use crate::cli::audit::checkpoint_files::{self as files, SavedCheckpoint};
 use crate::cli::output::warn;
 use crate::evidence::{Head, Verifier};
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 /// The number of bytes that checkpoints may take up in a request. A whole request is limited to 64 KiB.
 const REQUEST_BYTES: usize = 60 * 1024;
@@ -48,17 +48,18 @@ impl Checkpoints {
 
     fn add_folder(&mut self, folder: &Path, keys: &[Verifier]) -> anyhow::Result<()> {
         let before = self.verified.len();
-        let name = format!("folder {}", for_terminal(&folder.to_string_lossy()));
+        let name = format!("folder {}", escape_for_terminal(&folder.to_string_lossy()));
         for path in files::list_files(folder).with_context(|| name.clone())? {
             if path.parent() == Some(folder) && files::has_checkpoint_name(&path) {
-                self.add_all(&path, files::read_listed(&path), keys)?;
+                self.add_all(&path, files::read_regular_file(&path), keys)?;
             } else if files::is_alarm_file(folder, &path) {
                 // Skip the checkpoints saved with an alarm. One of them is the checkpoint that the watcher rejected,
                 // and it would make a rewritten log look valid.
                 self.skipped
                     .push(format!("{} is skipped: it belongs to a log watcher's alarm", files::describe_file(&path)));
             } else {
-                let (saved, skipped) = files::read_valid(&path, |checkpoint| Ok(checkpoint.verify(keys).map(drop)?));
+                let (saved, skipped) =
+                    files::read_valid_checkpoints(&path, |checkpoint| Ok(checkpoint.verify(keys).map(drop)?));
                 self.verified.extend(saved);
                 self.skipped.extend(skipped);
             }
@@ -78,7 +79,7 @@ impl Checkpoints {
         read: Vec<anyhow::Result<SavedCheckpoint>>,
         keys: &[Verifier],
     ) -> anyhow::Result<()> {
-        let context = || format!("checkpoint {}", for_terminal(&path.to_string_lossy()));
+        let context = || format!("checkpoint {}", escape_for_terminal(&path.to_string_lossy()));
         for saved in read {
             let saved = saved.with_context(context)?;
             saved.checkpoint.verify(keys).with_context(context)?;

@@ -289,12 +289,12 @@ async fn check_store(
     };
     let began_at = rfc3339(Micros(World::system().now() / 1_000_000 * 1_000_000));
     let house = HouseIdentity::read(store).await.with_context(database)?;
-    state.check_house(&house).with_context(|| file.name.clone())?;
-    let check = audit::check_since(store, scope, &state.marks, extent, &mut on_progress);
+    state.check_same_house(&house).with_context(|| file.name.clone())?;
+    let check = audit::check_since(store, scope, &state.baselines, extent, &mut on_progress);
     let (report, result) = meter.show_during(check).await;
     *outcome = CheckOutcome::from_report(&report);
-    let marks = result.map_err(|source| unfinished(report, source)).with_context(database)?;
-    let run = CompletedRun { extent, scope, began_at, house, marks };
+    let baselines = result.map_err(|source| unfinished(report, source)).with_context(database)?;
+    let run = CompletedRun { extent, scope, began_at, house, baselines };
     state.findings.update(&run, outcome);
     state.findings.compute_hashes(store).await.with_context(database)?;
     let accepted = state.findings.acknowledge(&acknowledge, &reason, &run);

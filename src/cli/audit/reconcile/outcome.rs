@@ -11,7 +11,7 @@ use super::saved_findings::MAX_FINDINGS;
 use crate::audit::{Extent, Report, SEED_DAYS};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_checked, pluralise};
-use crate::text::{for_json, for_terminal};
+use crate::text::{escape_for_terminal, escape_json};
 use crate::{grpc, pb};
 
 /// The findings, warnings and totals of one run of `reconcile`.
@@ -66,7 +66,7 @@ impl EarlierRuns {
             format!("that the log only grew, from {} to {}", self.leaves, pluralise(coverage.leaf_count, "leaf"));
         let log_hashed = coverage.log_hashed && self.extent == Extent::Full;
         let others = describe_checked(&pb::ReconcileCoverage { log_hashed, ..coverage });
-        let staff = format!("{} against the state file", count_staff_records(self.staff_records));
+        let staff = format!("{} against the state file", format_staff_record_count(self.staff_records));
         [applicable_lines([(self.has_only_grown && !self.is_first, grew), (self.staff_records > 0, staff)]), others]
             .concat()
     }
@@ -87,7 +87,7 @@ impl EarlierRuns {
             (is_incremental && has_keys, format!("seeds from more than {SEED_DAYS} days before the first new hand")),
             (
                 self.new_staff_records > 0,
-                format!("{} that no earlier check has seen", count_staff_records(self.new_staff_records)),
+                format!("{} that no earlier check has seen", format_staff_record_count(self.new_staff_records)),
             ),
             (is_incremental && self.has_dropped_findings, format!("earlier findings after the first {MAX_FINDINGS}")),
         ])
@@ -106,7 +106,7 @@ impl EarlierRuns {
     }
 }
 
-fn count_staff_records(number: usize) -> String {
+fn format_staff_record_count(number: usize) -> String {
     pluralise(number.try_into().unwrap_or(i64::MAX), "staff record")
 }
 
@@ -148,7 +148,7 @@ impl CheckOutcome {
     pub fn print_findings(&self, as_json: bool) {
         for finding in &self.findings {
             if as_json {
-                say!("{}", for_json(&finding_json(finding, &self.ids).to_string()));
+                say!("{}", escape_json(&finding_json(finding, &self.ids).to_string()));
             } else {
                 say!("{}", self.format_finding(finding));
             }
@@ -157,7 +157,7 @@ impl CheckOutcome {
 
     fn format_finding(&self, finding: &pb::Finding) -> String {
         let id = self.ids.get(&finding.text).map(|id| format!(" [id {id}]")).unwrap_or_default();
-        format!("{}{id}", for_terminal(&finding.text))
+        format!("{}{id}", escape_for_terminal(&finding.text))
     }
 
     /// Prints the summary, and returns the exit code. `checkpoints` and `has_keys` describe the inputs of the check.
@@ -172,19 +172,19 @@ impl CheckOutcome {
             is_command: true,
         };
         let old = self.earlier.as_ref().map(|earlier| earlier.not_checked_lines(has_keys)).unwrap_or_default();
-        let not_checked = [old, inputs.not_checked(&self.summary), checkpoints.skipped.clone()].concat();
+        let not_checked = [old, inputs.describe_skipped(&self.summary), checkpoints.skipped.clone()].concat();
         let coverage = self.summary.coverage.unwrap_or_default();
         if args.json {
-            say!("{}", for_json(&self.summary_json(&not_checked).to_string()));
+            say!("{}", escape_json(&self.summary_json(&not_checked).to_string()));
         } else {
             for Acknowledged { finding, time, reason } in &self.acknowledged {
-                say!("acknowledged: {} (at {time}: {})", self.format_finding(finding), for_terminal(reason));
+                say!("acknowledged: {} (at {time}: {})", self.format_finding(finding), escape_for_terminal(reason));
             }
             if !self.acknowledged.is_empty() {
                 say!("acknowledged findings: {}", self.acknowledged.len());
             }
             for line in &self.warnings {
-                say!("warning: {}", for_terminal(line));
+                say!("warning: {}", escape_for_terminal(line));
             }
             if coverage.warning_count > 0 {
                 say!("warnings: {}, of which {} are listed", coverage.warning_count, self.warnings.len());
@@ -201,7 +201,7 @@ impl CheckOutcome {
                 say!("not random: {} with a scripted deck", pluralise(scripted, "hand"));
             }
             for (currency, chips) in &self.currencies {
-                say!("currency {}: {chips} chips", for_terminal(currency));
+                say!("currency {}: {chips} chips", escape_for_terminal(currency));
             }
             // Scripts parse the totals line, and expect it to be the last line of output.
             let records = i64::try_from(self.records).unwrap_or(i64::MAX);

@@ -88,7 +88,7 @@ impl SavedFindings {
         for finding in added.by_ref().take(room) {
             self.push(finding.clone(), RequiredCoverage::for_finding(finding, run.scope), &run.began_at);
         }
-        self.add_overflow(
+        self.note_dropped_findings(
             added.map(|finding| RequiredCoverage::for_finding(finding, run.scope)).collect(),
             &run.began_at,
         );
@@ -98,15 +98,15 @@ impl SavedFindings {
     /// record whether any findings were dropped.
     pub fn upgrade_from_version_1(&mut self) {
         if let Some(found_at) = self.0.get(MAX_FINDINGS - 1).map(|last| last.found_at.clone()) {
-            self.add_overflow(self.0.iter().map(|saved| saved.needs).collect(), &found_at);
+            self.note_dropped_findings(self.0.iter().map(|saved| saved.needs).collect(), &found_at);
         }
     }
 
-    pub fn has_overflow(&self) -> bool {
+    pub fn has_dropped_findings(&self) -> bool {
         self.0.iter().any(SavedFinding::is_overflow)
     }
 
-    fn add_overflow(&mut self, dropped: BTreeSet<RequiredCoverage>, found_at: &str) {
+    fn note_dropped_findings(&mut self, dropped: BTreeSet<RequiredCoverage>, found_at: &str) {
         let finding =
             pb::Finding { r#type: FindingType::Record.into(), text: OVERFLOW_TEXT.into(), ..Default::default() };
         for needs in dropped {
@@ -183,7 +183,10 @@ impl SavedFinding {
         ensure!(self.needs != RequiredCoverage::Reports, "the finding is about the reports. {REBUILD_REPORTS}");
         // An unreadable hash in the signed log is reported as a `record` finding without a table or player.
         let has_location = !(self.finding.table_id.is_empty() && self.finding.player_id.is_empty());
-        ensure!(has_location || run.marks.is_some(), "a finding about the signed log's hashes must be resolved first");
+        ensure!(
+            has_location || run.baselines.is_some(),
+            "a finding about the signed log's hashes must be resolved first"
+        );
         Ok(())
     }
 

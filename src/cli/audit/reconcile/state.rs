@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::outcome::{CheckOutcome, EarlierRuns};
 use super::saved_findings::SavedFindings;
-use crate::audit::{Extent, Marks, Scope};
+use crate::audit::{Baselines, Extent, Scope};
 use crate::evidence::{Checkpoint, TreeHash};
 use crate::store::{Store, StoreError};
 
@@ -17,7 +17,7 @@ pub(super) struct State {
     pub last_full_check: String,
     /// Whether any full check has compared the reports.
     pub has_compared_reports: bool,
-    pub marks: Marks,
+    pub baselines: Baselines,
     pub findings: SavedFindings,
 }
 
@@ -36,7 +36,7 @@ pub(super) struct CompletedRun<'a> {
     /// When the run started, in RFC 3339 format.
     pub began_at: String,
     pub house: HouseIdentity,
-    pub marks: Option<Marks>,
+    pub baselines: Option<Baselines>,
 }
 
 impl HouseIdentity {
@@ -54,7 +54,7 @@ impl HouseIdentity {
 }
 
 impl State {
-    pub fn check_house(&self, found: &HouseIdentity) -> anyhow::Result<()> {
+    pub fn check_same_house(&self, found: &HouseIdentity) -> anyhow::Result<()> {
         let HouseIdentity { origin, first_leaf } = &self.house;
         ensure!(
             first_leaf.is_none() || *first_leaf == found.first_leaf || origin.is_some() && *origin == found.origin,
@@ -75,7 +75,7 @@ impl State {
     /// this call.
     pub fn update(&mut self, run: CompletedRun<'_>, outcome: &mut CheckOutcome) {
         let carried_over = self.findings.apply_to(outcome);
-        let CompletedRun { extent, began_at, house, marks, .. } = run;
+        let CompletedRun { extent, began_at, house, baselines, .. } = run;
         self.has_compared_reports |= were_reports_compared(outcome);
         let is_first = self.last_full_check.is_empty();
         if extent == Extent::Full {
@@ -84,25 +84,25 @@ impl State {
         outcome.earlier = Some(EarlierRuns {
             extent,
             is_first,
-            has_only_grown: marks.is_some(),
+            has_only_grown: baselines.is_some(),
             last_full_check: self.last_full_check.clone(),
-            leaves: self.marks.log.size(),
-            hands: self.marks.hands(),
-            unopened_decks: self.marks.unopened_decks(),
-            staff_records: self.marks.staff.len(),
-            new_staff_records: marks
+            leaves: self.baselines.log.size(),
+            hands: self.baselines.hand_count(),
+            unopened_decks: self.baselines.unopened_deck_count(),
+            staff_records: self.baselines.staff.len(),
+            new_staff_records: baselines
                 .as_ref()
-                .map_or(0, |marks| marks.staff.len().saturating_sub(self.marks.staff.len())),
+                .map_or(0, |baselines| baselines.staff.len().saturating_sub(self.baselines.staff.len())),
             findings: carried_over,
-            has_dropped_findings: self.findings.has_overflow(),
+            has_dropped_findings: self.findings.has_dropped_findings(),
         });
-        if is_first || marks.is_some() {
+        if is_first || baselines.is_some() {
             self.house = house;
         }
         // Keep the old resume points if the log has a finding, so that a bad log never becomes the baseline for later
         // checks.
-        if let Some(marks) = marks {
-            self.marks = marks;
+        if let Some(baselines) = baselines {
+            self.baselines = baselines;
         }
     }
 }

@@ -13,14 +13,14 @@ use uuid::Uuid;
 
 use super::saved_findings::SavedFinding;
 use super::state::{HouseIdentity, State};
-use crate::audit::{CHECKS_VERSION, Extent, MIN_CHECKS_VERSION, StaffMark, TableMark, WalletMark};
+use crate::audit::{CHECKS_VERSION, Extent, MIN_CHECKS_VERSION, StaffRecordVersion, TableBaseline, WalletBaseline};
 use crate::cli::files::{self, AtomicFile};
 use crate::cli::output::warn;
 use crate::engine::PlayerId;
 use crate::evidence::{Frontier, TreeHash};
 use crate::input;
 use crate::ledger::TableId;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 const MISSING_FILE_ERROR: &str = "the file does not exist. If this is the first check, add --full";
 const LOCK_RETRY_DELAY: Duration = Duration::from_millis(200);
@@ -40,9 +40,9 @@ enum Line {
         subtrees: Vec<String>,
     },
     Finding(SavedFinding),
-    Table(String, Box<TableMark>),
-    Wallet(String, WalletMark),
-    Staff(u64, Vec<StaffMark>),
+    Table(String, Box<TableBaseline>),
+    Wallet(String, WalletBaseline),
+    Staff(u64, Vec<StaffRecordVersion>),
     Sha256(String),
 }
 
@@ -58,7 +58,7 @@ impl StateFile {
     /// Locks the file, waiting for other runs if necessary, and reads it. The file may be missing only for a full
     /// check.
     pub async fn open(path: &Path, extent: Extent) -> anyhow::Result<(StateFile, State)> {
-        let name = format!("state file {}", for_terminal(&path.to_string_lossy()));
+        let name = format!("state file {}", escape_for_terminal(&path.to_string_lossy()));
         let opened = async {
             // Resolve symlinks, because `replace` is not atomic for a symlink, so a killed run could leave a partial
             // file.
@@ -113,20 +113,20 @@ async fn acquire_lock(path: &Path, name: &str) -> std::io::Result<File> {
 }
 
 fn encode(
-    State { house, last_full_check, has_compared_reports, marks, findings }: &State,
+    State { house, last_full_check, has_compared_reports, baselines, findings }: &State,
 ) -> serde_json::Result<String> {
     let header = Line::RazzAuditState {
         checks: CHECKS_VERSION,
         house: house.clone(),
         last_full_check: last_full_check.clone(),
         has_compared_reports: *has_compared_reports,
-        leaves: marks.log.size(),
-        subtrees: marks.log.subtrees().iter().map(ToString::to_string).collect(),
+        leaves: baselines.log.size(),
+        subtrees: baselines.log.subtrees().iter().map(ToString::to_string).collect(),
     };
     let findings = findings.0.iter().cloned().map(Line::Finding);
-    let tables = marks.tables.iter().map(|(id, mark)| Line::Table(id.to_string(), Box::new(*mark)));
-    let wallets = marks.wallets.iter().map(|(key, mark)| Line::Wallet(key.as_str().to_owned(), *mark));
-    let staff = marks.staff.iter().map(|(number, versions)| Line::Staff(*number, versions.clone()));
+    let tables = baselines.tables.iter().map(|(id, baseline)| Line::Table(id.to_string(), Box::new(*baseline)));
+    let wallets = baselines.wallets.iter().map(|(key, baseline)| Line::Wallet(key.as_str().to_owned(), *baseline));
+    let staff = baselines.staff.iter().map(|(number, versions)| Line::Staff(*number, versions.clone()));
     let mut text = String::new();
     for line in [header].into_iter().chain(findings).chain(tables).chain(wallets).chain(staff) {
         text.extend([&serde_json::to_string(&line)?, "\n"]);
@@ -159,17 +159,20 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     let subtrees: Option<Vec<TreeHash>> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect();
     let subtrees = subtrees.filter(|all| all.len() == leaves.count_ones() as usize).ok_or_else(damaged)?;
     let mut state = State { house, last_full_check, has_compared_reports, ..State::default() };
-    state.marks.log = Frontier::new(leaves, subtrees);
+    state.baselines.log = Frontier::new(leaves, subtrees);
     for line in lines.map(parse) {
         match line {
             Some(Line::Finding(finding)) => state.findings.0.push(finding),
-            Some(Line::Staff(number, versions)) => _ = state.marks.staff.insert(number, versions),
+            Some(Line::Staff(number, versions)) => _ = state.baselines.staff.insert(number, versions),
             _ if !is_current => {}
-            Some(Line::Table(id, mark)) => {
-                state.marks.tables.insert(TableId(Uuid::parse_str(&id).map_err(|_| damaged())?.into_bytes()), *mark);
+            Some(Line::Table(id, baseline)) => {
+                state
+                    .baselines
+                    .tables
+                    .insert(TableId(Uuid::parse_str(&id).map_err(|_| damaged())?.into_bytes()), *baseline);
             }
-            Some(Line::Wallet(key, mark)) => {
-                state.marks.wallets.insert(PlayerId::from_wallet_key(&key).ok_or_else(damaged)?, mark);
+            Some(Line::Wallet(key, baseline)) => {
+                state.baselines.wallets.insert(PlayerId::from_wallet_key(&key).ok_or_else(damaged)?, baseline);
             }
             _ => return Err(damaged()),
         }

@@ -111,8 +111,8 @@ async fn fetch_history(args: &ShowArgs, source: &mut HandSource) -> anyhow::Resu
                     &direct.0.hand_history(id, &Viewer::Player(player)).await.context(context)?,
                 ));
             }
-            let (history, actors) = direct.0.attributed_history(id).await.context(context)?;
-            Ok(grpc::attributed_history(&history, &actors))
+            let (history, actors) = direct.0.history_with_actors(id).await.context(context)?;
+            Ok(grpc::history_with_actors(&history, &actors))
         }
     }
 }

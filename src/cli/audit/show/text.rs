@@ -7,7 +7,7 @@ use crate::engine::Street;
 use crate::history::PlayerLabel;
 use crate::lists::actors;
 use crate::pb::{self, Coded, GameEventType as Type};
-use crate::text::{display_width, for_terminal, isolate_rtl, pad};
+use crate::text::{display_width, escape_for_terminal, isolate_rtl, pad};
 
 /// The maximum length of a player ID that fits the columns. If any player without a display name has a longer ID, all
 /// such players are labelled by seat number.
@@ -68,7 +68,9 @@ fn player_labels(hand: &pb::Hand) -> BTreeMap<i32, String> {
             None if is_short => player.player_id.clone(),
             None => format!("Seat {}", player.seat),
             // Add the ID if the name is ambiguous or could be mistaken for a seat label.
-            Some(name) if name.starts_with("Seat") || named.label(players.clone()) != name => named.isolated_with_id(),
+            Some(name) if name.starts_with("Seat") || named.unambiguous_name(players.clone()) != name => {
+                named.terminal_label()
+            }
             Some(name) => isolate_rtl(name).into_owned(),
         }
     };
@@ -116,7 +118,7 @@ fn render(
 
 impl HandRenderer<'_> {
     fn write_line(&mut self, line: &str) {
-        self.text.push_str(for_terminal(line).trim_end());
+        self.text.push_str(escape_for_terminal(line).trim_end());
         self.text.push('\n');
     }
 
@@ -144,7 +146,7 @@ impl HandRenderer<'_> {
         }
         self.write_blank_line();
         for player in &hand.players {
-            let name = PlayerLabel::from(player).isolated_with_id();
+            let name = PlayerLabel::from(player).terminal_label();
             self.write_line(&format!("  Seat {}: {name} with {}", player.seat, player.starting_stack));
         }
         self.write_blank_line();
@@ -169,9 +171,9 @@ impl HandRenderer<'_> {
                 return;
             }
             // The header already shows the ante, so only an all-in ante gets a line.
-            Type::AntePaid if !event.all_in => return self.pay(event.seat, event.chips),
-            Type::AntePaid | Type::Acted => self.pay(event.seat, event.chips),
-            Type::BetReturned => self.pay(event.seat, -event.chips),
+            Type::AntePaid if !event.all_in => return self.move_chips_to_pot(event.seat, event.chips),
+            Type::AntePaid | Type::Acted => self.move_chips_to_pot(event.seat, event.chips),
+            Type::BetReturned => self.move_chips_to_pot(event.seat, -event.chips),
             _ => {}
         }
         if event.action() == pb::ActionType::Fold {
@@ -191,7 +193,7 @@ impl HandRenderer<'_> {
         pad(self.names.get(&seat).map_or("", String::as_str), self.width)
     }
 
-    fn pay(&mut self, seat: i32, chips: i64) {
+    fn move_chips_to_pot(&mut self, seat: i32, chips: i64) {
         *self.stacks.entry(seat).or_default() -= chips;
         self.pot += chips;
     }
@@ -217,7 +219,7 @@ impl HandRenderer<'_> {
     fn write_all_cards(&mut self) {
         self.write_blank_line();
         self.write_line("ALL CARDS");
-        let name = |player: &pb::HandPlayer| PlayerLabel::from(player).isolated_with_id();
+        let name = |player: &pb::HandPlayer| PlayerLabel::from(player).terminal_label();
         let width = self.hand.players.iter().map(|player| display_width(&name(player))).max().unwrap_or_default();
         for player in &self.hand.players {
             let seat = player.seat;
@@ -267,11 +269,11 @@ impl HandRenderer<'_> {
         if let Some(turn) = &hand.turn {
             let player = hand.players.iter().find(|player| player.seat == turn.seat);
             let name =
-                player.map_or_else(|| turn.player_id.clone(), |player| PlayerLabel::from(player).isolated_with_id());
+                player.map_or_else(|| turn.player_id.clone(), |player| PlayerLabel::from(player).terminal_label());
             self.write_line(&format!("  It is {name}'s turn."));
         }
         for player in hand.players.iter().filter(|player| hand.awaits_cut_of(player.seat)) {
-            self.write_line(&format!("  It waits for {}'s cut.", PlayerLabel::from(player).isolated_with_id()));
+            self.write_line(&format!("  It waits for {}'s cut.", PlayerLabel::from(player).terminal_label()));
         }
         if hand.status() == pb::HandStatus::Voided && !hand.has_cards() {
             self.write_line("  It was waiting for the players' cuts, so no card was dealt.");

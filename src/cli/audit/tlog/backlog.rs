@@ -53,7 +53,7 @@ impl Backlog {
         for path in folder.files()? {
             let stamp = file_stamp(&path);
             if before.get(&path) != Some(&stamp) {
-                let (saved, skipped) = checkpoint_files::read_valid(&path, check);
+                let (saved, skipped) = checkpoint_files::read_valid_checkpoints(&path, check);
                 found.extend(saved);
                 if let Some(line) = skipped {
                     warn(&format!("warning: {line}"));

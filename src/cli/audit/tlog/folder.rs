@@ -15,7 +15,7 @@ use crate::cli::audit::checkpoint_files::{
 use crate::cli::files;
 use crate::evidence::{Checkpoint, Verifier, saved};
 use crate::input;
-use crate::text::for_message;
+use crate::text::escape_line;
 use crate::tlog::watcher::Alarm;
 
 /// The number of recent checkpoints that are always kept. Older ones are pruned to one per [`PRUNED_SPACING`], because
@@ -96,11 +96,11 @@ impl WatcherFolder {
     /// subfolders.
     pub fn newest(&self, keys: &[Verifier]) -> anyhow::Result<Option<SavedCheckpoint>> {
         let found: Vec<SavedCheckpoint> = if let Some((_, path)) = self.numbered_files()?.pop() {
-            let read: anyhow::Result<_> = checkpoint_files::read_listed(&path).into_iter().collect();
+            let read: anyhow::Result<_> = checkpoint_files::read_regular_file(&path).into_iter().collect();
             read.with_context(|| format!("{} is damaged: restore it, or move it away", describe_file(&path)))?
         } else {
             let paths = self.files()?.into_iter().filter(|path| path.parent() == Some(&self.path));
-            let read = paths.flat_map(|path| checkpoint_files::read_listed(&path)).flatten();
+            let read = paths.flat_map(|path| checkpoint_files::read_regular_file(&path)).flatten();
             read.filter(|candidate| candidate.checkpoint.verify(keys).is_ok()).collect()
         };
         Ok(found.into_iter().max_by_key(|candidate| candidate.checkpoint.head().size))
@@ -165,7 +165,7 @@ impl WatcherFolder {
         if let Some(note) = offered {
             write_durably(&folder.join("offered.note"), note)?;
         }
-        write_durably(&finding, &format!("{}\n", for_message(&alarm.to_string())))?;
+        write_durably(&finding, &format!("{}\n", escape_line(&alarm.to_string())))?;
         Ok(folder)
     }
 }

@@ -42,7 +42,10 @@ pub(super) struct CheckpointReply {
 
 impl CheckpointClient {
     pub fn new(args: &ServiceArgs) -> anyhow::Result<CheckpointClient> {
-        Ok(CheckpointClient { address: args.connect.clone(), client: Client::lazy(args.access.to(&args.connect)?) })
+        Ok(CheckpointClient {
+            address: args.connect.clone(),
+            client: Client::lazy(args.access.with_credentials(&args.connect)?),
+        })
     }
 
     /// Fetches the latest checkpoint, with a proof that it extends the tree of `old_size` leaves.

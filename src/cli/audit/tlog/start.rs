@@ -7,7 +7,7 @@ use crate::cli::args::log_keys::{self, DefaultKeyFiles};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{in_words, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig, PostgresConfig};
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 use crate::tlog::{Log, LogError};
 
 /// Options of `tlog start`.
@@ -38,7 +38,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     let no_key = "there is no key to sign with: create one with `razz-dealer tlog new-key`, and add --tlog-key-file";
     let origin = keys.first().context(no_key)?.verifier().name().to_owned();
     let is_new = matches!(&url, DatabaseUrl::Sqlite(path) if !path.exists());
-    database_guard::check_not_lost(&url, true)?;
+    database_guard::check_database_not_lost(&url, true)?;
     let (store, _) = database_guard::open(&url, &args.postgres).await?;
     if is_new {
         warn(&format!("warning: {url} did not exist, so an empty database was created"));
@@ -58,7 +58,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         Ok(true) => {
             say!("{url}: the log {origin} is started. Dealers with its key sign all further checkpoints.");
             if let Ok(before) = before {
-                let old = for_terminal(before.checkpoint.origin());
+                let old = escape_for_terminal(before.checkpoint.origin());
                 say!("It replaces the log {old}. Give the new key to all dealers, and tell the watchers.");
                 say!("Older evidence needs the verifier key of {old}: keep it published, also in each console.");
             }
@@ -75,7 +75,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         Err(error) => return Err(error).context(format!("database {url}")),
     }
     if let Some(default) = DefaultKeyFiles::for_database(&url) {
-        default.mark_started()?;
+        default.mark_log_started()?;
         match default.publish(&keys) {
             // If the key was given with `--tlog-key-file`, this failure is only a warning, because that option must
             // also work with a read-only folder.

@@ -151,7 +151,7 @@ impl<'a> Watcher<'a> {
                 Err(error) if self.args.once || !(has_responded || error.chain().any(is_unavailable)) => {
                     return Err(error);
                 }
-                Err(error) => self.report_trouble(&in_words(&error_hints::add_hint(error).await)),
+                Err(error) => self.warn_of_retry(&in_words(&error_hints::add_hint(error).await)),
                 Ok(reply) => {
                     has_responded = true;
                     match self.poll(reply).await? {
@@ -161,13 +161,13 @@ impl<'a> Watcher<'a> {
                             warn(&why);
                             return Ok(UNAVAILABLE);
                         }
-                        PollResult::Unfinished(why) => self.report_trouble(&why),
+                        PollResult::Unfinished(why) => self.warn_of_retry(&why),
                         // The grace period counts down only while the dealer responds, so that an outage during a
                         // failover does not use it up.
                         PollResult::Alarm(alarm, ..)
                             if alarm.may_be_transient() && waited_seconds < self.args.grace =>
                         {
-                            self.report_trouble(&format!("{alarm}. A failover can cause this temporarily"));
+                            self.warn_of_retry(&format!("{alarm}. A failover can cause this temporarily"));
                             (delay, waited_seconds) = (RETRY_DELAY, waited_seconds + 1);
                         }
                         PollResult::Alarm(alarm, answer, saved) => {
@@ -267,7 +267,7 @@ impl<'a> Watcher<'a> {
             }
             (Ok(Verdict::Unchanged(checkpoint)), _) => self.save_signers(&checkpoint, &reply.reported_keys)?,
             (Ok(_), _) if self.args.once => return Err(LogError::NotSigned.into()),
-            (Ok(_), _) => self.report_trouble(&LogError::NotSigned.to_string()),
+            (Ok(_), _) => self.warn_of_retry(&LogError::NotSigned.to_string()),
         }
         Ok(None)
     }
@@ -316,7 +316,7 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    fn report_trouble(&mut self, trouble: &str) {
+    fn warn_of_retry(&mut self, trouble: &str) {
         self.was_consistent = false;
         self.warn_once(format!("{trouble}. Trying again"));
     }

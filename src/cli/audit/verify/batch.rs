@@ -8,14 +8,14 @@ use super::folders::InputFiles;
 use super::{cuts, explanation, hand_list, truncate_error};
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
 use crate::cli::output::warn;
-use crate::evidence::receipts::{Cause, Receipts, Tally};
+use crate::evidence::receipts::{DowngradeReason, Receipts, Tally};
 use crate::evidence::{
     AnyFile, CheckedHand, Contradiction, CrossCheck, Deal, EvidenceFile, Failure, MAX_FILE_KIB, Proof, ProofFile,
     TrustedInputs,
 };
 use crate::input;
 use crate::ledger::HandId;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 const NEEDS_KEY: &str = "\
 nothing is proved, because the signature was not checked, and anybody can write such a file.
@@ -71,7 +71,7 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
         let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
         let hands = batch.tally.hands(receipts);
         say!("{}", cuts::summary(&hands, receipts, &listed));
-        let lacks_evidence = hands.iter().any(|(cause, _)| *cause == Some(Cause::WithoutEvidence));
+        let lacks_evidence = hands.iter().any(|(cause, _)| *cause == Some(DowngradeReason::WithoutEvidence));
         if lacks_evidence && !paths.iter().any(|path| path.is_dir()) {
             say!("Only the files that you named count as evidence. {NEEDS_FOLDER}");
         }
@@ -94,18 +94,18 @@ struct Batch<'a> {
 }
 
 fn display_path(path: &Path) -> String {
-    for_terminal(&path.to_string_lossy()).into_owned()
+    escape_for_terminal(&path.to_string_lossy()).into_owned()
 }
 
 impl<'a> Batch<'a> {
     fn report_unreadable(&mut self, path: &Path, why: &dyn Display) {
         self.counts.unreadable += 1;
-        warn(&format!("{}: {}", display_path(path), for_terminal(&truncate_error(why))));
+        warn(&format!("{}: {}", display_path(path), escape_for_terminal(&truncate_error(why))));
     }
 
-    fn report_false(&mut self, path: &Path, check: &str, why: &dyn Display) {
+    fn report_failed_check(&mut self, path: &Path, check: &str, why: &dyn Display) {
         self.counts.refused += 1;
-        say!("{check}: {}: {}", display_path(path), for_terminal(&truncate_error(why)));
+        say!("{check}: {}: {}", display_path(path), escape_for_terminal(&truncate_error(why)));
     }
 
     fn verify_evidence(&mut self, path: &'a Path, file: &EvidenceFile) {
@@ -115,7 +115,7 @@ impl<'a> Batch<'a> {
             }
             Err(failure) => {
                 self.tally.add_unproved(file.hand, true);
-                self.report_false(path, failure.name(), &failure);
+                self.report_failed_check(path, failure.name(), &failure);
                 if let Some(signers) = file.signers(self.trusted.keys).ok().filter(|signers| !signers.is_empty()) {
                     say!("{}", explanation::describe_signers(&signers));
                 }
@@ -159,14 +159,14 @@ impl<'a> Batch<'a> {
         let root = signed.map(|(deal, _)| deal.root).or(self.trusted.root);
         file.root = root.unwrap_or(file.root);
         if let Err(error) = file.verify() {
-            return self.report_false(path, error.name(), &error);
+            return self.report_failed_check(path, error.name(), &error);
         }
         let mut lines = explanation::describe_proof(&file);
         match signed.map(|(deal, signers)| (describe_seats(&file, deal), signers)) {
             Some((Ok(seats), signers)) => {
                 lines.extend(seats.into_iter().chain([explanation::describe_signers(signers)]));
             }
-            Some((Err(failure), _)) => return self.report_false(path, failure.name(), &failure),
+            Some((Err(failure), _)) => return self.report_failed_check(path, failure.name(), &failure),
             None => lines.extend(explanation::seat_caveat(&file)),
         }
         if root.is_none() && !self.trusted.keys.is_empty() {

@@ -7,11 +7,11 @@ use anyhow::anyhow;
 
 use super::truncate_error;
 use crate::cli::output::warn;
-use crate::evidence::receipts::{Cause, Grade, MAX_KIB, Receipts, TableHandNumber, UncutReason};
+use crate::evidence::receipts::{CutGrade, DowngradeReason, MAX_KIB, Receipts, TableHandNumber, UncutReason};
 use crate::evidence::{CheckedHand, decode_text};
 use crate::input;
 use crate::ledger::TableId;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 /// The maximum number of hands that the summary lists under each reason why a cut does not count as full.
 const MAX_LISTED_HANDS: usize = 20;
@@ -24,11 +24,14 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
         let bytes = input::read_up_to(path, MAX_KIB).map_err(|error| error.to_string());
         let added = bytes.and_then(|bytes| receipts.add_file(&decode_text(bytes).ok_or(not_text)?));
         added.map_err(|why| {
-            anyhow!("{}", for_terminal(&format!("receipts {}: {}", path.display(), truncate_error(&why))))
+            anyhow!("{}", escape_for_terminal(&format!("receipts {}: {}", path.display(), truncate_error(&why))))
         })?;
     }
-    if receipts.torn_lines() > 0 {
-        warn(&format!("torn lines in the receipts: {}. Each counts as a hand without evidence", receipts.torn_lines()));
+    if receipts.torn_line_count() > 0 {
+        warn(&format!(
+            "torn lines in the receipts: {}. Each counts as a hand without evidence",
+            receipts.torn_line_count()
+        ));
     }
     Ok(receipts)
 }
@@ -37,25 +40,26 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
 pub(super) fn describe_grade(checked: &CheckedHand, receipts: &Receipts) -> String {
     let own = receipts.own_seats(checked).describe().unwrap_or_default();
     match receipts.grade(checked) {
-        Grade::Full => {
+        CutGrade::Full => {
             let limit = " But the house can spoil deals that it dislikes, so judge all your hands.";
-            let but = |cause: Cause| format!(" But the summary counts it against the house: {}.", cause.name());
+            let but =
+                |cause: DowngradeReason| format!(" But the summary counts it against the house: {}.", cause.name());
             format!(
                 "Cut: full. You cut in {own}, and all pledged cuts are there. Nobody could pick the cards of this \
                  deal, even if the house had all other seats.{}",
-                receipts.cause(checked).map_or_else(|| limit.to_owned(), but)
+                receipts.downgrade_reason(checked).map_or_else(|| limit.to_owned(), but)
             )
         }
-        Grade::Partial { deals } => format!(
+        CutGrade::Partial { deals } => format!(
             "Cut: partial. Your cut is there, but a pledged one is missing: {}. The house had up to {deals} \
              deals to pick from.",
             checked.hand.missing_cuts().describe().unwrap_or_default()
         ),
-        Grade::None(why) => format!("Cut: none. {}", describe_uncut(why)),
+        CutGrade::None(why) => format!("Cut: none. {}", describe_uncut_reason(why)),
     }
 }
 
-const fn describe_uncut(why: UncutReason) -> &'static str {
+const fn describe_uncut_reason(why: UncutReason) -> &'static str {
     match why {
         UncutReason::NoReceipt => {
             "You gave no receipt for this hand, and the house can make up the cuts of others. If you cut, give the \
@@ -71,11 +75,11 @@ const fn describe_uncut(why: UncutReason) -> &'static str {
 /// Summarises the cuts of all hands, with an upper bound on how much the house could have influenced the player's
 /// chances. `listed` contains the hands from the `hands-without-receipts.txt` files.
 pub(super) fn summary(
-    hands: &[(Option<Cause>, Option<TableHandNumber>)],
+    hands: &[(Option<DowngradeReason>, Option<TableHandNumber>)],
     receipts: &Receipts,
     listed: &BTreeSet<TableHandNumber>,
 ) -> String {
-    let mut causes: BTreeMap<Cause, Vec<Option<TableHandNumber>>> = BTreeMap::new();
+    let mut causes: BTreeMap<DowngradeReason, Vec<Option<TableHandNumber>>> = BTreeMap::new();
     for (cause, at) in hands.iter().filter_map(|(cause, at)| Some(((*cause)?, *at))) {
         causes.entry(cause).or_default().push(at);
     }
@@ -87,7 +91,7 @@ pub(super) fn summary(
         let count = hands.len() as u64;
         lines.push(format!("  {count} {}{}", cause.name(), format_hand_list(hands.into_iter().flatten(), count)));
     }
-    lines.extend(describe_uncounted(&hands.iter().filter_map(|(_, at)| *at).collect(), receipts, listed));
+    lines.extend(describe_uncounted_hands(&hands.iter().filter_map(|(_, at)| *at).collect(), receipts, listed));
     lines.push(if others == all {
         "No hand counts as full, so nothing limits how far the house can have moved your results.".to_owned()
     } else {
@@ -106,7 +110,7 @@ pub(super) fn summary(
 
 /// Describes the hands that the summary does not count. The house could have hidden these hands from the cutting
 /// program, and only the player knows which of them they played.
-fn describe_uncounted(
+fn describe_uncounted_hands(
     counted: &BTreeSet<TableHandNumber>,
     receipts: &Receipts,
     listed: &BTreeSet<TableHandNumber>,
@@ -123,7 +127,7 @@ fn describe_uncounted(
     let inner = ranges_by_table(counted.iter().copied());
     let mut between = Vec::new();
     let mut outside = Vec::new();
-    for (table, (start, end)) in ranges_by_table(counted.iter().copied().chain(receipts.uncounted_range_ends())) {
+    for (table, (start, end)) in ranges_by_table(counted.iter().copied().chain(receipts.uncounted_range_bounds())) {
         let (low, high) = inner.get(&table).copied().unwrap_or((end, end));
         between.push((table, low, high));
         outside.extend([(table, start, low), (table, high, end)]);

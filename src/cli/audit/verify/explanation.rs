@@ -8,12 +8,12 @@ use crate::engine::{
     Card, Chips, DealtIn, DeckOrigin, Event, Hand, HouseRules, Low, Outcome, Player, Seat, SeatSet, Showing,
     low_in_words,
 };
-use crate::evidence::receipts::{Grade, Receipts};
+use crate::evidence::receipts::{CutGrade, Receipts};
 use crate::evidence::{CheckedHand, LogPosition, Proof, ProofFile, SealedCards, TrustedInputs};
 use crate::fairness::OpenedFrom;
 use crate::history::PlayerLabel;
 use crate::ledger::results;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 /// Returns the report for a hand that has passed all checks, line by line.
 pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>) -> Vec<String> {
@@ -34,7 +34,7 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>) -
         None => format!("This is the file of {}.", player_name(dealt)),
         Some(named) => format!("The file was made for {named}, but your receipts are those of {}.", player_name(dealt)),
     }));
-    lines.extend(describe_facts(checked));
+    lines.extend(describe_hand_header(checked));
     lines.extend(describe_currency(&checked.hand));
     lines.extend(checked.hand.opening().dealt_in.iter().filter_map(|dealt| describe_seat(checked, dealt)));
     lines.extend(checked.hand.common().map(|card| format!("  Common card: {card}")));
@@ -45,12 +45,12 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>) -
 
 /// Lists the keys that signed the checkpoint, so that the reader can notice a key that is known to be stolen.
 pub(super) fn describe_signers(signers: &[String]) -> String {
-    let line = |key: &String| format!("The checkpoint is signed with the key {}.", for_terminal(key));
+    let line = |key: &String| format!("The checkpoint is signed with the key {}.", escape_for_terminal(key));
     signers.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
 fn player_name(dealt: &DealtIn) -> String {
-    for_terminal(&PlayerLabel::from(dealt).isolated_with_id()).into_owned()
+    escape_for_terminal(&PlayerLabel::from(dealt).terminal_label()).into_owned()
 }
 
 /// Returns the line about the hand's currency and tournament level, or `None` for the default currency.
@@ -87,7 +87,8 @@ fn describe_own_cards(checked: &CheckedHand) -> String {
             _ => format!("Of your cards, {proved} came from the positions due to seat {seat}. {rest}"),
         };
     }
-    let stranger = checked.player.as_ref().map(|id| format!("{} was not in this hand. ", for_terminal(id.as_str())));
+    let stranger =
+        checked.player.as_ref().map(|id| format!("{} was not in this hand. ", escape_for_terminal(id.as_str())));
     let claim = if are_proved(checked, checked.hand.revealed()) {
         "The cards below were the ones due to their seats."
     } else {
@@ -98,7 +99,7 @@ fn describe_own_cards(checked: &CheckedHand) -> String {
 
 fn describe_payments(hand: &Hand) -> Vec<String> {
     if let Some(Outcome::Voided(reason)) = hand.outcome() {
-        let reason = for_terminal(reason);
+        let reason = escape_for_terminal(reason);
         return vec![format!("The hand was voided, and every player got their chips back. The reason: {reason}")];
     }
     if hand.awards().is_empty() {
@@ -124,7 +125,7 @@ fn describe_rake_rule(hand: &Hand) -> Option<String> {
     Some(format!(" ({} for each {} in the pot{})", rake.amount(), rake.step(), cap.unwrap_or_default()))
 }
 
-fn describe_facts(checked: &CheckedHand) -> [String; 5] {
+fn describe_hand_header(checked: &CheckedHand) -> [String; 5] {
     let CheckedHand { id, logged, hand, .. } = checked;
     let stakes = hand.stakes();
     let rules = hand.rules();
@@ -136,7 +137,7 @@ fn describe_facts(checked: &CheckedHand) -> [String; 5] {
     let LogPosition { origin, index, size, table, .. } = logged;
     [
         format!("Hand {id} is number {} of table {table}{dealt_at}.", hand.number()),
-        format!("It is entry {index} of the log {}, signed at size {size}.", for_terminal(origin)),
+        format!("It is entry {index} of the log {}, signed at size {size}.", escape_for_terminal(origin)),
         describe_signers(&logged.signers),
         format!("The deck_root is {}.", checked.deal.root),
         format!(
@@ -217,7 +218,7 @@ fn explain_hidden_cards(sealed: &SealedCards) -> String {
 }
 
 /// Lists the claims that no evidence file can prove.
-fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: Grade) -> Vec<String> {
+fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: CutGrade) -> Vec<String> {
     let hand = &checked.hand;
     let random = match hand.opening().bond.origin {
         DeckOrigin::Scripted => "That the deck was random. It was not: the record says that it was scripted.",
@@ -229,7 +230,7 @@ fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: Grade) -> Vec
         checked.records.iter().filter(|record| matches!(record.events[..], [Event::ClockRestarted { .. }])).count();
     let [late, away] = [false, true].map(|away| checked.timed_out_seats(away).describe());
     let lines = [
-        matches!(grade, Grade::None(_)).then(|| random.to_owned()),
+        matches!(grade, CutGrade::None(_)).then(|| random.to_owned()),
         hand.positions()
             .and(hand.missing_cuts().describe())
             .map(|seats| format!("That no cut of {seats} came in time.")),

@@ -124,7 +124,7 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
     // Put the cause in the message rather than in the error chain, so that a missing file does not get the exit code
     // for an outage.
     let unusable = |cause: &dyn Display| {
-        anyhow!("{}", text::for_terminal(&format!("proof {}: {}", args.proof.display(), truncate_error(cause))))
+        anyhow!("{}", text::escape_for_terminal(&format!("proof {}: {}", args.proof.display(), truncate_error(cause))))
     };
     let bytes = input::read_up_to(&args.proof, MAX_PROOF_KIB).map_err(|error| unusable(&error))?;
     let not_text = "not a valid proof file: expected text in UTF-8, or in UTF-16 with a byte order mark";

@@ -30,7 +30,7 @@ impl HandOutcome {
             HandOutcome::Error(line, problem) => format!("line {line}: {problem}"),
             HandOutcome::Skipped(variant) => format!("skipped (the variant {variant} is not Razz)"),
             HandOutcome::Played(parsed, replayed) => {
-                replayed.difference.clone().unwrap_or_else(|| describe_agreement(parsed.unit, replayed))
+                replayed.difference.clone().unwrap_or_else(|| describe_matching_replay(parsed.unit, replayed))
             }
         }
     }
@@ -65,7 +65,7 @@ impl HandOutcome {
 }
 
 /// Describes a hand whose replay agrees with the file.
-fn describe_agreement(unit: Unit, replayed: &Replayed) -> String {
+fn describe_matching_replay(unit: Unit, replayed: &Replayed) -> String {
     let end = replayed.unfinished.map(|street| format!("the actions end on {}", street.words()));
     let rake = replayed.implied_rake.map(|rake| format!("the results show a rake of {}", unit.format(rake)));
     let stacks = match replayed.compared {
@@ -118,10 +118,10 @@ impl Report {
         } += 1;
         let hand = hand.map(elide_middle);
         if self.is_json {
-            self.buffer += &text::for_json(&outcome.json(file, hand.as_deref()).to_string());
+            self.buffer += &text::escape_json(&outcome.json(file, hand.as_deref()).to_string());
         } else {
             let hand = hand.map(|hand| format!("hand {hand}: ")).unwrap_or_default();
-            self.buffer += &text::for_terminal(&format!("{file}: {hand}{}", elide_middle(&outcome.text())));
+            self.buffer += &text::escape_for_terminal(&format!("{file}: {hand}{}", elide_middle(&outcome.text())));
         }
         self.buffer.push('\n');
         if self.buffer.len() >= BUFFER_BYTES {

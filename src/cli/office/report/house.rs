@@ -5,7 +5,7 @@ use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::office::names::TableNames;
 use crate::cli::office::options::{CurrencyArgs, FormatArgs};
-use crate::cli::office::printer::{Frame, format_thousands};
+use crate::cli::office::printer::{ListLayout, format_thousands};
 use crate::cli::office::service::ServiceArgs;
 use crate::cli::output::warn;
 use crate::lists::reports;
@@ -46,15 +46,15 @@ pub(super) async fn report_rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Re
         ..Default::default()
     };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
-    let mut frame = scope
-        .frame(subject, &period, report.coverage)
+    let mut layout = scope
+        .list_layout(subject, &period, report.coverage)
         .total("hand_count", "Hands in the period", report.hand_count)
         .total("total_rake", "Rake in the period", report.total_rake)
         .total("uncollected_rake", "Uncollected rake now", report.uncollected_rake);
     if *by == Grouping::Table {
-        frame = frame.names(TableNames::read_newest(&service, Some(scope.currency.name())).await?);
+        layout = layout.names(TableNames::read_newest(&service, Some(scope.currency.name())).await?);
     }
-    frame.print(scope.list.format(), columns, pages, Ok).await
+    layout.print(scope.list.format(), columns, pages, Ok).await
 }
 
 /// Options of `report books`.
@@ -79,7 +79,7 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
         (0, _) => "The books agree",
         _ => "The books differ",
     };
-    Frame::new(subject, Some(currency))
+    ListLayout::new(subject, Some(currency))
         .total("deposits", "Deposits", books.deposits)
         .total("withdrawals", "less withdrawals", books.withdrawals)
         .total("in_wallets", "less wallets of players", books.in_wallets)

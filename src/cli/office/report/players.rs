@@ -28,9 +28,9 @@ pub(super) async fn report_sessions(SessionsArgs { player, scope }: &SessionsArg
     let request = pb::ListSessionsRequest { player_id, start_time, end_time, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
-    let frame =
-        scope.frame(&format!("Sessions of {player}"), &period, report.coverage).with_player_hints().names(names);
-    frame.print(scope.list.format(), reports::SESSIONS, pages, Ok).await
+    let layout =
+        scope.list_layout(&format!("Sessions of {player}"), &period, report.coverage).with_player_hints().names(names);
+    layout.print(scope.list.format(), reports::SESSIONS, pages, Ok).await
 }
 
 /// Options of `report pair`.
@@ -63,8 +63,8 @@ pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) ->
     let (report, pages) = service.list(request, scope.list.hand_limit()).await?;
     let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
     let pair = report.pair.unwrap_or_default();
-    let frame = scope
-        .frame(&format!("Hands of {player} and {other}"), &period, report.coverage)
+    let layout = scope
+        .list_layout(&format!("Hands of {player} and {other}"), &period, report.coverage)
         .with_player_hints()
         .names(names)
         .field("player_id", pair.player_id)
@@ -73,7 +73,7 @@ pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) ->
         .total("chips_lost", &format!("Chips from {player} to {other}"), pair.chips_lost)
         .total("chips_won", &format!("Chips from {other} to {player}"), pair.chips_won)
         .total("net_flow", &format!("Net flow from {player} to {other}"), pair.net_flow);
-    frame.print(scope.list.format(), reports::SHARED_HANDS, pages, Ok).await
+    layout.print(scope.list.format(), reports::SHARED_HANDS, pages, Ok).await
 }
 
 /// Options of `report results`.
@@ -102,12 +102,12 @@ pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -
     let request = pb::ListResultsRequest { start_time, end_time, table_id, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let subject = table.as_ref().map_or_else(|| "Results".to_owned(), |table| format!("Results at table {table}"));
-    let frame = ScopeArgs::frame_for_currency(&report.currency, &subject, &period, report.coverage)
+    let layout = ScopeArgs::layout_for_currency(&report.currency, &subject, &period, report.coverage)
         .field("table_id", id)
         .total("hand_count", "Hands", report.hand_count)
         .total("total_bought_in", "Bought in", report.total_bought_in)
         .total("total_cashed_out", "Cashed out", report.total_cashed_out)
         .total("total_rake", "Rake", report.total_rake)
         .total("total_result", "Sum of the results", report.total_result);
-    frame.print(scope.list.format(), reports::RESULTS, pages, Ok).await
+    layout.print(scope.list.format(), reports::RESULTS, pages, Ok).await
 }

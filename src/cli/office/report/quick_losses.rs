@@ -18,14 +18,14 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let currency = scope.currency.name().to_owned();
     let request = pb::ListQuickLossesRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
-    let frame = scope.frame("Quick losses", &period, report.coverage).field("note", CAUTION);
-    let frame = frame.total("hand_count", "Hands in the period", report.hand_count);
+    let layout = scope.list_layout("Quick losses", &period, report.coverage).field("note", CAUTION);
+    let layout = layout.total("hand_count", "Hands in the period", report.hand_count);
     let format = scope.list.format();
     if format == Format::Csv {
         warn(CAUTION);
     }
     if format != Format::Text {
-        return frame.print(format, reports::QUICK_LOSSES, pages, Ok).await;
+        return layout.print(format, reports::QUICK_LOSSES, pages, Ok).await;
     }
     let mut lines = Vec::new();
     while let Some(losses) = pages.next().await? {
@@ -37,7 +37,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         (false, _) => "Each loss counts only hands at similar stakes. `razz-dealer show HAND_ID` shows a hand.",
     };
     lines.extend([conclusion, CAUTION].map(str::to_owned));
-    frame.print_text(lines);
+    layout.print_text(lines);
     warn_if_truncated(&pages);
     Ok(CLEAN)
 }

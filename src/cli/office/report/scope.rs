@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::cli::args::times::Period;
 use crate::cli::office::options::{CurrencyArgs, ListArgs, PeriodArgs};
-use crate::cli::office::printer::Frame;
+use crate::cli::office::printer::ListLayout;
 use crate::cli::office::service::ServiceArgs;
 use crate::cli::output::warn;
 use crate::pb;
@@ -31,19 +31,24 @@ impl ScopeArgs {
         self.period.resolve(self.list.format())
     }
 
-    /// Builds the `Frame` of a report, and warns if the report is incomplete. The title then says "(incomplete)" too,
-    /// because the warning is lost when the report is saved to a file.
-    pub(super) fn frame(&self, subject: &str, period: &Period, coverage: Option<pb::ReportCoverage>) -> Frame {
-        ScopeArgs::frame_for_currency(self.currency.name(), subject, period, coverage)
+    /// Builds the `ListLayout` of a report, and warns if the report is incomplete. The title then says "(incomplete)"
+    /// too, because the warning is lost when the report is saved to a file.
+    pub(super) fn list_layout(
+        &self,
+        subject: &str,
+        period: &Period,
+        coverage: Option<pb::ReportCoverage>,
+    ) -> ListLayout {
+        ScopeArgs::layout_for_currency(self.currency.name(), subject, period, coverage)
     }
 
-    /// Like `frame`, but with the currency that the service returned.
-    pub(super) fn frame_for_currency(
+    /// Like `list_layout`, but with the currency that the service returned.
+    pub(super) fn layout_for_currency(
         currency: &str,
         subject: &str,
         period: &Period,
         coverage: Option<pb::ReportCoverage>,
-    ) -> Frame {
+    ) -> ListLayout {
         let pb::ReportCoverage { entry_count, pending_count, unreadable_count } = coverage.unwrap_or_default();
         let gaps = [
             (pending_count, "are not counted yet", "Try again later"),
@@ -56,6 +61,6 @@ impl ScopeArgs {
         }
         let coverage =
             json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
-        Frame::new(&format!("{subject}{mark}"), Some(currency)).period(period).field("coverage", coverage)
+        ListLayout::new(&format!("{subject}{mark}"), Some(currency)).period(period).field("coverage", coverage)
     }
 }

@@ -17,8 +17,8 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let currency = scope.currency.name().to_owned();
     let request = pb::ListSuspiciousPairsRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
-    let frame = scope
-        .frame("Suspicious pairs", &period, report.coverage)
+    let layout = scope
+        .list_layout("Suspicious pairs", &period, report.coverage)
         .field("note", CAUTION)
         .total("hand_count", "Hands examined", report.hand_count)
         .total("tested_pair_count", "Pairs tested", report.tested_pair_count);
@@ -27,7 +27,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         warn(CAUTION);
     }
     if format != Format::Text {
-        return frame
+        return layout
             .print(format, reports::SUSPICIONS, pages, |pairs| {
                 Ok(pairs.into_iter().flat_map(reports::suspicion_rows).collect())
             })
@@ -43,7 +43,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         (false, _) => "`razz-dealer show HAND_ID` shows a hand.",
     };
     lines.extend([conclusion, CAUTION].map(str::to_owned));
-    frame.print_text(lines);
+    layout.print_text(lines);
     warn_if_truncated(&pages);
     Ok(CLEAN)
 }

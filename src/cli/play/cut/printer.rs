@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::cli::output::warn;
 use crate::cutter::Notice;
-use crate::text::for_message;
+use crate::text::escape_line;
 
 /// How long to wait for blocked output before the command exits.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
@@ -28,7 +28,7 @@ impl Printer {
         thread::spawn(move || {
             for line in queue {
                 match line {
-                    Line::Plain(text) => say!("{}", for_message(&text)),
+                    Line::Plain(text) => say!("{}", escape_line(&text)),
                     Line::Warning(text) => warn(&format!("warning: {text}")),
                 }
             }

@@ -15,7 +15,7 @@ use crate::dealer::{Dealer, Decks};
 use crate::evidence::Signer;
 use crate::fairness::SealingKey;
 use crate::grpc;
-use crate::lab::club::{CUT_TABLE, Club, VISITOR, generate_history};
+use crate::lab::club::{CUT_TABLE, LiveClub, VISITOR, generate_history};
 use crate::lab::embedded::temporary_store;
 use crate::store::Store;
 use crate::world::World;
@@ -32,11 +32,11 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
     let listen = listen.unwrap_or(free_port);
     let console_listener = TcpListener::bind(listen).await.with_context(|| format!("cannot listen on {listen}"))?;
     let api_listener = TcpListener::bind(free_port).await?;
-    let world = World::settable();
+    let world = World::with_settable_clock();
     let seed = seed.unwrap_or(u64::from_be_bytes(world.random()?));
 
     let dealer = Box::pin(create_dealer_with_history(&world)).await?;
-    let club = Box::pin(Club::open(Arc::clone(&dealer), world.clone())).await?;
+    let club = Box::pin(LiveClub::open(Arc::clone(&dealer), world.clone())).await?;
     ensure!(dealer.wait_for_reports().await, "the demo's reports could not be built");
     let console = Console {
         pool: Pool::new(api_listener.local_addr()?.into()),
@@ -68,7 +68,7 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
 
 async fn create_dealer_with_history(world: &World) -> anyhow::Result<Arc<Dealer>> {
     let store = temporary_store().await?;
-    store.simulate(world.clone()).await?;
+    store.use_simulated_clock(world.clone()).await?;
     let (store, key): (Arc<dyn Store>, _) = (Arc::new(store), world.random()?);
     say!("Playing three days of hands. This takes a few seconds.");
     Box::pin(generate_history(Arc::clone(&store), world, SealingKey::new(key))).await?;

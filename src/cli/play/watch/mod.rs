@@ -21,7 +21,7 @@ use crate::cli::output::warn;
 use crate::client::{Address, Client, Failed, follow};
 use crate::pb;
 use crate::record::Micros;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 use crate::world::{Stopwatch, World};
 use draw::{Scene, draw};
 use screen::Screen;
@@ -130,13 +130,13 @@ async fn print_updates(mut updates: Updates) -> anyhow::Result<u8> {
             Ok(update) => {
                 let facts = update.table.as_ref().map(descriptions::describe_table).unwrap_or_default();
                 let news = facts.iter().filter(|fact| !before.contains(*fact));
-                let news: Vec<String> = news.map(|fact| format!("{}\n", for_terminal(fact))).collect();
+                let news: Vec<String> = news.map(|fact| format!("{}\n", escape_for_terminal(fact))).collect();
                 before = facts;
                 let events = update
                     .events
                     .iter()
                     .map(|event| (event.time.unwrap_or_default(), descriptions::describe_event(event)));
-                let lines = events.map(|(time, text)| format!("{time} {}\n", for_terminal(&text)));
+                let lines = events.map(|(time, text)| format!("{time} {}\n", escape_for_terminal(&text)));
                 match output.write_all(news.into_iter().chain(lines).collect::<String>().as_bytes()) {
                     Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(CLEAN),
                     written => written.context("the output cannot be written")?,

@@ -46,7 +46,7 @@ pub(super) fn draw_seats(table: &pb::Table, width: usize) -> Vec<Line> {
 /// Returns the name to display for a player at this table.
 pub(super) fn player_label(table: &pb::Table, player: PlayerLabel<'_>) -> String {
     let dealt_in = table.hand.iter().flat_map(|hand| &hand.players).map(PlayerLabel::from);
-    player.label(table.players.iter().map(PlayerLabel::from).chain(dealt_in))
+    player.unambiguous_name(table.players.iter().map(PlayerLabel::from).chain(dealt_in))
 }
 
 /// Returns a row for each seated player. A player who left during the hand also gets a row while their seat is empty.

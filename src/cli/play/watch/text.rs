@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
 
-use crate::text::{display_width, for_terminal, truncate};
+use crate::text::{display_width, escape_for_terminal, truncate};
 
 /// The visual style of a span of text.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -61,7 +61,7 @@ impl Line {
     /// Appends a span of text in the given style.
     #[must_use]
     pub fn add(mut self, style: Style, text: &str) -> Line {
-        let text = for_terminal(text).into_owned();
+        let text = escape_for_terminal(text).into_owned();
         self.width += text.width();
         self.spans.push((style, text));
         self

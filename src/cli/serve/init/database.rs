@@ -61,7 +61,7 @@ impl<'a> Database<'a> {
 
     /// Determines the database's state without modifying it. `keys` are the log keys from an earlier run, if any.
     pub async fn inspect(&self, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
-        database_guard::check_not_lost(&self.url, true)?;
+        database_guard::check_database_not_lost(&self.url, true)?;
         let state = self.inspect_as(&self.url, keys).await?;
         if state == DatabaseState::NoSchema && self.owner != self.url {
             self.inspect_as(&self.owner, keys).await?;
@@ -116,7 +116,7 @@ impl<'a> Database<'a> {
             }
             opened => opened?,
         };
-        let (is_owner, is_cashier) = store.is_owner_and_cashier().await?;
+        let (is_owner, is_cashier) = store.role_privileges().await?;
         if is_owner {
             warn(ROLE_IS_OWNER);
         }

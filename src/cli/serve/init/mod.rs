@@ -21,7 +21,7 @@ use crate::cli::files::PRIVATE_MODE;
 use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, ServeConfig};
 use crate::keyfile;
-use crate::text::for_terminal;
+use crate::text::escape_for_terminal;
 
 pub(in crate::cli) const HELP: &str = "\
 This command accepts the options of `serve`, and writes them to DIR/razz.toml with access control enabled. It never
@@ -117,7 +117,7 @@ fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, 
         let names = variables.join(", ");
         warn(&format!("warning: {CONFIG} does not include {names}: set them for the dealer too, or extend its URL"));
     }
-    say!("The database {} is ready, and its signed log is started.", for_terminal(&database.to_string()));
+    say!("The database {} is ready, and its signed log is started.", escape_for_terminal(&database.to_string()));
     say!("\nFiles in {}:", folder.display_path("").trim_end_matches('/'));
     let describe = |name: &str, text: &str| say!("  {name:17}{text}");
     describe(CONFIG, "The options of `serve`, with access control on.");

@@ -132,7 +132,7 @@ fn render_event(page: &PageContext, table: &pb::Table, event: &pb::GameEvent) ->
     let ended = table.hand.as_ref().filter(|hand| {
         ends_hand(event)
             && hand.end_time == event.time
-            && hand.players.iter().any(|player| page.may_see(&player.player_id))
+            && hand.players.iter().any(|player| page.may_see_player(&player.player_id))
     });
     let is_heading = matches!(kind, Type::HandStarted | Type::StreetDealt);
     // The page's script uses these attributes to hide the cards of a player who folds.

@@ -44,7 +44,7 @@ struct SharedStream {
 /// Opens the shared stream. Each `watch` parameter in the query has the form `PAGE.TABLE.RESUME`. Updates are rendered
 /// with the original page ID, so that the request IDs in the page's forms do not change.
 pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
-    context.require("WatchTable")?;
+    context.require_permission("WatchTable")?;
     let mut watchers = StreamMap::new();
     let mut seats = BTreeMap::new();
     for (_, value) in context.params.pairs().into_iter().filter(|(name, _)| *name == "watch") {
@@ -52,7 +52,7 @@ pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
             let why = format!("expected up to {MAX_PAGES} times watch=PAGE.TABLE.RESUME, with UUIDs as PAGE and TABLE");
             return Err(Problem::new(ProblemKind::Refused, why));
         };
-        let own = context.fork(page.to_owned(), format!("/tables/{table}"))?;
+        let own = context.clone_for_path(page.to_owned(), format!("/tables/{table}"))?;
         watchers.insert((table.to_owned(), page.to_owned()), watcher::watch_table(own, table, Some(resume)));
         seats.insert(table.to_owned(), Value::Null);
     }
@@ -138,8 +138,11 @@ impl SharedStream {
             if self.seats.contains_key(table) {
                 continue;
             }
-            let context =
-                self.visit.fork(String::new(), String::new()).ok().filter(|_| self.watchers.len() < MAX_STREAMS);
+            let context = self
+                .visit
+                .clone_for_path(String::new(), String::new())
+                .ok()
+                .filter(|_| self.watchers.len() < MAX_STREAMS);
             self.seats
                 .insert(table.clone(), if context.is_some() { Value::Null } else { json!({ "isUnknown": true }) });
             self.watchers.extend(

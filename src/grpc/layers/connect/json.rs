@@ -125,14 +125,15 @@ fn check_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<
             check_members(message, item.deserialize_map(MembersVisitor).map_err(|_| wrong())?, &prefix)
         });
     }
-    let is_exact = matches!(kind, Kind::Double | Kind::Float) || !items.iter().any(|item| is_inexact(item.get()));
+    let is_exact =
+        matches!(kind, Kind::Double | Kind::Float) || !items.iter().any(|item| is_inexact_number(item.get()));
     let alone = MapDeserializer::<_, serde_json::Error>::new(once((field.json_name(), value)));
     let is_valid = is_exact && DynamicMessage::deserialize(field.parent_message().clone(), alone).is_ok();
     if is_valid { Ok(()) } else { Err(wrong()) }
 }
 
 /// Whether a JSON value is a number that either has a fraction, however small, or could be rounded by a parser.
-fn is_inexact(value: &str) -> bool {
+fn is_inexact_number(value: &str) -> bool {
     let Some(number) = value.parse::<f64>().ok().filter(|_| value.parse::<i64>().is_err()) else { return false };
     let unsigned = value.trim_start_matches('-');
     let (mantissa, exponent) = unsigned.split_once(['e', 'E']).unwrap_or((unsigned, "0"));

@@ -56,9 +56,9 @@ impl Mode {
 
 /// Translates between text and binary mode, for an inner service that accepts only binary gRPC-Web.
 #[derive(Clone)]
-pub(in crate::grpc) struct TextService<S>(pub S);
+pub(in crate::grpc) struct TextModeService<S>(pub S);
 
-impl<S> Service<Request<Body>> for TextService<S>
+impl<S> Service<Request<Body>> for TextModeService<S>
 where
     S: Service<Request<Body>, Response = Response<Body>>,
     S::Future: Send + 'static,
@@ -104,7 +104,7 @@ fn decode(text: &[u8]) -> Result<Frame<Bytes>, Status> {
     let mut bytes = Vec::with_capacity(text.len() / 4 * 3);
     for group in text.chunks(4) {
         let engine = if group.len() == 4 { &STANDARD } else { &STANDARD_NO_PAD };
-        // `status::with_reason` turns this into INVALID_ARGUMENT, as for any request that cannot be decoded.
+        // `status::add_error_reason` turns this into INVALID_ARGUMENT, as for any request that cannot be decoded.
         engine.decode_vec(group, &mut bytes).map_err(|_| Status::internal("the request is not valid base64"))?;
     }
     Ok(Frame::data(bytes.into()))
@@ -201,16 +201,16 @@ mod tests {
     use crate::grpc::net::memory::Budget;
 
     #[tokio::test]
-    async fn text_response_stays_in_budget_until_last_chunk_is_read() {
+    async fn text_response_counts_against_memory_budget_until_fully_read() {
         let budget = Arc::new(Budget::default());
-        let has_unread = || !(budget.next_period() & budget.next_period());
+        let has_unread = || !(budget.start_next_period() & budget.start_next_period());
         let counted = Arc::clone(&budget);
         let service = service_fn(move |_| {
-            let response = counted.add_unread(vec![7; CHUNK_BYTES + 1].into(), None);
+            let response = counted.track_unread(vec![7; CHUNK_BYTES + 1].into(), None);
             std::future::ready(Ok::<_, Infallible>(Response::new(Full::new(response))))
         });
         let request = Request::post("/").header(CONTENT_TYPE, TEXT).body(Body::empty()).expect("a request");
-        let response = TextService(GrpcWebLayer::new().layer(service)).oneshot(request).await;
+        let response = TextModeService(GrpcWebLayer::new().layer(service)).oneshot(request).await;
         let mut text = response.expect("a response").into_body();
         let mut next = || text.frame().now_or_never().map(|frame| frame?.ok()?.into_data().ok());
         let first = next().flatten().expect("a chunk");

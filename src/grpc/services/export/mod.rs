@@ -15,7 +15,7 @@ use crate::grpc::convert::{self, SkippedHands, ValidateAll};
 use crate::grpc::status::{DOMAIN, internal_error, invalid_export_token};
 use crate::ledger::HandId;
 use crate::pb::{self, ExportFormat};
-use crate::world::panics::contain;
+use crate::world::panics::catch_async;
 
 type ExportItem = Result<pb::ExportHandsResponse, Status>;
 
@@ -39,7 +39,7 @@ pub(in crate::grpc) fn start(
     let (format, query, viewer) = (
         convert::parse_export_format(request.format),
         convert::parse_hand_filter(filter.as_ref()),
-        convert::viewer(&request.as_player),
+        convert::parse_viewer(&request.as_player),
     )
         .all()?;
     let cursor =
@@ -47,16 +47,15 @@ pub(in crate::grpc) fn start(
     let head = if request.resume_token.is_empty() { format.file_header(&query.currencies) } else { String::new() };
     let export = dealer
         .begin_export(query, viewer, cursor.after)
-        .with_tables(format.needs_table_details())
+        .with_table_lookup(format.needs_table_details())
         .with_actors(sees_actors && format.has_actors());
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);
     let dealer = Arc::clone(dealer);
     let output = PartSender { filter, sender };
+    let splitter = PartSplitter::new(&head, cursor);
     tokio::spawn(async move {
         let result = tokio::select! {
-            result = contain(export_and_send(&dealer, export, format, PartSplitter::new(&head, cursor), &output)) => {
-                result
-            }
+            result = catch_async(export_and_send(&dealer, export, format, splitter, &output)) => result,
             () = output.sender.closed() => return,
         };
         // Send an error after a panic, so that the stream does not look complete.

@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn export_parts_fit_size_limit_and_are_resumable() {
+    fn export_is_split_into_bounded_parts_and_can_resume_after_each() {
         // `PART_BYTES` is not a multiple of three, so the split falls inside a three-byte character.
         let hands = [
             "a".to_owned(),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{END_OF_ACTIONS, compare, last_move_line, player_name, shows_of};
+use super::{END_OF_ACTIONS, compare, last_move_line, player_name, shows_and_mucks};
 use crate::engine::{Action, Command, Deck, Due, Event, Hand, Legal, Opening, Refused, Seat, Street, decide};
 use crate::history::phh::{LineResult, Move, MoveKind, ParsedHand, Problem, RecordedHand};
 
@@ -60,7 +60,7 @@ impl Game {
                 game.is_unfinished = true;
                 return Ok(game);
             };
-            if game.record_offer_difference(parsed, seat) {
+            if game.compare_legal_actions(parsed, seat) {
                 return Ok(game);
             }
             game.play_move(parsed, seat, next).map_err(|reason| illegal_move_error(next, reason))?;
@@ -71,9 +71,9 @@ impl Game {
         game.has_played_all_moves = true;
         while let Due::Choice(seat) = game.hand.due()
             && !parsed.lacks_cards
-            && !game.record_offer_difference(parsed, seat)
+            && !game.compare_legal_actions(parsed, seat)
         {
-            let shows = shows_of(recorded, seat).any(|show| show.cards.is_some());
+            let shows = shows_and_mucks(recorded, seat).any(|show| show.cards.is_some());
             game.act(seat, game.hand.legal(), if shows { Action::Show } else { Action::Muck }).map_err(refused)?;
         }
         Ok(game)
@@ -99,7 +99,7 @@ impl Game {
         format!("the service is waiting for {} on {}", seat.as_deref().unwrap_or("nobody"), self.hand.street().words())
     }
 
-    fn record_offer_difference(&mut self, parsed: &ParsedHand, seat: Seat) -> bool {
+    fn compare_legal_actions(&mut self, parsed: &ParsedHand, seat: Seat) -> bool {
         self.difference = compare::diff_legal_actions(parsed, seat, self);
         self.difference.is_some()
     }

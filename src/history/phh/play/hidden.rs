@@ -2,7 +2,7 @@
 //! evaluates all hands (R31). The hand must therefore be given losing cards, which are taken from the cards that the
 //! file never mentions.
 
-use super::{Game, shows_of};
+use super::{Game, shows_and_mucks};
 use crate::engine::{Card, CardSet, Deck, Low, PerSeat, Player, Rank, Seat, SeatSet};
 use crate::history::phh::{LineResult, ParsedHand, Problem};
 
@@ -42,7 +42,7 @@ pub(super) fn choose_cards(parsed: &ParsedHand, game: &Game, checks_order: bool)
         // This player wins a pot because all opponents in it have mucked. Give the winner the best cards, so that it is
         // easiest to find losing cards for the opponents.
         let best = showdown.losing_choices(seat).into_iter().min_by_key(|(_, low)| *low);
-        let Some((ranks, low)) = best else { return Err(showdown.undecided_error(seat)) };
+        let Some((ranks, low)) = best else { return Err(showdown.unknown_cards_error(seat)) };
         showdown.lows[seat] = Some(low);
         chosen.push((seat, ranks));
     }
@@ -57,7 +57,7 @@ pub(super) fn choose_cards(parsed: &ParsedHand, game: &Game, checks_order: bool)
             None => return Ok(game.deck.clone()),
         },
     }
-    Ok(showdown.deck_with(&chosen).unwrap_or_else(|| game.deck.clone()))
+    Ok(showdown.deck_with_ranks(&chosen).unwrap_or_else(|| game.deck.clone()))
 }
 
 /// A seat, and the possible sets of ranks for its unknown cards. Each set is paired with the low that it would make.
@@ -96,7 +96,7 @@ struct Showdown<'a> {
 impl<'a> Showdown<'a> {
     fn new(parsed: &'a ParsedHand, game: &'a Game, checks_order: bool) -> Showdown<'a> {
         let live = game.hand.live();
-        let mucks = |seat: &Seat| shows_of(&parsed.recorded, *seat).any(|show| show.cards.is_none());
+        let mucks = |seat: &Seat| shows_and_mucks(&parsed.recorded, *seat).any(|show| show.cards.is_none());
         let mut showdown = Showdown {
             parsed,
             game,
@@ -125,7 +125,7 @@ impl<'a> Showdown<'a> {
         down.chain(board).chain(hand.common()).filter(|&card| !self.parsed.fillers.contains(card)).collect()
     }
 
-    fn undecided_error(&self, seat: Seat) -> (usize, Problem) {
+    fn unknown_cards_error(&self, seat: Seat) -> (usize, Problem) {
         let hidden = &self.parsed.hidden;
         hidden.iter().find(|(other, _)| *other == seat).unwrap_or(&hidden[0]).1.clone()
     }
@@ -133,7 +133,7 @@ impl<'a> Showdown<'a> {
     /// Returns the player whose cards are unknown but who wins a pot because all opponents muck. There is at most one
     /// such player, because everyone in a side pot is also in all earlier pots.
     fn unseen_winner(&self) -> LineResult<Option<Seat>> {
-        let shows = |seat| shows_of(&self.parsed.recorded, seat).any(|show| show.cards.is_some());
+        let shows = |seat| shows_and_mucks(&self.parsed.recorded, seat).any(|show| show.cards.is_some());
         let mut winner = None;
         for pot in &self.pots {
             let claimants: SeatSet = pot.iter().filter(|&seat| !self.muckers.contains(seat)).collect();
@@ -141,7 +141,7 @@ impl<'a> Showdown<'a> {
             if claimants.len() == 1 {
                 winner = Some(unseen);
             } else if !claimants.iter().any(|seat| self.lows[seat].is_some() && shows(seat)) {
-                return Err(self.undecided_error(unseen));
+                return Err(self.unknown_cards_error(unseen));
             }
         }
         Ok(winner)
@@ -165,7 +165,7 @@ impl<'a> Showdown<'a> {
     fn losing_choices(&self, seat: Seat) -> Vec<(RankCounts, Low)> {
         let bound = self.losing_threshold(seat);
         let mut choices = Vec::new();
-        add_choices(
+        list_rank_choices(
             &self.fillers,
             self.unknown_positions(seat).len(),
             self.known_cards(seat),
@@ -176,7 +176,7 @@ impl<'a> Showdown<'a> {
         choices
     }
 
-    fn deck_with(&self, chosen: &[(Seat, RankCounts)]) -> Option<Deck> {
+    fn deck_with_ranks(&self, chosen: &[(Seat, RankCounts)]) -> Option<Deck> {
         let mut order = self.game.deck.order().map(|card| (!self.parsed.fillers.contains(card)).then_some(card));
         let mut free = self.fillers.clone();
         for &(seat, mut ranks) in chosen {
@@ -192,14 +192,20 @@ impl<'a> Showdown<'a> {
 }
 
 /// Lists each way to add `count` ranks from the `free` cards to `cards`. `added` holds the ranks chosen so far.
-fn add_choices(free: &[Card], count: usize, cards: CardSet, added: RankCounts, choices: &mut Vec<(RankCounts, Low)>) {
+fn list_rank_choices(
+    free: &[Card],
+    count: usize,
+    cards: CardSet,
+    added: RankCounts,
+    choices: &mut Vec<(RankCounts, Low)>,
+) {
     if count == 0 {
         choices.push((added, Low::of(cards)));
         return;
     }
     for (index, &card) in free.iter().enumerate() {
         if index == 0 || free[index - 1].rank() != card.rank() {
-            add_choices(&free[index + 1..], count - 1, cards.with(card), added.with(card.rank()), choices);
+            list_rank_choices(&free[index + 1..], count - 1, cards.with(card), added.with(card.rank()), choices);
         }
     }
 }

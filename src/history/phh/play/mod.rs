@@ -80,7 +80,7 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
 }
 
 /// Returns the recorded hand, with a deck in which its unknown cards do not affect the result.
-pub(super) fn with_final_deck(parsed: ParsedHand) -> LineResult<RecordedHand> {
+pub(super) fn fill_unknown_cards(parsed: ParsedHand) -> LineResult<RecordedHand> {
     if parsed.lacks_cards {
         let reason = format!("several players are still in on {}", parsed.street.words());
         let expected = "folds, or cards up to seventh street (R23, R24)".to_owned();
@@ -111,6 +111,6 @@ fn player_name(hand: &RecordedHand, seat: Seat) -> String {
 }
 
 /// Returns the `sm` actions of the player in `seat`.
-fn shows_of(hand: &RecordedHand, seat: Seat) -> impl Iterator<Item = &Show> {
+fn shows_and_mucks(hand: &RecordedHand, seat: Seat) -> impl Iterator<Item = &Show> {
     hand.shows.iter().filter(move |show| hand.players[show.player].seat == seat)
 }

@@ -27,7 +27,7 @@ pub(super) struct WriteActivity {
 impl WriteActivity {
     /// Returns whether this snapshot may include an abandoned write. `abandoned` measures the time since that write's
     /// connection was dropped.
-    pub fn may_include(&self, abandoned: Stopwatch) -> bool {
+    pub fn may_be_writing(&self, abandoned: Stopwatch) -> bool {
         abandoned.elapsed() <= self.since_query.elapsed() + self.oldest_write
     }
 }
@@ -76,8 +76,8 @@ impl SessionBudget {
     }
 
     /// Releases the permits of abandoned sessions that have ended.
-    pub fn release_ended(&self, activity: &WriteActivity) {
-        self.abandoned.lock().retain(|(since, _)| activity.may_include(*since));
+    pub fn release_ended_sessions(&self, activity: &WriteActivity) {
+        self.abandoned.lock().retain(|(since, _)| activity.may_be_writing(*since));
     }
 
     pub fn has_abandoned(&self) -> bool {
@@ -96,14 +96,14 @@ impl SessionBudget {
         self.stalled.send_if_modified(|stalled| std::mem::replace(stalled, is_stalled) != is_stalled)
     }
 
-    pub async fn until_not_stalled(&self) {
+    pub async fn wait_while_stalled(&self) {
         // This cannot fail: `self` holds the sender.
         let _ = self.stalled.subscribe().wait_for(|stalled| !stalled).await;
     }
 
     /// Waits until a session is abandoned or the server is stalled. In both cases, the caller must poll the server's
     /// [`WriteActivity`].
-    pub async fn until_check_needed(&self) {
+    pub async fn wait_until_check_needed(&self) {
         while !self.has_abandoned() && !self.is_stalled() {
             self.check_needed.notified().await;
         }

@@ -64,7 +64,7 @@ pub(super) fn with_settings(
 }
 
 /// Returns the SQL that begins a transaction. Behind a pooler, it also applies the session settings.
-pub(crate) fn begin(settings: &PostgresSettings) -> String {
+pub(crate) fn begin_sql(settings: &PostgresSettings) -> String {
     if !settings.pooler {
         return "BEGIN".to_owned();
     }
@@ -77,12 +77,12 @@ pub(crate) fn begin(settings: &PostgresSettings) -> String {
     std::iter::once(sql).chain(settings).collect()
 }
 
-/// How often the server checks that the client is still connected. See [`client_check_sql`].
+/// How often the server checks that the client is still connected. See [`disconnect_check_sql`].
 pub(super) const CLIENT_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Returns the SQL that makes the server abort a statement when its client disconnects. The setting is applied only on
 /// Linux, macOS and BSD, because Postgres rejects it elsewhere.
-pub(super) fn client_check_sql(settings: &PostgresSettings) -> String {
+pub(super) fn disconnect_check_sql(settings: &PostgresSettings) -> String {
     let interval = CLIENT_CHECK_INTERVAL.as_millis();
     let is_local = settings.pooler;
     format!(
@@ -108,7 +108,7 @@ impl ReadMode {
     }
 
     /// Returns the SQL that begins the read's transaction, or `None` if the session settings are sufficient.
-    pub fn begin(self, settings: &PostgresSettings, checks_client: bool) -> Option<String> {
+    pub fn begin_sql(self, settings: &PostgresSettings, checks_client: bool) -> Option<String> {
         let timeout = self.timeout(settings).as_millis();
         let mode_settings = match self {
             ReadMode::Normal if !settings.pooler => return None,
@@ -121,7 +121,7 @@ impl ReadMode {
             ReadMode::UnlessLocked => "SET LOCAL lock_timeout = 20".to_owned(),
             ReadMode::Slow => format!("SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}"),
         };
-        let check = if checks_client && settings.pooler { client_check_sql(settings) } else { String::new() };
-        Some(format!("{}; {mode_settings}; {check}", begin(settings)))
+        let check = if checks_client && settings.pooler { disconnect_check_sql(settings) } else { String::new() };
+        Some(format!("{}; {mode_settings}; {check}", begin_sql(settings)))
     }
 }

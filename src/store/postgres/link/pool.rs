@@ -10,11 +10,11 @@ use sqlx::{AssertSqlSafe, Connection as _, Execute as _, FromRow, Postgres};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{sleep, timeout};
 
-use super::options::{CLIENT_CHECK_INTERVAL, ReadMode, Workload, begin, client_check_sql};
+use super::options::{CLIENT_CHECK_INTERVAL, ReadMode, Workload, begin_sql, disconnect_check_sql};
 use super::servers::{Servers, Session};
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
-use crate::store::postgres::warnings::with_warning;
+use crate::store::postgres::warnings::capture_warning;
 use crate::telemetry::in_current_call;
 use crate::world::Stopwatch;
 
@@ -63,7 +63,7 @@ pub(crate) struct Pool {
     /// The idle sessions, each with the time since its last use.
     idle: Arc<Mutex<Vec<(Session, Stopwatch)>>>,
     permits: Arc<Semaphore>,
-    /// The extra concurrency limits set by `Pool::share`. Empty for the main pool.
+    /// The extra concurrency limits set by `Pool::new_share`. Empty for the main pool.
     limits: Vec<Arc<Semaphore>>,
 }
 
@@ -82,7 +82,7 @@ impl Pool {
     /// Creates a share of this pool, which is a handle to the same connections with extra concurrency limits. Each
     /// statement needs a permit from every semaphore in `limits`. A read through this handle is cancelled soon after
     /// its caller stops waiting.
-    pub fn share(&self, limits: Vec<Arc<Semaphore>>) -> Arc<Pool> {
+    pub fn new_share(&self, limits: Vec<Arc<Semaphore>>) -> Arc<Pool> {
         let Pool { servers, idle, permits, .. } = self;
         Arc::new(Pool { servers: Arc::clone(servers), idle: Arc::clone(idle), permits: Arc::clone(permits), limits })
     }
@@ -99,7 +99,7 @@ impl Pool {
 
     /// Opens the first connection.
     pub async fn start(&self) -> Result<(), Failure> {
-        let opened = timeout(self.servers.start_timeout(), self.servers.connect(Workload::Reads)).await;
+        let opened = timeout(self.servers.startup_timeout(), self.servers.connect(Workload::Reads)).await;
         let mut session = opened.map_err(|_| self.servers.connect_timeout_error("the server does not respond"))??;
         self.servers.check_stalled(&mut session).await?;
         self.idle.lock().push((session, Stopwatch::start()));
@@ -115,7 +115,7 @@ impl Pool {
     }
 
     /// Like [`Pool::read`], but disables sorting. Use it for a page that an index returns in the right order.
-    pub async fn read_in_order<T: DecodeRow>(
+    pub async fn read_in_index_order<T: DecodeRow>(
         self: &Arc<Pool>,
         query: impl Fn() -> TypedQuery<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
@@ -144,7 +144,7 @@ impl Pool {
     }
 
     /// Runs a read with a timeout of one hour.
-    pub async fn read_slowly<T: DecodeRow>(self: &Arc<Pool>, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
+    pub async fn read_slow<T: DecodeRow>(self: &Arc<Pool>, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
         decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Slow).await }.await)
     }
 
@@ -176,12 +176,12 @@ impl Pool {
 
     /// Runs a write that adds no record to the event log, in its own transaction.
     pub async fn write<T: DecodeRow>(&self, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
-        self.write_after(Vec::new(), query).await
+        self.write_guarded(Vec::new(), query).await
     }
 
     /// Runs the statements in `first` and then `query`, in one transaction. If a statement in `first` matches no row,
     /// the transaction is rolled back and no rows are returned.
-    pub async fn write_after<T: DecodeRow>(
+    pub async fn write_guarded<T: DecodeRow>(
         &self,
         first: Vec<Statement>,
         query: TypedQuery<T>,
@@ -190,8 +190,8 @@ impl Pool {
         let mut borrowed = self.borrow_checked().await.map_err(Failure::into_read_error)?;
         let settings = &self.servers.settings;
         let session = &mut borrowed.session;
-        let result = with_warning(async {
-            let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
+        let result = capture_warning(async {
+            let mut transaction = session.conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
             for statement in first {
                 if statement.persistent(!settings.pooler).execute(&mut *transaction).await?.rows_affected() == 0 {
                     transaction.rollback().await?;
@@ -220,9 +220,11 @@ impl Pool {
         let is_share = !self.limits.is_empty();
         let result = self.servers.with_timeout(session.server, mode.timeout(settings), async {
             if is_share && !settings.pooler && !std::mem::replace(&mut session.checks_client, true) {
-                sqlx::raw_sql(AssertSqlSafe(client_check_sql(settings))).execute(&mut session.conn).await?;
+                sqlx::raw_sql(AssertSqlSafe(disconnect_check_sql(settings))).execute(&mut session.conn).await?;
             }
-            let Some(begin) = mode.begin(settings, is_share) else { return query.fetch_all(&mut session.conn).await };
+            let Some(begin) = mode.begin_sql(settings, is_share) else {
+                return query.fetch_all(&mut session.conn).await;
+            };
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
             let result = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
             transaction.rollback().await?;

@@ -49,7 +49,7 @@ impl<'a> Probe<'a> {
         // Skip the test commit if earlier commits are stuck. Otherwise each probe, and each restart of the dealer,
         // would leave one more session waiting on the server.
         let is_stalled = activity.oldest_wait > self.settings.statement_timeout
-            || self.unconfirmed.is_some_and(|since| activity.may_include(since));
+            || self.unconfirmed.is_some_and(|since| activity.may_be_writing(since));
         let Some(timeline) = timeline.filter(|_| !is_stalled) else {
             self.conn = Some(conn);
             return Err(if timeline.is_some() { UnusableServer::Unconfirmed } else { UnusableServer::Standby });
@@ -73,7 +73,7 @@ impl<'a> Probe<'a> {
     pub async fn read_activity(&mut self) -> Result<WriteActivity, UnusableServer> {
         let mut conn = self.take_or_connect().await?;
         let activity = self.with_timeout(status_queries::write_activity(&mut conn)).await?;
-        self.budget.release_ended(&activity);
+        self.budget.release_ended_sessions(&activity);
         self.conn = Some(conn);
         Ok(activity)
     }

@@ -62,7 +62,7 @@ pub(crate) struct Session {
     pub conn: PgConnection,
     pub server: Primary,
     pub permit: SessionPermit,
-    /// Whether [`super::options::client_check_sql`] has run on this session.
+    /// Whether [`super::options::disconnect_check_sql`] has run on this session.
     pub checks_client: bool,
 }
 
@@ -83,7 +83,7 @@ impl Servers {
 
     /// Returns the timeout for the first connection. It can be longer than `acquire_timeout`, because the server may
     /// have to wake up first.
-    pub fn start_timeout(&self) -> Duration {
+    pub fn startup_timeout(&self) -> Duration {
         self.endpoints[0].connect_timeout.unwrap_or_default().max(self.settings.acquire_timeout)
     }
 
@@ -98,7 +98,7 @@ impl Servers {
         }
         for index in 0..self.endpoints.len() {
             let mut probe = self.new_probe(index);
-            probe.connect_timeout = self.start_timeout();
+            probe.connect_timeout = self.startup_timeout();
             match probe.confirm().await {
                 // A configuration error is permanent, so fail at once.
                 Err(UnusableServer::Failed(error @ StoreError::Unusable(_))) => return Err(error),
@@ -130,9 +130,9 @@ impl Servers {
                     () = &mut pause => break,
                     () = &mut probe_requested => break,
                     _ = in_use.changed() => break,
-                    () = self.budgets[index].until_check_needed() => {}
+                    () = self.budgets[index].wait_until_check_needed() => {}
                 }
-                tokio::time::sleep(check_interval(probe.read_activity().await.ok())).await;
+                tokio::time::sleep(poll_interval(probe.read_activity().await.ok())).await;
             }
         }
     }
@@ -141,14 +141,14 @@ impl Servers {
     /// commits.
     async fn monitor_single(&self, mut probe: Probe<'_>) {
         loop {
-            while tokio::time::timeout(PROBE_IDLE_TIMEOUT, self.budgets[0].until_check_needed()).await.is_err() {
+            while tokio::time::timeout(PROBE_IDLE_TIMEOUT, self.budgets[0].wait_until_check_needed()).await.is_err() {
                 probe.disconnect();
             }
             let activity = probe.read_activity().await;
             *self.last_connect_error.lock() = activity.as_ref().err().map(UnusableServer::reason);
             let activity = activity.ok();
             self.set_stalled(activity);
-            tokio::time::sleep(check_interval(activity)).await;
+            tokio::time::sleep(poll_interval(activity)).await;
         }
     }
 
@@ -179,7 +179,7 @@ impl Servers {
         if !budget.is_stalled() {
             return Ok(());
         }
-        let ready = tokio::time::timeout(self.settings.acquire_timeout, budget.until_not_stalled()).await;
+        let ready = tokio::time::timeout(self.settings.acquire_timeout, budget.wait_while_stalled()).await;
         ready.map_err(|_| Failure::NotExecuted(StoreError::Unreachable(STALLED_MESSAGE.to_owned())))
     }
 
@@ -189,7 +189,7 @@ impl Servers {
             let server = self.primary().await;
             let permit = tokio::select! {
                 permit = self.budgets[server.index].acquire() => permit,
-                () = self.until_out_of_use(server) => continue,
+                () = self.wait_while_in_use(server) => continue,
             };
             let opened = self.endpoint(server).connect(workload).await;
             *self.last_connect_error.lock() =
@@ -261,7 +261,7 @@ impl Servers {
     }
 
     /// Waits until `server` is no longer the one in use.
-    pub async fn until_out_of_use(&self, server: Primary) {
+    pub async fn wait_while_in_use(&self, server: Primary) {
         let mut in_use = self.in_use.subscribe();
         // This cannot fail: `self` holds the sender.
         let _ = in_use.wait_for(|now| *now != Some(server)).await;
@@ -278,7 +278,7 @@ impl Servers {
         tokio::select! {
             biased;
             result = work => Ok(result?),
-            () = self.until_out_of_use(server) => Err(Failure::Lost("the server is no longer the primary".to_owned())),
+            () = self.wait_while_in_use(server) => Err(Failure::Lost("the server is no longer the primary".to_owned())),
             () = tokio::time::sleep(limit + TIMEOUT_MARGIN) => {
                 Err(Failure::Lost("the database did not respond in time".to_owned()))
             }
@@ -366,6 +366,6 @@ impl Servers {
 
 /// Returns the delay before the next check for abandoned sessions. The delay is short while commits are fast, so that
 /// the permit of a lost connection is released quickly.
-fn check_interval(activity: Option<WriteActivity>) -> Duration {
+fn poll_interval(activity: Option<WriteActivity>) -> Duration {
     activity.map_or(RETRY_INTERVAL, |activity| activity.oldest_write.clamp(MIN_CHECK_INTERVAL, RETRY_INTERVAL))
 }

@@ -9,7 +9,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, PgConnection};
 
 use super::budget::WriteActivity;
-use crate::store::postgres::warnings::with_warning;
+use crate::store::postgres::warnings::capture_warning;
 use crate::world::Stopwatch;
 
 /// Runs a statement that returns one row.
@@ -59,7 +59,7 @@ pub(super) async fn write_activity(conn: &mut PgConnection) -> Result<WriteActiv
 /// Makes an empty commit, and returns the server's start time. Success proves that all earlier commits are durable on
 /// the server and on its synchronous standby.
 pub(crate) async fn confirm_commits(conn: &mut PgConnection) -> Result<i64, sqlx::Error> {
-    match with_warning(query_row(conn, include_str!("sql/confirm.sql"))).await? {
+    match capture_warning(query_row(conn, include_str!("sql/confirm.sql"))).await? {
         ((start,), None) => Ok(start),
         (_, Some(warning)) => Err(sqlx::Error::Protocol(warning)),
     }

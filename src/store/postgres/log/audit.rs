@@ -45,7 +45,7 @@ impl LogAudit for PostgresStore {
         Ok(decode_known_leaves(self.shares.lists.read(query).await?))
     }
 
-    async fn queued(&self, after: i64, limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError> {
+    async fn queued_leaves(&self, after: i64, limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError> {
         let sql = "SELECT id, leaf FROM tlog_queue WHERE id > $1 ORDER BY id LIMIT $2";
         self.shares.lists.read(|| query_as(sql).bind(after).bind(i64::from(limit))).await
     }
@@ -58,7 +58,7 @@ impl LogAudit for PostgresStore {
 
     async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
         // Use the long timeout, because this query scans all deposits and withdrawals.
-        let rows = self.shares.lists.read_slowly(audit::totals_query()).await?;
+        let rows = self.shares.lists.read_slow(audit::totals_query()).await?;
         rows.into_iter().map(|row| Ok((row.0.clone(), audit::decode_total(row)?))).collect()
     }
 
@@ -75,7 +75,7 @@ impl LogAudit for PostgresStore {
         self.shares.lists.read(|| audit::hand_columns_query(table, after, limit)).await
     }
 
-    async fn ends_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
+    async fn ended_hands_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
         self.shares.lists.read(|| query_as(ENDS_FROM).bind(first).bind(i64::from(limit))).await
     }
 }

@@ -14,7 +14,7 @@ use crate::evidence::{Subject, Subtree};
 use crate::store::log::{LinkedRow, decode_leaves, decode_linked_records, decode_state, decode_subtrees, to_bigint};
 use crate::store::reports::ReportStore;
 use crate::store::webhooks::WebhookStore;
-use crate::store::{Advance, LinkedRecord, LogAudit, LogStore, Store, StoreError, StoredLeaf, StoredLog};
+use crate::store::{HeadUpdate, LinkedRecord, LogAudit, LogStore, Store, StoreError, StoredLeaf, StoredLog};
 
 #[async_trait]
 impl LogStore for PostgresStore {
@@ -22,13 +22,13 @@ impl LogStore for PostgresStore {
         decode_state(self.shares.log.read(|| query_as(include_str!("state.sql"))).await?.pop())
     }
 
-    async fn append(&self, limit: u32) -> Result<u64, StoreError> {
+    async fn append_queued(&self, limit: u32) -> Result<u64, StoreError> {
         let query = query_as("SELECT razz_tlog_append($1::integer)").bind(i64::from(limit));
         let moved: Option<(i64,)> = self.shares.log.write(query).await?.pop();
         Ok(moved.map_or(0, |(moved,)| moved.unsigned_abs()))
     }
 
-    async fn advance(&self, from: &StoredLog, to: &Advance) -> Result<bool, StoreError> {
+    async fn update_head(&self, from: &StoredLog, to: &HeadUpdate) -> Result<bool, StoreError> {
         let subtrees = || to.subtrees.iter();
         let query: TypedQuery<(i64,)> = query_as(include_str!("advance.sql"))
             .bind(from.epoch.0)
@@ -60,14 +60,14 @@ impl LogStore for PostgresStore {
         decode_subtrees(level, self.shares.log.read(query).await?)
     }
 
-    async fn find(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
+    async fn find_leaves(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
         // `n + 0` keeps the planner from scanning the whole log in primary key order.
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) = $1 ORDER BY n + 0";
         decode_leaves(self.shares.log.read(|| query_as(sql).bind(subject.key())).await?)
     }
 
     async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
-        decode_linked_records(subjects.len(), self.shares.log.read(|| records(subjects)).await?)
+        decode_linked_records(subjects.len(), self.shares.log.read(|| records_query(subjects)).await?)
     }
 
     fn audit(&self) -> Option<&dyn LogAudit> {
@@ -83,7 +83,7 @@ impl LogStore for PostgresStore {
     }
 }
 
-fn records(subjects: &[Subject]) -> TypedQuery<LinkedRow> {
+fn records_query(subjects: &[Subject]) -> TypedQuery<LinkedRow> {
     let columns = |subject: &Subject| match subject {
         Subject::Hand { .. } => (None, None, 0),
         Subject::Table { table, seq } => (Some(uuid(table.0)), None, to_bigint(seq.0)),

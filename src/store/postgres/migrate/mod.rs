@@ -143,7 +143,7 @@ fn prerequisite_error(error: sqlx::Error) -> StoreError {
 async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError> {
     let (has_versions,) = has_migrations_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
     if has_versions {
-        migrations::check_released(&checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)?)?;
+        migrations::reject_pre_release(&checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)?)?;
     }
     let (from,) =
         if has_versions { version_query().fetch_one(&mut *conn).await.map_err(migration_error)? } else { (0,) };
@@ -208,7 +208,7 @@ pub(super) async fn check_version(pool: &Arc<Pool>) -> Result<(), StoreError> {
 /// Checks at startup that the schema and the server version are usable, and warns about unsafe settings and roles.
 pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
     if pool.read(has_migrations_query).await? == [(true,)] {
-        migrations::check_released(&pool.read(checksums_query).await?)?;
+        migrations::reject_pre_release(&pool.read(checksums_query).await?)?;
     }
     check_version(pool).await?;
     let sql = include_str!("server.sql");

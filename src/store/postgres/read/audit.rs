@@ -49,7 +49,7 @@ pub(crate) fn hand_records_query(hands: &[Uuid]) -> TypedQuery<HandRecordRow> {
 
 row! {
     /// A hand's records and results, with one array per column. The arrays are NULL if there are no such rows.
-    pub(crate) struct ContentRow {
+    pub(crate) struct HandContentRow {
         position: i64,
         seqs: Option<Vec<i32>>,
         times: Option<Vec<[u8; 8]>>,
@@ -63,7 +63,7 @@ row! {
     }
 }
 
-pub(crate) fn hand_contents_query(hands: &[Uuid]) -> TypedQuery<ContentRow> {
+pub(crate) fn hand_contents_query(hands: &[Uuid]) -> TypedQuery<HandContentRow> {
     let (first, last) = id_range(hands);
     sqlx::query_as(include_str!("sql/contents.sql")).bind(hands.to_vec()).bind(first).bind(last)
 }
@@ -82,19 +82,19 @@ fn id_range(hands: &[Uuid]) -> (Uuid, Uuid) {
 }
 
 /// Combines each hand with its records and results.
-pub(crate) fn decode_audited(
+pub(crate) fn decode_audited_hands(
     hands: &[(Uuid, i32)],
-    mut contents: Vec<ContentRow>,
+    mut contents: Vec<HandContentRow>,
 ) -> Result<Vec<AuditedHand>, StoreError> {
     contents.sort_unstable_by_key(|content| content.position);
-    hands.iter().zip(contents).map(|(&(hand, number), content)| content.decode_audited(hand, number)).collect()
+    hands.iter().zip(contents).map(|(&(hand, number), content)| content.decode_audited_hand(hand, number)).collect()
 }
 
 /// The Postgres epoch (the start of the year 2000), in microseconds since 1970.
 const POSTGRES_EPOCH: i64 = 946_684_800_000_000;
 
-impl ContentRow {
-    fn decode_audited(self, hand: Uuid, number: i32) -> Result<AuditedHand, StoreError> {
+impl HandContentRow {
+    fn decode_audited_hand(self, hand: Uuid, number: i32) -> Result<AuditedHand, StoreError> {
         let mut records = Vec::with_capacity(self.seqs.as_ref().map_or(0, Vec::len));
         for ((seq, time), (hash, bytes)) in zip_arrays(self.seqs, self.times).zip(zip_arrays(self.hashes, self.bytes)) {
             let stored_at = Micros(i64::from_be_bytes(time).saturating_add(POSTGRES_EPOCH));

@@ -73,9 +73,9 @@ pub(crate) async fn check_months(pool: &Arc<Pool>, (first, end): (HandId, HandId
 
 /// Returns the highest end number of any hand. The number is read from the rows and not from the sequence, because
 /// logical replication does not copy a sequence's position.
-pub(crate) async fn last_end(pool: &Arc<Pool>) -> Result<u64, StoreError> {
+pub(crate) async fn last_end_number(pool: &Arc<Pool>) -> Result<u64, StoreError> {
     let sql = "SELECT ended FROM hand_players WHERE ended > 0 ORDER BY ended DESC LIMIT 1";
-    let last = pool.read_in_order(|| query_as::<_, (i64,)>(sql)).await?.pop();
+    let last = pool.read_in_index_order(|| query_as::<_, (i64,)>(sql)).await?.pop();
     // Lower numbers may belong to transactions that have not committed yet, so wait for them.
     let committed = tokio::time::timeout(END_TIMEOUT, waits::wait_for_writers(pool, "hand_players"));
     committed.await.map_err(|_| StoreError::Busy)??;
@@ -107,7 +107,7 @@ impl HandIndexes for Arc<Pool> {
             "SELECT hand FROM hands WHERE hand >= $1 AND hand < $2 ORDER BY hand DESC LIMIT $3"
         };
         let query = || query_as(sql).bind(uuid(ids.start.0)).bind(uuid(ids.end.0)).bind(i64::from(limit));
-        let rows = self.read_in_order(|| query().bind(player.map(ToString::to_string))).await?;
+        let rows = self.read_in_index_order(|| query().bind(player.map(ToString::to_string))).await?;
         Ok(rows.into_iter().map(|(id,)| to_hand_id(id)).collect())
     }
 
@@ -125,11 +125,11 @@ impl HandIndexes for Arc<Pool> {
         let (ids, ends): (Vec<_>, Vec<_>) = tables.iter().map(|(id, before)| (uuid(id.0), uuid(before.0))).unzip();
         let query =
             || query_as(sql).bind(ids.clone()).bind(ends.clone()).bind(uuid(first.0)).bind(ends.iter().max().copied());
-        let rows = self.read_in_order(|| query().bind(i64::from(limit))).await?;
+        let rows = self.read_in_index_order(|| query().bind(i64::from(limit))).await?;
         Ok(rows.into_iter().map(|(at, id)| (to_table_id(at), to_hand_id(id))).collect())
     }
 
-    async fn hands_by_end(
+    async fn hands_by_end_number(
         &self,
         numbers: &RangeInclusive<u64>,
         ids: &Range<HandId>,
@@ -143,7 +143,7 @@ impl HandIndexes for Arc<Pool> {
                    ORDER BY ended LIMIT $5";
         let query = || query_as(sql).bind(to_bigint(*numbers.start())).bind(to_bigint(*numbers.end()));
         let rows: Vec<(i64, Uuid)> =
-            self.read_in_order(|| query().bind(uuid(first.0)).bind(uuid(end.0)).bind(i64::from(limit))).await?;
+            self.read_in_index_order(|| query().bind(uuid(first.0)).bind(uuid(end.0)).bind(i64::from(limit))).await?;
         Ok(rows
             .into_iter()
             .map(|(number, id)| HandEnd { number: number.unsigned_abs(), hand: to_hand_id(id) })
@@ -163,7 +163,7 @@ impl HandIndexes for Arc<Pool> {
                    ORDER BY currency DESC, created_at DESC, id DESC LIMIT $4";
         let (at, id) = before.map(|(at, id)| (clamp_time(at), uuid(id.0))).unzip();
         let query = || query_as(sql).bind(currency.as_str().to_owned()).bind(at).bind(id).bind(i64::from(limit));
-        Ok(self.read_in_order(query).await?.into_iter().map(|(at, id)| (Micros(at), to_table_id(id))).collect())
+        Ok(self.read_in_index_order(query).await?.into_iter().map(|(at, id)| (Micros(at), to_table_id(id))).collect())
     }
 
     async fn tables_of_wallet(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> ScanResult<TableId> {
@@ -172,7 +172,7 @@ impl HandIndexes for Arc<Pool> {
                    ORDER BY player DESC, table_id DESC LIMIT $3";
         let query =
             || query_as(sql).bind(wallet.as_str().to_owned()).bind(before.map(|id| uuid(id.0))).bind(i64::from(limit));
-        Ok(self.read_in_order(query).await?.into_iter().map(|(id,)| to_table_id(id)).collect())
+        Ok(self.read_in_index_order(query).await?.into_iter().map(|(id,)| to_table_id(id)).collect())
     }
 
     async fn open_hands_of(&self, player: &PlayerId) -> ScanResult<HandId> {

@@ -122,6 +122,6 @@ impl TransferRow {
                 }
             }
         };
-        Ok(Transfer::of_wallet(&decode_wallet_key(&self.player)?, decode_chips(self.amount.abs())?, kind))
+        Ok(Transfer::for_wallet(&decode_wallet_key(&self.player)?, decode_chips(self.amount.abs())?, kind))
     }
 }

@@ -13,7 +13,7 @@ impl ReportAudit for PostgresStore {
     async fn stored_sums(&self, after: &SumId, limit: u32) -> Result<(u64, Vec<StoredSum>), StoreError> {
         let query = || query_as(audit::SUMS).bind(after.currency.clone()).bind(after.kind).bind(after.is_day != 0);
         let query = || query().bind(after.start).bind(after.name.clone());
-        Ok(audit::decode_sums(self.shares.lists.read_in_order(|| query().bind(i64::from(limit))).await?))
+        Ok(audit::decode_sums(self.shares.lists.read_in_index_order(|| query().bind(i64::from(limit))).await?))
     }
 
     async fn stored_hands(
@@ -23,7 +23,7 @@ impl ReportAudit for PostgresStore {
         limit: u32,
     ) -> Result<Vec<StoredHand>, StoreError> {
         let query = || query_as(audit::HANDS).bind(StoredHand::next_key(after)).bind(to_bigint(size));
-        let rows = self.shares.lists.read_in_order(|| query().bind(i64::from(limit))).await?;
+        let rows = self.shares.lists.read_in_index_order(|| query().bind(i64::from(limit))).await?;
         Ok(rows.into_iter().map(StoredHand::new).collect())
     }
 
@@ -35,7 +35,8 @@ impl ReportAudit for PostgresStore {
     ) -> Result<Vec<StoredSeat>, StoreError> {
         let (currency, player, index) = StoredSeat::next_key(after);
         let query = || query_as(audit::SEATS).bind(currency.to_owned()).bind(player.to_owned()).bind(index);
-        let rows = self.shares.lists.read_in_order(|| query().bind(to_bigint(size)).bind(i64::from(limit))).await?;
+        let rows =
+            self.shares.lists.read_in_index_order(|| query().bind(to_bigint(size)).bind(i64::from(limit))).await?;
         Ok(rows.into_iter().map(StoredSeat::new).collect())
     }
 }

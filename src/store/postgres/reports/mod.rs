@@ -38,7 +38,7 @@ impl ReportStore for PostgresStore {
     async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError> {
         let query = query_as(rows::SUMS).bind(currency.to_string()).bind(scope as i64);
         Ok(rows::decode_sums(
-            self.shares.reports.read_slowly(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?,
+            self.shares.reports.read_slow(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?,
         ))
     }
 
@@ -94,7 +94,7 @@ impl ReportStore for PostgresStore {
         let Selection { currency, period, entries, has_places, .. } = selection;
         let query = || query_as(selection.next_key_sql()).bind(currency.to_string()).bind(selection.table_bytes());
         let next: Vec<(Option<i64>,)> =
-            self.shares.reports.read_in_order(|| query().bind(first).bind(selection.end_key())).await?;
+            self.shares.reports.read_in_index_order(|| query().bind(first).bind(selection.end_key())).await?;
         let next = next.first().and_then(|row| row.0);
         let query = || {
             query_as(selection.slice_sql("bytea"))
@@ -119,7 +119,7 @@ impl ReportStore for PostgresStore {
                 .bind(selection.period.end.0)
                 .bind(selection.table_bytes())
         };
-        let records: Vec<(Vec<u8>,)> = self.shares.reports.read_in_order(query).await?;
+        let records: Vec<(Vec<u8>,)> = self.shares.reports.read_in_index_order(query).await?;
         Ok(records.into_iter().map(|(bytes,)| bytes).collect())
     }
 
@@ -131,7 +131,7 @@ impl ReportStore for PostgresStore {
 
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
         let query = query_as(include_str!("books.sql")).bind(currency.to_string());
-        Ok(rows::decode_books(&self.shares.reports.read_slowly(query).await?))
+        Ok(rows::decode_books(&self.shares.reports.read_slow(query).await?))
     }
 }
 

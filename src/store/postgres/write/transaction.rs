@@ -7,10 +7,10 @@ use super::{statements, suspension};
 use crate::engine::PlayerId;
 use crate::store::batch::CommitResult;
 use crate::store::postgres::error::Failure;
-use crate::store::postgres::link::options::begin;
+use crate::store::postgres::link::options::begin_sql;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::values::{to_i32, uuid};
-use crate::store::postgres::warnings::with_warning;
+use crate::store::postgres::warnings::capture_warning;
 use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, encode_guests};
 use crate::telemetry::{Batch, Step};
 
@@ -40,8 +40,9 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
     let mut borrowed = pool.borrow_checked().await?;
     let prepared = !settings.pooler;
     let session = &mut borrowed.session;
-    let done = with_warning(async {
-        let begin = format!("{}; SET LOCAL lock_timeout = {}", begin(settings), settings.lock_timeout().as_millis());
+    let done = capture_warning(async {
+        let begin =
+            format!("{}; SET LOCAL lock_timeout = {}", begin_sql(settings), settings.lock_timeout().as_millis());
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
         if !suspension::is_commit_allowed(&mut transaction, commit, prepared).await? {
             transaction.rollback().await?;

@@ -6,7 +6,7 @@ use sqlx::{AssertSqlSafe, Connection as _};
 
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
-use crate::store::postgres::link::options::begin;
+use crate::store::postgres::link::options::begin_sql;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::writable::TRIAL_WRITE_BYTES;
 
@@ -34,7 +34,7 @@ pub(super) async fn try_write(pool: &Pool) -> Result<(), StoreError> {
     // Do not count this as a commit: it ends in a rollback, which never waits for a standby.
     session.permit.is_committing = false;
     let written = pool.servers.with_timeout(session.server, settings.statement_timeout, async {
-        let mut transaction = session.conn.begin_with(AssertSqlSafe(begin(settings))).await?;
+        let mut transaction = session.conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
         let query = sqlx::query(include_str!("sql/trial.sql")).bind(TRIAL_WRITE_BYTES / ROW_BYTES).bind(ROW_BYTES);
         query.persistent(false).execute(&mut *transaction).await?;
         transaction.rollback().await

@@ -11,8 +11,8 @@ use super::statements::{self, WrittenHands};
 use crate::store::batch::{CommitResult, PendingCommit, drain_queue, next_batch};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::connection::WriterConnection;
-use crate::store::postgres::link::options::begin;
-use crate::store::postgres::warnings::with_warning;
+use crate::store::postgres::link::options::begin_sql;
+use crate::store::postgres::warnings::capture_warning;
 use crate::store::{Commit, Epoch, StoreError};
 use crate::telemetry::Batch;
 
@@ -127,11 +127,11 @@ async fn try_write(
     let session = connection.session().await?;
     let server = session.server;
     let conn = &mut session.conn;
-    let done = with_warning(Box::pin(async {
+    let done = capture_warning(Box::pin(async {
         if !settings.pooler {
             return run_statement(kind, conn, commits, true).await;
         }
-        let mut transaction = conn.begin_with(AssertSqlSafe(begin(settings))).await?;
+        let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
         let done = run_statement(kind, &mut transaction, commits, false).await?;
         transaction.commit().await?;
         Ok(done)
@@ -148,7 +148,7 @@ async fn try_write(
             if !settings.pooler {
                 return statements::find_skip_reasons(conn, &skipped, true).await;
             }
-            let mut transaction = conn.begin_with(AssertSqlSafe(begin(settings))).await?;
+            let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
             let why = statements::find_skip_reasons(&mut transaction, &skipped, false).await?;
             transaction.rollback().await?;
             Ok(why)

@@ -10,7 +10,7 @@ use support::test_dealer::TestDb;
 use super::played_db::{TABLE, findings_match};
 use super::populated_db::{Column, PopulatedDb};
 
-on_both_stores!(plausible_changes_and_extra_rows_are_reported: slow);
+on_both_stores!(plausible_looking_edits_and_extra_rows_are_reported: slow);
 
 const KEY_ROTATION_REASON: &str = "No record says which keys were replaced.";
 
@@ -167,7 +167,7 @@ const WHOLE_DATABASE_CASES: &[Case] = &[
     ),
 ];
 
-async fn plausible_changes_and_extra_rows_are_reported(db: &TestDb) {
+async fn plausible_looking_edits_and_extra_rows_are_reported(db: &TestDb) {
     let mut filled = PopulatedDb::new(db).await;
     let dialect_cases: &[Case] = match filled.dialect {
         Dialect::Sqlite => &[

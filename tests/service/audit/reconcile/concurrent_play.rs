@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use razz_dealer::audit::{Extent, Marks, reconcile};
+use razz_dealer::audit::{Baselines, Extent, reconcile};
 use razz_dealer::engine::TableCommand;
 use razz_dealer::store::Store;
 use razz_dealer::tlog::Log;
@@ -45,19 +45,19 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
     let should_stop = Arc::clone(&audited);
     let turns = tokio::spawn(async move {
         while !should_stop.load(Ordering::Relaxed) {
-            log.turn().await.expect("a turn");
+            log.run_once().await.expect("a turn");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     });
     let mut hands = 0;
     let mut moved = 0;
-    let mut marks = Marks::default();
+    let mut baselines = Baselines::default();
     while !tables.iter().all(JoinHandle::is_finished) {
         let reconciled = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
         assert_eq!(reconciled.findings, [], "after {hands} hands");
         moved += u32::from(reconciled.progress.hands > hands);
         hands = reconciled.progress.hands;
-        marks = assert_clean_audit(&*store, &marks, Extent::New).await;
+        baselines = assert_clean_audit(&*store, &baselines, Extent::New).await;
     }
     audited.store(true, Ordering::Relaxed);
     turns.await.expect("turns");
@@ -66,8 +66,8 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
     }
     assert!(moved > 5, "only {moved} audits saw something new");
     assert_eq!(
-        assert_clean_audit(&*store, &marks, Extent::New).await,
-        assert_clean_audit(&*store, &marks, Extent::Full).await
+        assert_clean_audit(&*store, &baselines, Extent::New).await,
+        assert_clean_audit(&*store, &baselines, Extent::Full).await
     );
     store.close().await;
 }

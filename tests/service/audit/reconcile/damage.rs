@@ -269,7 +269,7 @@ async fn each_kind_of_damage_gives_exactly_its_findings() {
 
 /// Damages two hands, their table, another table and two wallets, all at once.
 #[tokio::test(flavor = "multi_thread")]
-async fn damage_in_several_places_is_all_reported() {
+async fn every_damaged_row_is_reported_in_a_single_audit() {
     let played = PlayedDb::new().await;
     let changes = "UPDATE hand_records SET bytes = x'' WHERE hand = :H1 AND seq = 1; \
                    UPDATE hand_records SET hash = zeroblob(32) WHERE hand = :H2 AND seq = 9; \

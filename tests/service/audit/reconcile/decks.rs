@@ -1,6 +1,6 @@
 //! Tests that an audit decrypts and checks each deck if it has the keys. Without them, it cannot detect a corrupt deck.
 
-use razz_dealer::audit::{Extent, Marks, Scope, check, check_since};
+use razz_dealer::audit::{Baselines, Extent, Scope, check, check_since};
 use razz_dealer::fairness::{DeckSecret, SaltsKey, SealingKey, Seed, seal};
 use razz_dealer::ledger::HandId;
 use razz_dealer::record::Micros;
@@ -12,7 +12,7 @@ use super::incremental::hash_log;
 use super::owner::{DbOwner, history};
 use super::played_db::findings_match;
 
-support::on_both_stores!(seed_reused_across_tables_is_reported_after_hand_ends);
+support::on_both_stores!(seed_reused_across_tables_is_reported_once_both_hands_have_ended);
 
 fn encrypted_deck(key: &SealingKey, hand: HandId, number: u64, seed: u8) -> Vec<u8> {
     seal(key, [0; 24], hand.0, number, &DeckSecret::Seed(Seed::new([seed; 32])))
@@ -67,21 +67,21 @@ async fn audit_with_keys_detects_altered_decks_on_postgres() {
 }
 
 /// Relies on every `Model` using the same seed for its first hand.
-async fn seed_reused_across_tables_is_reported_after_hand_ends(db: &TestDb) {
+async fn seed_reused_across_tables_is_reported_once_both_hands_have_ended(db: &TestDb) {
     let store = db.store().await;
     let mut models = [Model::with_open_hand(&*store, 1).await, Model::with_open_hand(&*store, 2).await];
     let scope = Scope { keys: Some(models[0].key.clone().into()), ..Scope::default() };
-    let mut marks = Marks::default();
+    let mut baselines = Baselines::default();
     for (model, expected) in
         models.iter_mut().zip([&[][..], &["table * hand 1 (*): its deck has the same seed as hand "]])
     {
         model.commit(&*store, model.void("void")).await.expect("voided");
         hash_log(&store).await;
-        let (incremental, next_marks) = check_since(&*store, &scope, &marks, Extent::New, &mut |_| {}).await;
+        let (incremental, next_baselines) = check_since(&*store, &scope, &baselines, Extent::New, &mut |_| {}).await;
         let findings: Vec<String> = incremental.records.findings.iter().map(ToString::to_string).collect();
         assert!(findings_match(&findings, expected), "{findings:#?}");
         assert_eq!(check(&*store, &scope, &mut |_| {}).await.0.records.findings, incremental.records.findings);
-        marks = next_marks.expect("a whole audit").expect("marks");
+        baselines = next_baselines.expect("a whole audit").expect("baselines");
     }
     store.close().await;
 }

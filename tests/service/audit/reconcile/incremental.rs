@@ -1,8 +1,8 @@
-//! Tests incremental audits, which resume from the marks of an earlier audit.
+//! Tests incremental audits, which resume from the baselines of an earlier audit.
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{Extent, Marks, Reconciled, Report, Scope, check_since};
+use razz_dealer::audit::{Baselines, Extent, Reconciled, Report, Scope, check_since};
 use razz_dealer::ledger::{Seq, Transfer, TransferKind};
 use razz_dealer::store::Store;
 use razz_dealer::tlog::Log;
@@ -15,25 +15,32 @@ use support::test_dealer::TestDb;
 
 use super::owner::{DbOwner, history, signer};
 
-on_both_stores!(incremental_audit_can_resume_after_any_commit: slow, incremental_audit_detects_erased_mid_hand_record);
+on_both_stores!(
+    incremental_audit_can_resume_after_any_commit: slow,
+    incremental_audit_detects_erasure_of_table_record_written_mid_hand,
+);
 
-pub async fn audit_from_marks(store: &dyn Store, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
-    let (report, marks) = check_since(store, &Scope::default(), earlier, extent, &mut |_| {}).await;
-    (report, marks.expect("a whole audit"))
+pub async fn audit_from_baselines(
+    store: &dyn Store,
+    earlier: &Baselines,
+    extent: Extent,
+) -> (Report, Option<Baselines>) {
+    let (report, baselines) = check_since(store, &Scope::default(), earlier, extent, &mut |_| {}).await;
+    (report, baselines.expect("a whole audit"))
 }
 
-/// Runs an audit, checks that it has no findings, and returns its marks.
-pub async fn assert_clean_audit(store: &dyn Store, earlier: &Marks, extent: Extent) -> Marks {
-    let (report, marks) = audit_from_marks(store, earlier, extent).await;
+/// Runs an audit, checks that it has no findings, and returns its baselines.
+pub async fn assert_clean_audit(store: &dyn Store, earlier: &Baselines, extent: Extent) -> Baselines {
+    let (report, baselines) = audit_from_baselines(store, earlier, extent).await;
     assert_eq!(Reconciled::from(report).findings, []);
-    marks.expect("marks")
+    baselines.expect("baselines")
 }
 
 /// Hashes all pending leaves, so that the head of the log covers the last record.
 pub async fn hash_log(store: &Arc<dyn Store>) {
     let log = Log::new(Arc::clone(store), vec![signer(1)]);
     log.start().await.expect("started");
-    log.turn().await.expect("a turn");
+    log.run_once().await.expect("a turn");
     let state = store.log().expect("a log").state().await.expect("its state");
     assert_eq!((state.head.size, state.has_queued), (state.leaves, false));
 }
@@ -46,7 +53,7 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
     let shared = db.store().await;
     let store = &*shared;
     let mut model = Model::new(store, 1).await;
-    let mut splits = vec![Marks::default()];
+    let mut splits = vec![Baselines::default()];
     let until_played_out: BuildCommit = Model::act;
     let script: [Option<BuildCommit>; 17] = [
         Some(|it, id| it.deposit(1, id, 900)),
@@ -71,12 +78,12 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
         loop {
             let commit = step.unwrap_or(until_played_out)(&model, &splits.len().to_string());
             model.commit(store, commit).await.expect("committed");
-            // The marks do not advance past records that the log has not hashed yet.
-            let last = splits.last().expect("marks");
+            // The baselines do not advance past records that the log has not hashed yet.
+            let last = splits.last().expect("baselines");
             assert_eq!(assert_clean_audit(store, last, Extent::New).await, *last);
             hash_log(&shared).await;
             let next = assert_clean_audit(store, last, Extent::New).await;
-            assert_eq!(next, assert_clean_audit(store, &Marks::default(), Extent::Full).await);
+            assert_eq!(next, assert_clean_audit(store, &Baselines::default(), Extent::Full).await);
             splits.push(next);
             if step.is_some() || model.table.hand().is_played_out() {
                 break;
@@ -84,7 +91,7 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
         }
     }
     splits.dedup();
-    assert_eq!(splits.last().map(Marks::hands), Some(3));
+    assert_eq!(splits.last().map(Baselines::hand_count), Some(3));
     for split in &splits {
         assert_eq!(Some(&assert_clean_audit(store, split, Extent::New).await), splits.last());
     }
@@ -92,19 +99,19 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
 }
 
 /// An incremental audit does not read the record's leaf again. It must still detect the deletion, because the table's
-/// mark precedes the open hand, and therefore the record.
-async fn incremental_audit_detects_erased_mid_hand_record(db: &TestDb) {
+/// baseline precedes the open hand, and therefore the record.
+async fn incremental_audit_detects_erasure_of_table_record_written_mid_hand(db: &TestDb) {
     let store = db.store().await;
     let mut model = Model::with_open_hand(&*store, 1).await;
     model.commit(&*store, model.sit_out(1, "out")).await.expect("committed");
     hash_log(&store).await;
-    let marks = assert_clean_audit(&*store, &Marks::default(), Extent::Full).await;
+    let baselines = assert_clean_audit(&*store, &Baselines::default(), Extent::Full).await;
     store.close().await;
     let erase = "DELETE FROM table_records WHERE request_id = 'out'; \
                  UPDATE tables SET (seq, hash) = (SELECT seq, hash FROM table_records ORDER BY seq DESC LIMIT 1)";
     db.tamper(erase).await;
     let store = db.store().await;
-    let found = findings_text(audit_from_marks(&*store, &marks, Extent::New).await.0);
+    let found = findings_text(audit_from_baselines(&*store, &baselines, Extent::New).await.0);
     assert!(found.ends_with("is missing, or has changed since an earlier check") && !found.contains('\n'), "{found}");
     store.close().await;
 }
@@ -117,7 +124,7 @@ async fn transfers_without_matching_table_record_are_detected() {
     for mut owner in [DbOwner::sqlite().await, DbOwner::postgres().await] {
         let honest = owner.books(&history());
         owner.write(&honest, &honest, &honest).await;
-        let marks = owner.audit_since(&Marks::default(), Extent::Full).await.1.expect("marks");
+        let baselines = owner.audit_since(&Baselines::default(), Extent::Full).await.1.expect("baselines");
         // The transfers refer to records that move no chips, to records before the first or after the last, or to a
         // table that does not exist.
         for places in [[(1, 1), (2, 1)], [(1, 0), (2, 0)], [(1, 90), (1, 91)], [(9, 1), (9, 2)]] {
@@ -129,13 +136,13 @@ async fn transfers_without_matching_table_record_are_detected() {
             ] {
                 steps.push(Step {
                     id,
-                    operation: Operation::Transfer(Transfer::of_wallet(&player(name), chips(50), kind)),
+                    operation: Operation::Transfer(Transfer::for_wallet(&player(name), chips(50), kind)),
                 });
             }
             let forged = owner.books(&steps);
             owner.write(&forged, &forged, &forged).await;
             for extent in [Extent::New, Extent::Full] {
-                let found = findings_text(owner.audit_since(&marks, extent).await.0);
+                let found = findings_text(owner.audit_since(&baselines, extent).await.0);
                 assert!(found.contains("transfer"), "{:?}, {extent:?}, {places:?}: {found}", owner.dialect());
             }
         }
@@ -144,7 +151,7 @@ async fn transfers_without_matching_table_record_are_detected() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn incremental_audit_reads_do_not_grow_with_old_hands() {
+async fn cost_of_incremental_audit_does_not_grow_with_number_of_old_hands() {
     async fn play(store: &Arc<dyn Store>, model: &mut Model, hands: u32) {
         for _ in 0..hands {
             model.commit(&**store, model.deal("deal")).await.expect("dealt");
@@ -162,13 +169,13 @@ async fn incremental_audit_reads_do_not_grow_with_old_hands() {
         let store = db.store().await;
         let mut model = Model::with_players(&*store, 1, &[500, 500]).await;
         play(&store, &mut model, old).await;
-        let marks = assert_clean_audit(&*store, &Marks::default(), Extent::Full).await;
+        let baselines = assert_clean_audit(&*store, &Baselines::default(), Extent::Full).await;
         play(&store, &mut model, 5).await;
         store.close().await;
         run(&db.url(), "VACUUM FULL tables, tlog_queue, tlog_head, wallets").await;
         let before = db.read_count().await;
         let store = db.store().await;
-        assert_eq!(assert_clean_audit(&*store, &marks, Extent::New).await.hands(), u64::from(old) + 5);
+        assert_eq!(assert_clean_audit(&*store, &baselines, Extent::New).await.hand_count(), u64::from(old) + 5);
         store.close().await;
         db.read_count().await - before
     };

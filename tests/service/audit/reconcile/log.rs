@@ -152,7 +152,7 @@ async fn log_damage_is_reported_on_postgres() {
 
 /// The dealer has no archive feature, so hands that the owner has moved elsewhere count as missing.
 #[tokio::test]
-async fn erased_hands_beyond_first_100_are_only_counted() {
+async fn audit_lists_first_100_erased_hands_and_counts_the_rest() {
     let mut owner = DbOwner::sqlite().await;
     let history = long_history();
     let honest = owner.books(&history);

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use razz_dealer::audit::{Extent, Marks, Report, Scope, check};
+use razz_dealer::audit::{Baselines, Extent, Report, Scope, check};
 use razz_dealer::engine::TableCommand;
 use razz_dealer::evidence::Signer;
 use razz_dealer::record::Micros;
@@ -152,9 +152,9 @@ impl DbOwner {
         report
     }
 
-    pub async fn audit_since(&self, earlier: &Marks, extent: Extent) -> (Report, Option<Marks>) {
+    pub async fn audit_since(&self, earlier: &Baselines, extent: Extent) -> (Report, Option<Baselines>) {
         let store = self.open().await;
-        let result = super::incremental::audit_from_marks(&*store, earlier, extent).await;
+        let result = super::incremental::audit_from_baselines(&*store, earlier, extent).await;
         self.close(&*store).await;
         result
     }

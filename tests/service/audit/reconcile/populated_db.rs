@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{Extent, Marks, Reconciled, reconcile};
+use razz_dealer::audit::{Baselines, Extent, Reconciled, reconcile};
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
@@ -13,7 +13,7 @@ use support::model::Model;
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
-use super::incremental::{assert_clean_audit, audit_from_marks, hash_log};
+use super::incremental::{assert_clean_audit, audit_from_baselines, hash_log};
 use super::played_db::{Placeholders, play_history_at, seat_players};
 use crate::reports::compare::wait_for_reports;
 
@@ -60,10 +60,10 @@ pub struct PopulatedDb {
     names: Placeholders,
     store: Arc<dyn Store>,
     owner: OwnerConnection,
-    /// The marks of an audit of the undamaged database.
-    marks: Marks,
-    /// The marks of an audit that ran before the first hand.
-    early_marks: Marks,
+    /// The baselines of an audit of the undamaged database.
+    baselines: Baselines,
+    /// The baselines of an audit that ran before the first hand.
+    early_baselines: Baselines,
 }
 
 enum OwnerConnection {
@@ -74,7 +74,7 @@ enum OwnerConnection {
 impl PopulatedDb {
     pub async fn new(db: &TestDb) -> PopulatedDb {
         let store = db.store().await;
-        let (names, early_marks) = populate(&store).await;
+        let (names, early_baselines) = populate(&store).await;
         let (dialect, store, owner, setup) = match db {
             TestDb::Sqlite(folder) => {
                 store.close().await;
@@ -96,9 +96,9 @@ impl PopulatedDb {
                 (Dialect::Postgres, store, OwnerConnection::Server(Box::new(server)), setup)
             }
         };
-        let mut filled = PopulatedDb { dialect, names, store, owner, marks: Marks::default(), early_marks };
+        let mut filled = PopulatedDb { dialect, names, store, owner, baselines: Baselines::default(), early_baselines };
         filled.run(&format!("{setup}; {EXTRA_ROWS}").replace(":B", &dialect.bytes_literal(&[9; 32]))).await;
-        filled.marks = assert_clean_audit(&*filled.store, &Marks::default(), Extent::Full).await;
+        filled.baselines = assert_clean_audit(&*filled.store, &Baselines::default(), Extent::Full).await;
         filled
     }
 
@@ -125,22 +125,22 @@ impl PopulatedDb {
         findings
     }
 
-    /// Returns the findings and warnings of a full audit. Also checks that an incremental audit from marks that precede
-    /// the changed row detects the change, unless only stray rows or reports are affected. Incremental audits always
-    /// check the rows of tables and wallets.
+    /// Returns the findings and warnings of a full audit. Also checks that an incremental audit from baselines that
+    /// precede the changed row detects the change, unless only stray rows or reports are affected. Incremental audits
+    /// always check the rows of tables and wallets.
     async fn audit_full_and_incremental(&self, table: &str, change: &str) -> Vec<String> {
-        let found = async |marks: &Marks, extent| {
-            let (report, _) = audit_from_marks(&*self.store, marks, extent).await;
+        let found = async |baselines: &Baselines, extent| {
+            let (report, _) = audit_from_baselines(&*self.store, baselines, extent).await;
             let warnings = report.warnings.iter().map(|text| format!("warning: {text}")).collect();
             [self.names.describe(&Reconciled::from(report).findings), warnings].concat()
         };
-        let full = found(&self.marks, Extent::Full).await;
-        let start = Marks::default();
+        let full = found(&self.baselines, Extent::Full).await;
+        let start = Baselines::default();
         let before = match table {
             // The tests change the first rows of these tables, so the audit must start from the beginning.
             "table_records" | "tlog_leaves" => &start,
-            "hands" | "hand_records" | "hand_players" | "wallet_records" | "tlog_hashes" => &self.early_marks,
-            _ => &self.marks,
+            "hands" | "hand_records" | "hand_players" | "wallet_records" | "tlog_hashes" => &self.early_baselines,
+            _ => &self.baselines,
         };
         let incremental = found(before, Extent::New).await;
         let needs_full = table.starts_with("report_") || full.iter().all(|text| text.starts_with("stray"));
@@ -175,11 +175,11 @@ impl PopulatedDb {
 }
 
 /// Plays at two tables until the log is long enough to store a subtree hash. The last leaf stays in the queue.
-async fn populate(shared: &Arc<dyn Store>) -> (Placeholders, Marks) {
+async fn populate(shared: &Arc<dyn Store>) -> (Placeholders, Baselines) {
     let store = &**shared;
     let first = seat_players(store).await;
     hash_log(shared).await;
-    let marks = assert_clean_audit(store, &Marks::default(), Extent::Full).await;
+    let baselines = assert_clean_audit(store, &Baselines::default(), Extent::Full).await;
     let names = play_history_at(store, first).await;
     let mut model = Model::with_open_hand(store, 3).await;
     for number in 0..240 {
@@ -190,5 +190,5 @@ async fn populate(shared: &Arc<dyn Store>) -> (Placeholders, Marks) {
     wait_for_reports(&mut server.client).await;
     server.stop_server().await;
     model.commit(store, model.void("void")).await.expect("voided");
-    (names, marks)
+    (names, baselines)
 }

@@ -57,7 +57,7 @@ impl AuditedDb {
 }
 
 #[tokio::test]
-async fn incremental_check_lists_skipped_data_and_saves_same_marks_as_full() {
+async fn incremental_check_lists_skipped_data_and_saves_same_baselines_as_full() {
     let audited = AuditedDb::new().await;
     let incremental = audited.check(&[]);
     let words = [
@@ -70,10 +70,10 @@ async fn incremental_check_lists_skipped_data_and_saves_same_marks_as_full() {
     assert!(!incremental.out.contains("the log, which has"), "{}", incremental.out);
     let summary: serde_json::Value = audited.check(&["--json"]).out.parse().expect("JSON");
     assert_eq!((&summary["records"], &summary["state"]["hands_not_checked"]), (&0.into(), &3.into()));
-    let marks = |text: String| text.lines().skip(1).take(5).map(str::to_owned).collect::<Vec<_>>();
-    let incremental_marks = marks(audited.saved_state());
+    let baselines = |text: String| text.lines().skip(1).take(5).map(str::to_owned).collect::<Vec<_>>();
+    let incremental_baselines = baselines(audited.saved_state());
     assert_exit(&audited.check(&["--full"]), 0, &["only grew, from 21 to 21 leaves\n", "2 tables, 3 hands"]);
-    assert_eq!(incremental_marks, marks(audited.saved_state()));
+    assert_eq!(incremental_baselines, baselines(audited.saved_state()));
 }
 
 #[tokio::test]
@@ -123,7 +123,7 @@ async fn deck_finding_clears_only_after_all_decks_are_checked() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn truncated_or_rewritten_log_never_replaces_saved_state() {
+async fn state_file_is_not_updated_from_truncated_or_rewritten_log() {
     let mut audited = AuditedDb::new().await;
     let mut steps = history();
     let shorter = audited.owner.books(&steps[..8]);
@@ -141,7 +141,7 @@ async fn truncated_or_rewritten_log_never_replaces_saved_state() {
 }
 
 #[tokio::test]
-async fn incremental_check_verifies_largest_old_checkpoint() {
+async fn checkpoint_finding_clears_only_with_checkpoint_at_least_as_large() {
     let audited = AuditedDb::new().await;
     let mut steps = history();
     let folder = tempfile::tempdir().expect("a folder");
@@ -237,7 +237,7 @@ async fn check_waits_for_state_file_lock() {
 }
 
 #[tokio::test]
-async fn full_check_clears_late_record_finding_from_older_release() {
+async fn full_check_clears_finding_that_older_release_saved_for_late_record() {
     let mut audited = AuditedDb::new().await;
     // The released version reported early and late records with the same text, so an early record produces its finding.
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at - 7000000 WHERE player = 'cy'").await;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use razz_dealer::audit::{Extent, Marks, Report, Scope, Witness};
+use razz_dealer::audit::{Baselines, Extent, Report, Scope, Witness};
 use razz_dealer::engine::TableCommand;
 use razz_dealer::evidence::Leaf;
 use razz_dealer::lab::players::Dice;
@@ -180,13 +180,15 @@ impl<'a> Round<'a> {
 /// Runs the given rounds. Each round is seeded with its number, so a failed round can be rerun alone.
 async fn run_rounds(mut owner: DbOwner, rounds: std::ops::Range<u64>) {
     let honest = owner.books(&history());
-    // Maps the size of the log after each prefix of the history to the marks of an audit at that point.
-    let mut marks_by_size = BTreeMap::new();
+    // Maps the size of the log after each prefix of the history to the baselines of an audit at that point.
+    let mut baselines_by_size = BTreeMap::new();
     for steps in 0..=history().len() {
         let books = owner.books(&history()[..steps]);
         owner.write(&books, &books, &books).await;
-        marks_by_size
-            .insert(books.leaves.len(), owner.audit_since(&Marks::default(), Extent::Full).await.1.expect("marks"));
+        baselines_by_size.insert(
+            books.leaves.len(),
+            owner.audit_since(&Baselines::default(), Extent::Full).await.1.expect("baselines"),
+        );
     }
     let operations = [TamperKind::Change, TamperKind::Erase, TamperKind::Add, TamperKind::Reorder];
     let kinds = operations
@@ -225,13 +227,14 @@ async fn run_rounds(mut owner: DbOwner, rounds: std::ops::Range<u64>) {
             CoverUp::Nothing => round.check_finding_subjects(&report),
         }
         if cover == CoverUp::Everything {
-            // Even without a checkpoint, the marks of an audit that saw the original leaf reveal the change.
-            let (_, marks) = marks_by_size.range(round.first_changed + 1..).next().expect("marks");
-            let (later, next) = owner.audit_since(marks, [Extent::New, Extent::Full][random_index(&mut dice, 2)]).await;
+            // Even without a checkpoint, the baselines of an audit that saw the original leaf reveal the change.
+            let (_, baselines) = baselines_by_size.range(round.first_changed + 1..).next().expect("baselines");
+            let (later, next) =
+                owner.audit_since(baselines, [Extent::New, Extent::Full][random_index(&mut dice, 2)]).await;
             assert!(!later.log.is_empty() && next.is_none(), "{later:#?}");
         } else {
-            let (_, marks) = marks_by_size.range(..=round.first_changed).next_back().expect("marks");
-            let (incremental, _) = owner.audit_since(marks, Extent::New).await;
+            let (_, baselines) = baselines_by_size.range(..=round.first_changed).next_back().expect("baselines");
+            let (incremental, _) = owner.audit_since(baselines, Extent::New).await;
             match cover {
                 CoverUp::Nothing => round.check_finding_subjects(&incremental),
                 _ => assert!(

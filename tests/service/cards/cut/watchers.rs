@@ -50,7 +50,7 @@ impl Watcher {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn watchers_see_every_cut_across_resumes_and_dealers() {
+async fn watchers_see_every_cut_even_after_resuming_on_another_dealer() {
     let db = TestDb::postgres().await;
     let mut s = start_with_players(db.store().await, settings()).await;
     let other = serve(db.store().await).await;
@@ -97,7 +97,7 @@ async fn spectator_view(s: &mut TestServer, hand: Option<&pb::Hand>) -> pb::Tabl
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pledges_and_errors_do_not_reveal_delayed_hand() {
+async fn pledges_and_errors_reveal_nothing_during_spectator_delay() {
     let db = TestDb::sqlite();
     let spectator_delay = Some(Duration { seconds: 600, nanos: 0 });
     let store = Arc::new(FaultyStore::new(db.store().await, Fault::Block, 0));

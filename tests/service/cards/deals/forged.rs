@@ -68,7 +68,7 @@ async fn replace_deck(db: &TestDb, hand: HandId, stored: &mut SealedDeck, other:
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn deal_after_tampered_record_fails_as_corrupt() {
+async fn dealing_fails_with_corruption_error_after_record_is_tampered_with() {
     let changes = [
         "UPDATE table_records SET bytes = x'00' WHERE seq = (SELECT seq FROM tables)",
         "UPDATE hand_records SET bytes = x'00' WHERE seq = 1",

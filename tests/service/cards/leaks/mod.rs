@@ -101,7 +101,7 @@ async fn hidden_cards_do_not_leak_on_sqlite() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn comparison_detects_every_planted_leak() {
+async fn leak_check_detects_every_planted_leak() {
     // Part of the comparison is repeated for each planted leak, so the runs must be short.
     planted::assert_all_detected(RunPair::play_on_sqlite((8, APP_LOG), 7).await);
 }

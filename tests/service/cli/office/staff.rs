@@ -102,7 +102,7 @@ async fn watch_shows_tournament_pause_and_resume() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn reinstating_one_case_lists_remaining_open_cases() {
+async fn reinstatement_ends_one_case_and_lists_those_still_open() {
     let server = AuthServer::start().await;
     let office = OfficeCli(server.address());
     let operator = token_option(&server, Role::Operator);

@@ -35,7 +35,7 @@ fn serve_without_access_control_requires_loopback_or_trust_callers() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn health_reports_status_through_exit_code() {
+async fn health_command_reports_status_through_exit_code() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = ServeProcess::start(&folder.path().join("x.db"));
     let addr = serve.addr().to_string();

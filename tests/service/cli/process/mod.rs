@@ -188,7 +188,7 @@ async fn serve_reads_options_from_environment_variables() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn graceful_shutdown_responds_to_every_committed_call() {
+async fn every_committed_call_gets_a_response_during_graceful_shutdown() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("stop.db");
     let mut acknowledged = 0;

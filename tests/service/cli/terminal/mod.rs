@@ -287,7 +287,7 @@ async fn wait_until_empty(client: &mut Client, table_id: &str) {
 }
 
 #[tokio::test]
-async fn bots_report_full_or_closed_table() {
+async fn bots_refuse_to_start_if_table_is_full_or_closed() {
     let folder = tempfile::tempdir().expect("a folder");
     let service = serve("127.0.0.1:0", &folder.path().join("bots.db"));
     let address = service.addr().to_string();

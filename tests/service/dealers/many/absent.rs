@@ -10,7 +10,7 @@ use support::wait::eventually;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn r42_player_sitting_out_via_another_dealer_folds_promptly() {
+async fn r42_player_who_sits_out_via_another_dealer_is_folded_promptly() {
     // Behind a pooler, the dealers receive no notifications.
     for pooler in [false, true] {
         let db = TestDb::postgres().await;

@@ -220,7 +220,7 @@ async fn send_until_unlocked(mut client: Client, request: Request) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn locked_table_blocks_only_its_deals_settlements_and_changes() {
+async fn locked_table_blocks_deals_settlements_and_changes_but_not_actions() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(1, 8).await;
     let mut client = clients(&members).remove(0);

@@ -66,7 +66,7 @@ async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: 
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn r40_final_call_at_locked_table_is_not_timed_out() {
+async fn r40_player_who_makes_last_call_while_table_is_locked_is_not_timed_out() {
     for (turn_ms, at_another_dealer) in [(SHORT_TURN_MS, false), (SHORT_TURN_MS, true), (HOUR_MS, true)] {
         call_while_the_table_is_locked(turn_ms, at_another_dealer).await;
     }
@@ -75,7 +75,7 @@ async fn r40_final_call_at_locked_table_is_not_timed_out() {
 /// An action is committed while an earlier command for the same table is still waiting for its own commit.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn r40_action_overtakes_a_blocked_table_command() {
+async fn r40_action_does_not_wait_for_blocked_table_command() {
     let db = TestDb::postgres().await;
     let (dealer, store) = dealer_with_slow_store(&db, with_clock(SHORT_TURN_MS, 0), Limits::default()).await;
     let bring_in = action_request(&dealer.deal().await, Action::BringIn);

@@ -44,7 +44,7 @@ async fn undo(dealer: &Dealer, spending: Spending) {
 /// One request gets the chips. The other must fail with `BALANCE_TOO_LOW`, not with a database error or a conflict.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn loser_of_race_for_last_chips_gets_balance_too_low() {
+async fn second_of_two_racing_spends_fails_with_balance_too_low() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(2, 54).await;
     let (one, other) = (&members[0].dealer, &members[1].dealer);

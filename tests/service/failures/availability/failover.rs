@@ -105,7 +105,7 @@ async fn unreplicated_commit_is_never_signed() {
                    INSERT INTO wallet_records (player, seq, actor, request_id, amount, hash, bytes) \
                    VALUES ('lost', 1, '', '', 5, sha256(''), ''); SELECT razz_tlog_append(10)";
     run(&pair.fleet.database.dealer_url(), deposit).await;
-    let result = log.turn().await;
+    let result = log.run_once().await;
     assert!(matches!(result, Err(LogError::Store(_))), "{result:?}");
     assert_eq!(log.status().size, 0, "the feed does not get the leaf");
     drop(log);

@@ -81,7 +81,7 @@ async fn list_privileges(database: &str) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn migrate_restores_privileges_and_roles_after_dump() {
+async fn migrate_restores_privileges_and_roles_lost_in_a_dump() {
     let old = Cluster::start();
     let fleet = Fleet::with_database(old.create_database().await);
     let serve = fleet.serve();
@@ -118,7 +118,7 @@ async fn migrate_restores_privileges_and_roles_after_dump() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn move_by_logical_replication_loses_no_hands() {
+async fn moving_database_by_logical_replication_loses_no_hands() {
     let old = Cluster::start();
     run(old.url(), "ALTER SYSTEM SET wal_level = logical").await;
     old.crash();

@@ -43,7 +43,7 @@ async fn count_sessions(admin: &mut PgConnection, name: &str) -> (i64, i64) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres, pgbouncer and an idle machine: tests/run"]
-async fn session_count_stays_bounded_while_standby_is_down() {
+async fn number_of_database_sessions_stays_bounded_while_standby_is_down() {
     let pair = ReplicatedPair::start().await;
     // The superuser must be able to clean up without a standby.
     let roles = "CREATE ROLE one LOGIN IN ROLE dealer; CREATE ROLE two LOGIN IN ROLE dealer; \

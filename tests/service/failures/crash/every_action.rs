@@ -105,7 +105,7 @@ fn run_with_restarts(storage: &Storage, seed: u64) -> (FinalState, u32) {
 }
 
 #[test]
-fn restart_after_every_action_preserves_result() {
+fn restarting_after_every_action_does_not_change_hand_result() {
     let folder = tempfile::tempdir().expect("a folder");
     for seed in SEEDS.into_iter().take(support::sample::size("RAZZ_RESTART_SEEDS", 1, SEEDS.len())) {
         let expected = Runtime::new().expect("a runtime").block_on(run_without_restarts(seed));

@@ -221,7 +221,7 @@ impl Deployment {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn load_survives_dealer_kills_on_sqlite() {
+async fn play_under_load_survives_killing_the_dealer_on_sqlite() {
     let folder = tempfile::tempdir().expect("a folder");
     let backend = Backend::Sqlite(folder.path().join("crash.db"));
     let kills = support::sample::size("RAZZ_CRASH_KILLS", 5, 20);
@@ -230,7 +230,7 @@ async fn load_survives_dealer_kills_on_sqlite() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn load_survives_dealer_and_postgres_kills() {
+async fn play_under_load_survives_killing_dealers_and_postgres() {
     let cluster = Cluster::start();
     let backend = Backend::Postgres(cluster.create_database().await, cluster);
     let mut deployment = Deployment::new(backend, tempfile::tempdir().expect("a folder"), 2).await;

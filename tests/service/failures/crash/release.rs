@@ -122,7 +122,7 @@ async fn open_a_case(dealer: &ServeProcess) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and a build of a release: tests/upgrade/release"]
-async fn rolling_upgrade_from_release_fails_no_calls() {
+async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     let fleet = Fleet::create().await;
     let addrs = [free_address(), free_address()];
     let empty = "DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC";

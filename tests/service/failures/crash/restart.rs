@@ -75,7 +75,7 @@ impl Caller {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn rolling_restart_fails_no_calls() {
+async fn no_call_fails_during_rolling_restart() {
     let cluster = Cluster::start();
     let backend = Backend::Postgres(cluster.create_database().await, cluster);
     let mut deployment = Deployment::new(backend, tempfile::tempdir().expect("a folder"), 2).await;

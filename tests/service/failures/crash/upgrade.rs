@@ -47,7 +47,7 @@ fn rename_request(table: &SixMaxTable) -> Request {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and a build of the next version: tests/upgrade/run"]
-async fn old_and_next_versions_serve_during_rolling_upgrade() {
+async fn current_and_next_versions_serve_together_during_rolling_upgrade() {
     let fleet = Fleet::create().await;
     let addrs = [free_address(), free_address()];
     let serve = |version: fn(&[&str]) -> Command, number: usize| {

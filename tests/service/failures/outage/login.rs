@@ -82,7 +82,7 @@ async fn login_with_unusual_passwords_matches_psql() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn channel_binding_uses_hash_from_certificate_signature() {
+async fn channel_binding_uses_hash_algorithm_of_certificate_signature() {
     const PSS: &str = "rsa -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest";
     let server = TlsPostgres::start().await;
     server.run_shell(

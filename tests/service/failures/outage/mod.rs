@@ -186,7 +186,7 @@ impl RelayedServer {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn unreachable_database_fails_calls_and_stores_nothing() {
+async fn calls_fail_and_store_nothing_while_database_is_unreachable() {
     let mut server = RelayedServer::start(&[]).await;
     let before = server.record_counts().await;
     server.relay.cut();
@@ -318,7 +318,7 @@ async fn calls_time_out_promptly_when_database_stalls() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn command_beyond_max_commands_is_rejected_immediately() {
+async fn command_is_rejected_immediately_when_max_commands_limit_is_reached() {
     let mut server = RelayedServer::start(&["--max-commands", "1"]).await;
     server.relay.stall();
     let act = server.next_request();

@@ -53,7 +53,7 @@ async fn check_stalled_session_is_ended(fleet: &Fleet, settings: PostgresSetting
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn stalled_session_blocks_other_dealers_only_briefly() {
+async fn stalled_database_session_blocks_other_dealers_only_briefly() {
     let fleet = Fleet::create().await;
     Box::pin(check_stalled_session_is_ended(&fleet, PostgresSettings::new(&fleet.database.dealer_url()))).await;
 }
@@ -68,7 +68,7 @@ async fn stalled_session_behind_pooler_blocks_others_only_briefly() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn action_delayed_by_stall_is_only_an_audit_warning() {
+async fn action_delayed_by_database_stall_causes_only_an_audit_warning() {
     let mut server = super::RelayedServer::with_options(&super::LONG_TIMEOUTS).await;
     // Play first, so that both batch writers open their connections.
     server.keep_playing().await;

@@ -134,7 +134,7 @@ async fn database_certificate_is_verified_over_ipv6() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn database_certificate_is_accepted_or_error_explains_fix() {
+async fn database_certificate_is_either_accepted_or_rejected_with_a_hint() {
     const FULL: &str = "dealer@localhost?sslmode=verify-full&sslrootcert=ca.crt";
     let server = TlsPostgres::start().await;
     server.switch_certificate(
@@ -171,7 +171,7 @@ async fn database_certificate_is_accepted_or_error_explains_fix() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn database_login_follows_url_authentication_settings() {
+async fn database_login_honours_authentication_settings_in_url() {
     let server = TlsPostgres::start().await;
     server.install_in_home("holder", &[("holder.crt", "postgresql.crt"), ("holder.key", "postgresql.key")]);
     std::fs::write(server.path("passwords"), "# none\nother:*:*:*:wrong\n127.0.0.1:*:*:secret:a+b\\#c\n")

@@ -33,7 +33,7 @@ async fn settle_overdue(member: &TestServer) -> u32 {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn racing_dealers_and_caller_settle_each_hand_once() {
+async fn each_hand_is_settled_once_when_dealers_race_with_a_caller() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(3, 31).await;
     let mut client = clients(&members).remove(1);
@@ -125,7 +125,7 @@ async fn settlement_time(member: &TestServer, table: &BotTable) -> Option<i64> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn settle_after_is_fixed_when_hand_is_dealt() {
+async fn changing_settle_after_does_not_affect_hand_already_dealt() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(2, 32).await;
     let mut client = clients(&members).remove(0);
@@ -157,7 +157,7 @@ async fn settle_after_is_fixed_when_hand_is_dealt() {
 /// block that settlement.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn caller_request_id_never_collides_with_automatic_settlement() {
+async fn caller_cannot_block_automatic_settlement_by_using_its_request_id() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(1, 33).await;
     let mut client = clients(&members).remove(0);

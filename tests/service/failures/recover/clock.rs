@@ -7,7 +7,7 @@ use super::{assert_prints, run_recover};
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn recover_uses_database_clock() {
+async fn recover_command_uses_database_clock_to_find_due_hands() {
     let db = TestDb::postgres().await;
     let TestDb::Postgres(fleet) = &db else { unreachable!("it is a server") };
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;

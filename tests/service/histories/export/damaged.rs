@@ -72,7 +72,7 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
     assert!(rest.is_empty() && status.is_none(), "{status:?}");
 }
 
-async fn lists_report_damaged_table(db: &TestDb) {
+async fn list_commands_fail_and_identify_the_damaged_table(db: &TestDb) {
     TestDealer::with_table(db, settings(), 2).await.close().await;
     let table = TABLE.to_string();
     for change in ["UPDATE table_records SET bytes = hash", "DELETE FROM table_records"] {
@@ -86,7 +86,7 @@ async fn lists_report_damaged_table(db: &TestDb) {
     }
 }
 
-async fn transfer_list_continues_past_damage(db: &TestDb) {
+async fn transfer_list_can_be_resumed_after_a_damaged_record(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     for _ in 0..5 {
         server.deposit(1, 10).await;
@@ -110,13 +110,13 @@ async fn transfer_list_continues_past_damage(db: &TestDb) {
 }
 
 on_both_stores!(
-    transfer_list_continues_past_damage,
+    transfer_list_can_be_resumed_after_a_damaged_record,
     export_skips_and_reports_bad_hands: slow,
-    lists_report_damaged_table,
+    list_commands_fail_and_identify_the_damaged_table,
 );
 
 #[tokio::test(flavor = "multi_thread")]
-async fn export_reports_old_hand_without_records() {
+async fn export_fails_and_identifies_old_hand_whose_records_are_missing() {
     let db = TestDb::sqlite();
     // The test server's clock is set to 2025.
     let mut server = TestServer::with_store(db.store().await).await;

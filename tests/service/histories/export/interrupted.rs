@@ -69,7 +69,7 @@ async fn interrupted_export_leaves_no_file() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn export_exits_as_unavailable_when_database_is_lost() {
+async fn export_exits_with_code_3_when_database_connection_is_lost() {
     let db = TestDb::postgres().await;
     play_hands(&db, 1).await;
     let relay = Relay::start(host_and_port(&db.url())).await;
@@ -108,7 +108,7 @@ async fn commands_on_full_disk_leave_no_files() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn killed_rng_report_keeps_existing_picture() {
+fn killing_rng_report_leaves_existing_picture_file_unchanged() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("old.svg");
     fs::write(&path, "older").expect("written");

@@ -85,7 +85,7 @@ async fn histories_show_display_names_and_disambiguate_duplicates() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn histories_name_custom_currency_instead_of_dollars() {
+async fn histories_show_custom_currency_instead_of_dollars() {
     let level = Level { stakes: Some(settings().stakes), length_ms: 1000 };
     let cup = Arc::new(Tournament::new(Micros(1_000_000), vec![level; 4]).expect("a schedule"));
     let cases = [
@@ -112,7 +112,7 @@ async fn histories_name_custom_currency_instead_of_dollars() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn displayed_tournament_level_skips_breaks() {
+async fn displayed_tournament_level_does_not_count_breaks() {
     let db = TestDb::sqlite();
     let stakes = Some(settings().stakes);
     let levels = [None, stakes, None, None, stakes].map(|stakes| Level { stakes, length_ms: 1000 });

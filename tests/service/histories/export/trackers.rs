@@ -109,7 +109,7 @@ async fn r42_tournament_export_marks_players_sitting_out() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn exported_player_names_differ_within_32_characters() {
+async fn exported_player_names_stay_unique_when_truncated_to_32_characters() {
     let long = "x".repeat(32);
     let fits = "é".repeat(28);
     let (one, other) = (format!("{long}1"), format!("{long}2"));

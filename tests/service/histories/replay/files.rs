@@ -75,7 +75,7 @@ const BROKEN_HANDS: &[(&str, &[&str])] = &[
 ];
 
 #[test]
-fn broken_hand_does_not_affect_other_hands() {
+fn malformed_hand_does_not_affect_replay_of_others_in_same_file() {
     let mut wrong = String::new();
     for (broken, expected) in BROKEN_HANDS {
         let mut files = Files::new();
@@ -130,7 +130,7 @@ fn replay_accepts_common_encodings_and_any_extension() {
 }
 
 #[test]
-fn other_variants_are_skipped_if_file_contains_razz() {
+fn replay_skips_other_poker_variants_if_file_also_contains_razz() {
     let other = |name: u8| format!("[{name}]\nvariant = 'NT'\nmin_bet = 2\n");
     let mut files = Files::new();
     files.add("mixed", &format!("{}[2]\n{ANTE_STEAL}{}", other(1), other(3)));

@@ -23,7 +23,7 @@ fn replay_accepts_hands_that_end_as_recorded() {
 }
 
 #[test]
-fn replay_accepts_seats_out_of_file_order() {
+fn replay_accepts_players_who_are_not_listed_in_seat_order() {
     let mut files = Files::new();
     // The second player has the lower seat, and so gets cards first and shows first (R9, R29).
     let silent = replace_once(SHOWDOWN, ",\n  'p1 sm Ac2c3c4c5dTcJs', 'p2 sm'", "");
@@ -52,7 +52,7 @@ fn eight_player_replay_requires_known_common_card() {
 }
 
 #[test]
-fn early_shown_cards_must_match_cards_dealt_so_far() {
+fn cards_shown_before_showdown_must_match_cards_dealt_so_far() {
     let mut files = Files::new();
     files.add("tabled.phh", ALL_IN_SHOWN);
     files.add("other.phh", &replace_once(ALL_IN_SHOWN, "'p1 sm Ac2c3c'", "'p1 sm Ac2c4c'"));
@@ -87,7 +87,7 @@ fn replay_reports_one_chip_difference() {
 }
 
 #[test]
-fn replay_notes_missing_finishing_stacks() {
+fn replay_passes_with_a_note_if_finishing_stacks_are_missing() {
     let mut files = Files::new();
     files.add("open.phh", &replace_once(ANTE_STEAL, "finishing_stacks = [103, 97]\n", ""));
     let run = replay(&files, &[]);
@@ -163,7 +163,7 @@ fn replay_json_prints_one_object_per_hand() {
 }
 
 #[test]
-fn replay_json_uses_file_units_and_marks_unchecked_hands() {
+fn replay_json_keeps_units_of_file_and_marks_unfinished_and_skipped_hands() {
     let raked = replace_once(ANTE_STEAL, "[100, 100]", "[100.25, inf]")
         .replace("finishing_stacks = [103, 97]", "winnings = [5.5, 0]");
     let unfinished = replace_once(&replace_once(ANTE_STEAL, "'p2 f'", ""), "[103, 97]", "[89, 97]");
@@ -179,7 +179,7 @@ fn replay_json_uses_file_units_and_marks_unchecked_hands() {
 }
 
 #[test]
-fn replay_compares_legal_actions_and_showdown() {
+fn replay_compares_legal_actions_and_showdown_with_the_file() {
     let legal =
         "_legal = ['p2: bring_in 2, complete 10', 'p1: fold, call 2, complete 10', 'p2: fold, call 10, raise 20']\n";
     let right = format!("{ANTE_STEAL}{legal}_show_order = ''\n");
@@ -210,7 +210,7 @@ fn replay_compares_legal_actions_and_showdown() {
 }
 
 #[test]
-fn losing_hand_is_shown_if_file_or_rules_require() {
+fn replay_shows_losing_hand_if_file_or_rules_require_it() {
     let shown = replace_once(SHOWDOWN, "'p2 sm'", "'p2 sm 9h9sKdQdJdTd8d'");
     let mut files = Files::new();
     files.add("shown.phh", &shown);
@@ -225,7 +225,7 @@ fn losing_hand_is_shown_if_file_or_rules_require() {
 }
 
 #[test]
-fn replay_takes_and_compares_rake() {
+fn replay_computes_rake_and_compares_it_with_the_file() {
     let raked = replace_once(SHOWDOWN, "[103, 97]", "[101, 97]") + "_rake_amount = 1\n_rake_step = 3\n_rake = 2\n";
     let mut files = Files::new();
     files.add("raked.phh", &raked);

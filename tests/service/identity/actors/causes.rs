@@ -95,7 +95,7 @@ async fn fold_and_cash_out_show_who_caused_them() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn timeout_is_attributed_to_dealer_and_lost_seat_to_caller() {
+async fn timeout_is_attributed_to_dealer_but_seat_loss_to_sit_out_caller() {
     let server = AuthServer::start().await;
     seat_two_players(
         &server,
@@ -168,13 +168,13 @@ async fn check_sit_out_cause(db: TestDb) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sit_out_cause_is_shown_unless_damaged_on_sqlite() {
+async fn cause_of_sit_out_is_shown_unless_records_are_damaged_on_sqlite() {
     Box::pin(check_sit_out_cause(TestDb::sqlite())).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn sit_out_cause_is_shown_unless_damaged_on_postgres() {
+async fn cause_of_sit_out_is_shown_unless_records_are_damaged_on_postgres() {
     Box::pin(check_sit_out_cause(TestDb::postgres().await)).await;
 }
 
@@ -207,7 +207,7 @@ async fn cut_is_attributed_to_its_sender() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn unauthenticated_requests_are_shown_as_unnamed_caller() {
+async fn unauthenticated_requests_are_attributed_to_an_unnamed_caller() {
     let mut open = TestServer::start().await;
     play_raked_hands(&mut open, 1).await;
     let show = format!("show {}", open.latest_hand().await.hand_id);

@@ -41,7 +41,7 @@ async fn read_feed(server: &AuthServer, client: &mut Client) -> Result<String, S
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn only_auditors_and_operators_see_actors() {
+async fn only_auditors_and_operators_see_who_made_each_request() {
     let server = AuthServer::start().await;
     seat_two_players(&server, cash_settings()).await;
     let mut owner = staff_client(&server, "inspector").await;

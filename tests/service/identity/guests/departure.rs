@@ -17,8 +17,8 @@ use super::{error_reason, private_settings};
 type Message = pb::WatchTableResponse;
 
 support::on_both_stores!(
-    private_table_stream_ends_on_elimination,
-    private_table_stream_ends_on_leaving_while_others_play
+    private_table_stream_ends_when_its_player_is_eliminated,
+    private_table_stream_ends_when_its_player_leaves_while_others_play
 );
 
 /// Starts one dealer on SQLite, or two on Postgres. Also returns a client for streams, which uses the second dealer if
@@ -91,7 +91,7 @@ async fn check_streams(
     assert_eq!(event_lists[0], event_lists[1]);
 }
 
-async fn private_table_stream_ends_on_elimination(db: &TestDb) {
+async fn private_table_stream_ends_when_its_player_is_eliminated(db: &TestDb) {
     let (mut server, _second, mut client) = start_dealers(db).await;
     let tournament = Some(pb::Tournament {
         start_time: Some(prost_types::Timestamp { seconds: 1_600_000_000, nanos: 0 }),
@@ -126,7 +126,7 @@ async fn finish_hand(server: &mut TestServer, hand: pb::Hand) -> String {
 
 /// The stream's last message must have the right stacks for players who are in the hand, are sitting out, or have never
 /// played.
-async fn private_table_stream_ends_on_leaving_while_others_play(db: &TestDb) {
+async fn private_table_stream_ends_when_its_player_leaves_while_others_play(db: &TestDb) {
     let (mut server, _second, mut client) = start_dealers(db).await;
     server.create_table(pb::TableSettings { spectator_delay: ONE_HOUR, ..private_settings(&[]) }).await;
     for number in 1..=4 {
@@ -154,7 +154,7 @@ async fn private_table_stream_ends_on_leaving_while_others_play(db: &TestDb) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn forged_cursor_reveals_no_hand_outside_players_session() {
+async fn forged_cursor_reveals_no_hand_from_before_or_after_player_was_seated() {
     let db = TestDb::sqlite();
     let settings = TableSettings { guests: Some(Arc::default()), ..test_dealer::settings().into() };
     let mut club = TestDealer::with_table(&db, settings, 2).await;

@@ -27,7 +27,7 @@ async fn create_signed_database() -> TestDir {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn new_database_is_signed_from_startup_to_shutdown() {
+async fn new_database_has_signed_checkpoint_at_startup_and_after_shutdown() {
     let files = TestDir::new();
     let other = create_signed_database().await;
     let serve = files.serve();
@@ -46,7 +46,7 @@ async fn new_database_is_signed_from_startup_to_shutdown() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn serve_starts_log_only_with_unused_key() {
+async fn serve_starts_signed_log_only_with_a_key_that_has_never_signed() {
     type Change = fn(&TestDir);
     // Each case sets up the files next to a database that has no checkpoint, and says whether `serve` starts the log.
     let table: [(&str, Change, bool); 6] = [

@@ -12,7 +12,7 @@ use super::{FeedReader, all_entries, append_leaves_sql, blob_literal, log_size, 
 
 support::on_both_stores!(
     malformed_or_unknown_resume_tokens_are_rejected,
-    feed_resumes_only_from_surviving_entry_after_restore,
+    after_restore_feed_rejects_resume_tokens_of_lost_entries,
     feed_never_sends_tampered_leaf
 );
 
@@ -75,7 +75,7 @@ async fn malformed_or_unknown_resume_tokens_are_rejected(db: &TestDb) {
     server.stop().await;
 }
 
-async fn feed_resumes_only_from_surviving_entry_after_restore(db: &TestDb) {
+async fn after_restore_feed_rejects_resume_tokens_of_lost_entries(db: &TestDb) {
     let (server, before) = start_with_deposits(db, &[1, 2, 3]).await;
     server.stop().await;
     tamper(db, &restore_sql(db, &before[0])).await;

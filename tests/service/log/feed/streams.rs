@@ -10,9 +10,12 @@ use support::wait::WithTimeout;
 
 use super::{FeedReader, all_entries, append_leaves_sql, log_size, play_raked_hands, tamper, unknown_leaves};
 
-support::on_both_stores!(from_now_skips_existing_entries, stalled_feed_readers_do_not_block_play_or_reads);
+support::on_both_stores!(
+    feed_opened_with_from_now_skips_existing_entries,
+    stalled_feed_readers_do_not_block_play_or_reads
+);
 
-async fn from_now_skips_existing_entries(db: &TestDb) {
+async fn feed_opened_with_from_now_skips_existing_entries(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     server.deposit(1, 5).await;
     let from_now = |token: &str| pb::WatchLogRequest { resume_token: token.to_owned(), from_now: true };

@@ -10,7 +10,7 @@ use super::receiver::{OK, Receiver};
 use crate::log::feed::tamper;
 
 support::on_both_stores! {
-    webhook_recovers_from_invalid_stored_times_and_post_end:
+    webhook_delivery_recovers_from_invalid_stored_times_and_positions:
         ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
 }
 
@@ -31,7 +31,7 @@ const CASES: [Case; 7] = [
     ("holder = 'killed', not_before = NOW + 60 * MINUTE", |lag| lag >= 1),
 ];
 
-async fn webhook_recovers_from_invalid_stored_times_and_post_end(db: &TestDb) {
+async fn webhook_delivery_recovers_from_invalid_stored_times_and_positions(db: &TestDb) {
     let (cases, [now, minute, never]) = match db {
         TestDb::Sqlite(_) => (&CASES[..CASES.len() - 1], ["unixepoch()", "60", "9e999"]),
         TestDb::Postgres(_) => (&CASES[..], ["now()", "interval '1 minute'", "'infinity'"]),
@@ -54,7 +54,7 @@ async fn webhook_recovers_from_invalid_stored_times_and_post_end(db: &TestDb) {
 /// Runs only on Postgres, because an SQLite file cannot be modified while its dealer is running.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn clock_jump_preserves_webhook_backoff_and_lag() {
+async fn webhook_backoff_and_lag_are_unaffected_by_clock_jump() {
     let db = TestDb::postgres().await;
     let mut receiver = Receiver::start().await;
     let serve = receiver.start_dealer(&db, "/", &[]);

@@ -40,7 +40,7 @@ fn webhook_option_errors_are_explained_without_leaking_credentials() {
 }
 
 #[test]
-fn invalid_webhook_option_is_not_also_reported_missing() {
+fn invalid_webhook_option_is_not_also_reported_as_missing() {
     for (url, file) in [("nonsense", "secrets"), ("http://127.0.0.1:9/", "Books=secrets")] {
         let folder = tempfile::tempdir().expect("a folder");
         let mut serve = command(&["serve", "--webhook-url", url, "--webhook-secret-file", file]);

@@ -13,7 +13,7 @@ use support::model::player;
 use support::on_both_stores;
 use support::test_dealer::TestDb;
 
-on_both_stores!(hand_filters_match_in_memory_search: slow);
+on_both_stores!(filtered_hand_queries_return_same_results_as_in_memory_search: slow);
 
 struct SyntheticHand {
     id: HandId,
@@ -92,7 +92,7 @@ async fn insert_hands(db: &TestDb, hands: &[SyntheticHand], tournaments: u32) {
     db.tamper(&(sql + "COMMIT")).await;
 }
 
-async fn hand_filters_match_in_memory_search(db: &TestDb) {
+async fn filtered_hand_queries_return_same_results_as_in_memory_search(db: &TestDb) {
     let rng = World::scripted(0, 0, 5);
     let now = World::system().now();
     let build_hand = |number: u8| {

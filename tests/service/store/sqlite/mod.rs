@@ -142,7 +142,7 @@ async fn newer_schema_is_rejected_and_left_unchanged() {
 }
 
 #[tokio::test]
-async fn opening_foreign_or_corrupt_file_fails() {
+async fn opening_corrupt_file_or_database_of_another_program_fails() {
     let (folder, path) = temp_db_path();
     let is_corrupt = |error: StoreError| assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
     std::fs::write(&path, "Dear diary, today I was dealt the wheel.".repeat(100)).expect("written");

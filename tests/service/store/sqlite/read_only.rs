@@ -140,7 +140,7 @@ async fn older_schema_is_read_without_changing_the_file() {
 }
 
 #[tokio::test]
-async fn evidence_does_not_sign_a_write_protected_log() {
+async fn evidence_command_does_not_sign_log_in_write_protected_database() {
     let (_folder, path) = temp_db_path();
     assert_eq!(ServeProcess::start(&path).terminate(), Some(0));
     populate(&path).await;

@@ -27,7 +27,7 @@ async fn open_like_release_0_1(path: &Path) -> Result<SqliteConnection, sqlx::Er
 }
 
 #[tokio::test]
-async fn second_writer_is_rejected_through_links_and_renames() {
+async fn second_writer_is_rejected_even_if_file_is_linked_or_renamed() {
     let (folder, path) = temp_db_path();
     populate(&path).await;
     let serve = ServeProcess::start(&path);
@@ -110,7 +110,7 @@ async fn reader_sees_successive_writers_and_cannot_write() {
 }
 
 #[tokio::test]
-async fn external_lock_causes_outage_but_admits_no_second_writer() {
+async fn lock_held_by_another_program_causes_outage_but_still_excludes_second_writer() {
     let (_folder, path) = temp_db_path();
     let store = open_store(&path).await;
     let mut model = Model::with_open_hand(&store, 1).await;

@@ -67,7 +67,7 @@ async fn migrated_database_keeps_data_and_supports_currencies() {
 }
 
 #[tokio::test]
-async fn schema_11_is_read_without_a_copy() {
+async fn database_at_schema_11_is_read_without_a_temporary_copy() {
     let (folder, source) = temp_db_path();
     populate(&source).await;
     let path = folder.path().join("11.db");

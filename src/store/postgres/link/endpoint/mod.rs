@@ -178,7 +178,7 @@ mod tests {
 
     /// Planning a write takes as long as executing it, so writers plan each statement only once.
     #[test]
-    fn only_writer_sessions_use_generic_plans() {
+    fn only_writer_connections_use_generic_query_plans() {
         let endpoint = endpoint("postgres://razz@127.0.0.1/razz");
         let has = |workload, mode| endpoint.options(workload).get_options().is_some_and(|all| all.contains(mode));
         assert!(has(Workload::Writes, "plan_cache_mode=force_generic_plan"));

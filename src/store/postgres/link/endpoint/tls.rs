@@ -93,7 +93,7 @@ impl TlsSettings {
         let provider = Arc::new(ring::default_provider());
         let roots = match &self.roots {
             TrustedRoots::Any => None,
-            TrustedRoots::Public | TrustedRoots::System => Some(trust::native_authorities()),
+            TrustedRoots::Public | TrustedRoots::System => Some(trust::native_ca_certificates()),
             TrustedRoots::File(path) => Some(read_pem_objects("sslrootcert", path)?),
         };
         let revoked =

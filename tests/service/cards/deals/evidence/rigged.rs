@@ -200,7 +200,7 @@ pub(super) fn muck_the_winner(forged: &mut ForgedHand) -> Option<Seat> {
 }
 
 #[test]
-fn mucked_winning_hand_is_detected_by_owner_and_auditor() {
+fn mucked_winning_hand_is_detected_by_its_player_and_by_auditor() {
     let hands = ForgedHand::random_hands().filter_map(|mut forged| Some((muck_the_winner(&mut forged)?, forged)));
     let hands: Vec<_> = hands.take(8).collect();
     assert_eq!(hands.len(), 8, "too few hands have a mucked hand that could win");
@@ -213,7 +213,7 @@ fn mucked_winning_hand_is_detected_by_owner_and_auditor() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn muck_offer_to_first_player_at_showdown_fails_verification() {
+fn letting_first_player_at_showdown_muck_fails_verification() {
     let first_to_show: Rig = |it| {
         let hand = it.replay().filter(|hand| hand.players().all(|(_, player)| !player.is_all_in()))?;
         let seat = hand.shown().next().filter(|_| hand.players().any(|(_, it)| it.showing() == Showing::Mucked))?;

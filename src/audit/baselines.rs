@@ -1,41 +1,41 @@
 //! Defines the state that an audit saves, so that the next audit needs to check only new data.
 //!
 //! The *boundary* is the size of the log's stored tree head. Resume points never pass it, because a failover can lose
-//! later leaves. A *mark* is the resume point of a table or wallet. It holds the state of the replay just before the
-//! first record or hand that has no leaf below the boundary. Neither the boundary nor a mark is copied from the row of
-//! a table or wallet.
+//! later leaves. A *baseline* is the resume point of a table or wallet. It holds the state of the replay just before
+//! the first record or hand that has no leaf below the boundary. Neither the boundary nor a baseline is copied from the
+//! row of a table or wallet.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::log::Series;
+use super::log::LeafSeries;
 use crate::engine::{PlayerId, Seat};
 use crate::evidence::Frontier;
 use crate::ledger::TableId;
 use crate::record::{Hash, Seq, Tip};
 
-/// The version of the audit's checks. Increment it whenever a check is added or the format of a mark changes.
+/// The version of the audit's checks. Increment it whenever a check is added or the format of a baseline changes.
 pub(crate) const CHECKS_VERSION: u32 = 2;
 
-/// The oldest version of the checks whose marks an incremental audit accepts. Raising it makes every nightly job fail
-/// until a full audit is run.
+/// The oldest version of the checks whose baselines an incremental audit accepts. Raising it makes every nightly job
+/// fail until a full audit is run.
 pub(crate) const MIN_CHECKS_VERSION: u32 = 1;
 
 /// The position at which the next incremental audit resumes. The default value starts from the beginning.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Marks {
+pub struct Baselines {
     /// The frontier of the log's Merkle tree at the resume point.
     pub(crate) log: Frontier,
-    pub(crate) tables: BTreeMap<TableId, TableMark>,
-    pub(crate) wallets: BTreeMap<PlayerId, WalletMark>,
+    pub(crate) tables: BTreeMap<TableId, TableBaseline>,
+    pub(crate) wallets: BTreeMap<PlayerId, WalletBaseline>,
     /// The versions of each staff record that audits have seen, oldest first. An unchanged record has exactly one
     /// version.
-    pub(crate) staff: BTreeMap<u64, Vec<StaffMark>>,
+    pub(crate) staff: BTreeMap<u64, Vec<StaffRecordVersion>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct StaffMark {
+pub(crate) struct StaffRecordVersion {
     /// A description of the record, which is shown to the auditor if the record is deleted.
     pub(super) summary: String,
     #[serde(with = "as_hex")]
@@ -43,26 +43,26 @@ pub(crate) struct StaffMark {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct TableMark {
-    pub(super) record: Link,
+pub(crate) struct TableBaseline {
+    pub(super) record: ChainLink,
     /// The number of the last hand, and the hash of its last record.
-    pub(super) hand: Link,
+    pub(super) hand: ChainLink,
     #[serde(with = "as_hex")]
     pub(super) hand_id: [u8; 16],
     pub(super) stacks: [i64; Seat::COUNT],
     pub(super) rake: i64,
-    pub(super) conduct: ConductMark,
+    pub(super) conduct: ConductBaseline,
     pub(super) opened_decks: u64,
     /// The last table record whose leaf was checked. It can be later than `record`, because a table record written
     /// during a hand is logged before the hand but replayed after it.
-    pub(super) logged_record: Logged,
-    pub(super) logged_hand: Logged,
+    pub(super) logged_record: LoggedEntry,
+    pub(super) logged_hand: LoggedEntry,
 }
 
 /// The facts about a table's last hand that the next audit needs in order to check deals, missed turns and timestamps.
 /// Times are in microseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(super) struct ConductMark {
+pub(super) struct ConductBaseline {
     pub moved_at: Option<i64>,
     pub pause_ms: Option<u32>,
     /// A bit mask of the seats that have missed two turns in a row. Bit `n` represents seat `n`.
@@ -72,15 +72,15 @@ pub(super) struct ConductMark {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct WalletMark {
-    pub(super) logged: Logged,
+pub(crate) struct WalletBaseline {
+    pub(super) logged: LoggedEntry,
     pub(super) balance: i64,
     pub(super) time: Option<i64>,
 }
 
 /// The number and hash of a record or hand, which identify a position in a hash chain. Number 0 means an empty chain.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Link {
+pub(super) struct ChainLink {
     pub number: u64,
     #[serde(with = "as_hex")]
     pub hash: [u8; 32],
@@ -88,14 +88,14 @@ pub(super) struct Link {
 
 /// The last record or hand of a series that has a leaf before the next audit's resume point.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Logged {
-    pub link: Link,
+pub(super) struct LoggedEntry {
+    pub link: ChainLink,
     pub leaf: Option<u64>,
 }
 
-impl Link {
-    pub const fn from_tip(tip: Tip) -> Link {
-        Link { number: tip.seq.0, hash: tip.hash.0 }
+impl ChainLink {
+    pub const fn from_tip(tip: Tip) -> ChainLink {
+        ChainLink { number: tip.seq.0, hash: tip.hash.0 }
     }
 
     pub const fn tip(self) -> Tip {
@@ -103,22 +103,22 @@ impl Link {
     }
 }
 
-impl Marks {
+impl Baselines {
     /// Returns the number of hands that earlier audits have already checked.
-    pub fn hands(&self) -> u64 {
-        self.tables.values().map(|mark| mark.hand.number).fold(0, u64::saturating_add)
+    pub fn hand_count(&self) -> u64 {
+        self.tables.values().map(|baseline| baseline.hand.number).fold(0, u64::saturating_add)
     }
 
     /// Returns the number of audited hands whose decks were not decrypted.
-    pub(crate) fn unopened_decks(&self) -> u64 {
-        self.tables.values().map(|mark| mark.opened_decks).fold(self.hands(), u64::saturating_sub)
+    pub(crate) fn unopened_deck_count(&self) -> u64 {
+        self.tables.values().map(|baseline| baseline.opened_decks).fold(self.hand_count(), u64::saturating_sub)
     }
 
-    pub(super) fn last_logged(&self, series: &Series) -> Logged {
+    pub(super) fn last_logged_entry(&self, series: &LeafSeries) -> LoggedEntry {
         match series {
-            Series::Hands(table) => self.tables.get(table).map(|mark| mark.logged_hand),
-            Series::Table(table) => self.tables.get(table).map(|mark| mark.logged_record),
-            Series::Wallet(player) => self.wallets.get(player).map(|mark| mark.logged),
+            LeafSeries::Hands(table) => self.tables.get(table).map(|baseline| baseline.logged_hand),
+            LeafSeries::Table(table) => self.tables.get(table).map(|baseline| baseline.logged_record),
+            LeafSeries::Wallet(player) => self.wallets.get(player).map(|baseline| baseline.logged),
         }
         .unwrap_or_default()
     }
