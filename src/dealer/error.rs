@@ -98,7 +98,7 @@ pub enum DealerError {
     #[error("the command was carried out, but its result cannot be read: {0}; retry with the same request_id")]
     AnswerUnread(Box<DealerError>),
     /// The operating system provided no random numbers, so no hand can be dealt.
-    #[error("the operating system provides no random numbers, so no hand can be dealt: try again later")]
+    #[error("the operating system failed to provide random numbers, so no hand can be dealt: try again later")]
     NoEntropy,
     /// The hand's deck cannot be loaded or decrypted.
     #[error("the deck of hand {hand} cannot be read: {why}")]

@@ -60,13 +60,13 @@ pub enum HandoverError {
     #[error("the given key is not in canonical form: it must be below 2^255 - 19, with the highest bit clear")]
     KeyNotCanonical,
     /// The message length does not correspond to a whole number of cards.
-    #[error("it has {0} bytes; expected {ENC_BYTES} + {TAG_BYTES} bytes, and {CARD_BYTES} for each card")]
+    #[error("the ciphertext has {0} bytes; expected {ENC_BYTES} + {TAG_BYTES} bytes, plus {CARD_BYTES} for each card")]
     WrongLength(usize),
     /// The message was modified, or was encrypted for a different key, seat, hand or table.
-    #[error("it was encrypted for another key, seat, hand or table, or it was changed")]
+    #[error("the ciphertext was changed, or was encrypted for another key, seat, hand or table")]
     NotOpened,
     /// The decrypted bytes are not valid cards.
-    #[error("it does not contain valid cards")]
+    #[error("the decrypted data does not contain valid cards")]
     NoCards,
 }
 

@@ -18,7 +18,8 @@ pub(crate) enum Revoked {
     #[error("the token was revoked: get a new one")]
     Dated,
     #[error(
-        "this caller's certificates, and any of their tokens without `iat`, are revoked until an operator restores them"
+        "this caller's access was revoked. Their certificates and any tokens without an `iat` claim are rejected until \
+         an operator restores access"
     )]
     Undated,
 }

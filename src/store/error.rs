@@ -16,7 +16,7 @@ pub enum StoreError {
     #[error("the wallet does not have enough chips")]
     BalanceTooLow,
     /// A wallet or a table would hold more than [`crate::engine::Chips::MAX`].
-    #[error("a wallet or a table would have too many chips")]
+    #[error("the command was rejected, because a wallet or a table would exceed the maximum number of chips")]
     ChipLimit,
     /// This dealer's database role may not deposit or withdraw chips.
     #[error("this dealer cannot deposit or withdraw chips: its database role is not a member of razz_cashier")]
@@ -46,7 +46,7 @@ pub enum StoreError {
     #[error("another process is using the database")]
     Held,
     /// The schema is not the one that this version needs.
-    #[error("the schema has version {found}, but {needed} is needed: run `razz-dealer migrate` as its owner")]
+    #[error("the schema has version {found}, but {needed} is needed: run `razz-dealer migrate` as the schema's owner")]
     NotMigrated {
         /// The database's schema version, or 0 if it has no schema.
         found: i64,

@@ -29,16 +29,17 @@ pub enum LogError {
     OtherKey(String),
     /// The log does not begin with the leaves that a feed reader has already received.
     #[error(
-        "the log does not have the entries before this resume_token: the token is from another log, or a restore lost \
-         them. Resume with an older token, skip the leaves that you already have, and review any that are not resent"
+        "this resume_token does not match the log: either the token is from another log, or entries that you received \
+         were lost in a database restore. Resume with an older token and skip the entries that you already have. \
+         Review any entry that you received earlier but that is not sent again"
     )]
     CursorUnknown,
     /// The next feed entry contains a record whose format is too new for this dealer. The value is the format version.
-    #[error("the next entry has record format {0}, which this dealer is too old to read: resume at a newer dealer")]
+    #[error("the next entry has record format {0}, which this dealer is too old to read: connect to a newer dealer")]
     TooNew(u32),
     /// A key with this name has already signed the log. A repaired log counts as a different log, so it needs a key
     /// with a new name.
-    #[error("the log cannot be repaired under a key name that has already signed it: use a key with a new name")]
+    #[error("a key with this name has already signed the log: to repair the log, use a key with a new name")]
     NameTaken,
     /// The store failed.
     #[error(transparent)]

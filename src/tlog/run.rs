@@ -155,9 +155,11 @@ fn log_problem_changes(result: &Result<StepResult, LogError>, reported: &mut Opt
         return;
     }
     match problem {
-        Some((LogProblem::Fork, why)) => tracing::error!("this dealer stops hashing the log; play continues: {why}"),
+        Some((LogProblem::Fork, why)) => {
+            tracing::error!("this dealer has stopped adding entries to the signed log, but play continues: {why}");
+        }
         Some((LogProblem::Unsigned, why)) => tracing::error!("this dealer does not sign the log: {why}"),
-        Some((LogProblem::Store, why)) => tracing::warn!("this dealer cannot hash the log: {why}"),
+        Some((LogProblem::Store, why)) => tracing::warn!("this dealer cannot add new entries to the signed log: {why}"),
         None => tracing::info!("the signed log has recovered"),
     }
 }

@@ -182,7 +182,8 @@ impl Sender {
             tracing::warn!(
                 webhook = self.receiver.name,
                 end,
-                "the last post cannot be retried, so a new one is being built"
+                "the previous webhook delivery cannot be retried because its range of entries is invalid; building a \
+                 new delivery"
             );
             self.store()?.set_delivery_end(&self.holder, end, None).await?;
         }
@@ -196,7 +197,7 @@ impl Sender {
         let limit = self.receiver.timeout;
         let began = Stopwatch::start();
         let is_claimed = self.store()?.claim(&self.holder, post.from, post.to.size, limit * 2).await?;
-        ensure!(began.elapsed() < limit, "acquiring the lease took longer than --webhook-timeout-ms");
+        ensure!(began.elapsed() < limit, "acquiring the webhook's delivery lease exceeded --webhook-timeout-ms");
         Ok(is_claimed)
     }
 

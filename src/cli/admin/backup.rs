@@ -93,7 +93,7 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
     let _journal = TempPath::try_from_path(sqlite::auxiliary_path(draft.temporary_path(), sqlite::JOURNAL))?;
     let copied = match sqlite::back_up(source, draft.temporary_path()).await {
         Err(held @ StoreError::Held) => {
-            return Err(held).context("if a dealer of an older version is using the database, stop it first");
+            return Err(held).context("the database is locked (if an older dealer is running, stop it first)");
         }
         copied => copied?,
     };
@@ -121,7 +121,7 @@ fn check_output_name(out: &Path) -> anyhow::Result<()> {
         let is_reserved = out.as_os_str().as_encoded_bytes().ends_with(suffix.as_bytes());
         ensure!(!is_reserved, "the suffix {suffix} is reserved for a database's temporary files; choose another name");
         let leftover = sqlite::auxiliary_path(out, suffix);
-        ensure!(!leftover.exists(), "{} belongs to another database; choose another name", leftover.display());
+        ensure!(!leftover.exists(), "another database left {} behind; choose another name", leftover.display());
     }
     Ok(())
 }

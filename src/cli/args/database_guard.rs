@@ -62,8 +62,8 @@ pub(in crate::cli) async fn open(
     if !path.exists() && url.key_path().is_some_and(|key| key.exists()) {
         tracing::warn!(
             database = %path.display(),
-            "there is a key file but no database, so a new, empty one is created: unless this is the first start, \
-             stop the dealer and restore the database"
+            "creating an empty database, because there is a key file but no database. If this is not the first start, \
+             stop the dealer and restore the database from a backup"
         );
     }
     let store = Arc::new(SqliteStore::open(path).await.with_context(context)?);

@@ -71,7 +71,8 @@ pub(in crate::cli) fn load_or_create(path: &Path, is_new: bool, world: &World) -
     if !is_new && is_missing {
         tracing::warn!(
             key = %path.display(),
-            "the key file was missing, so a new key is created: open hands that need the old key can only be voided"
+            "the key file was missing, so a new key is being created. Open hands whose decks were encrypted with the \
+             old key cannot continue, and can only be voided"
         );
     }
     let keys = keyfile::load_or_create(path, world)?;

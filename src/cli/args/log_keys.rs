@@ -36,8 +36,8 @@ fn check_names_and_dedup(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
         let name = key.verifier().name();
         ensure!(
             name == first,
-            "the keys of a log must have the same name, but one is {first} and another is {name}: to rotate the key, \
-             create the new one with --name {first}"
+            "the log's signing keys must all have the same name, but one is {first} and another is {name}. If you are \
+             rotating keys, create the new key with --name {first}"
         );
         if distinct.iter().all(|known| known.verifier() != key.verifier()) {
             distinct.push(key);

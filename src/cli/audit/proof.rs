@@ -162,7 +162,7 @@ async fn resolve_hand_id(args: &ProofArgs, client: &mut Client) -> anyhow::Resul
     match found.hand {
         Some(hand) => Ok(hand.hand_id.parse()?),
         None if found.next_hand_number > 1 => anyhow::bail!(
-            "the last hand of table {table} is not available. If it is missing, `razz-dealer reconcile` reports why"
+            "the last hand of table {table} is not available: run `razz-dealer reconcile` to check for lost records"
         ),
         None => anyhow::bail!("table {table} has no hand yet"),
     }

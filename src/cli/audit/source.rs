@@ -59,7 +59,7 @@ pub(super) async fn open_dealer(
     };
     let store = match database::open(url, postgres, mode).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
-            return Err(error.context("if a service is using this database, use --connect instead"));
+            return Err(error.context("cannot open the database (if a running service has locked it, use --connect)"));
         }
         opened => opened?,
     };
@@ -142,7 +142,7 @@ impl HandSource {
             (HandSource::Service { .. }, _) => error,
             // Replace the error, because it would mention the throwaway key that `open_dealer` generated.
             (HandSource::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
-                anyhow::anyhow!("database {url}: reading hidden cards requires the deck's key: add --key-file")
+                anyhow::anyhow!("database {url}: hidden cards cannot be read without the deck key: add --key-file")
             }
             (HandSource::Database { url, .. }, "DECK_UNREADABLE") => error
                 .context(format!("database {url}: reading hidden cards requires this database's key in --key-file")),

@@ -194,7 +194,7 @@ async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow
     ensure!(
         record.case_id == request.case_id,
         "the service is too old to support cases, so it suspended {player} without a case ID (in the shared case). \
-         This replaces any earlier suspension"
+         The new suspension replaces any earlier suspension of this player"
     );
     let withdrawals = match (record.block_withdrawals, record.case_id.as_str()) {
         (true, _) => "cannot withdraw",

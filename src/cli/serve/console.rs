@@ -111,8 +111,8 @@ async fn detect_access_control(pool: &Pool, dealer: &Address) -> anyhow::Result<
     match pool.identify(None).await {
         Ok(caller) if caller.caller_name.is_empty() => Ok(Access::Open),
         Ok(caller) => bail!(
-            "a proxy at {dealer} calls the dealer as {:?}, so every visitor would get that caller's rights: connect \
-             to the dealer directly",
+            "a proxy at {dealer} authenticates calls without a token as {:?}, so every console visitor would get that \
+             caller's rights: connect to the dealer directly",
             caller.caller_name
         ),
         Err(status) if Problem::from(status.clone()).kind == ProblemKind::NotAuthenticated => Ok(Access::Tokens),

@@ -61,7 +61,7 @@ async fn set_up_default_key(
     store: &Arc<dyn Store>,
     world: &World,
 ) -> anyhow::Result<Vec<Signer>> {
-    let mut keys = default.load().context("fix or restore the key file, and restart the dealer")?;
+    let mut keys = default.load().context("cannot load the log key (restore the key file, then restart)")?;
     if keys.is_empty() {
         keys.push(create_default_key(default, store, world).await?);
     }
@@ -109,9 +109,10 @@ async fn create_default_key(
         Err(LogError::NotSigned) => {}
         Err(error) => return Err(error.into()),
         Ok(latest) => bail!(
-            "the database has a checkpoint of the log {origin}, but the key file {path} is missing. Restore it from a \
-             backup, or pass it with --tlog-key-file. If it is lost, stop the dealer, run `razz-dealer tlog new-key \
-             {path} --name NEW_NAME` and `razz-dealer tlog start`, and notify the log watchers",
+            "the database has a checkpoint of the log {origin}, but the key file {path} is missing. Restore the \
+             file from a backup, or pass its location with --tlog-key-file. If the key is lost, replace it: stop the \
+             dealer, then run `razz-dealer tlog new-key {path} --name NEW_NAME` and `razz-dealer tlog start`. \
+             Afterwards, notify the log watchers",
             origin = latest.checkpoint.origin(),
             path = default.secret.display(),
         ),
@@ -129,5 +130,5 @@ pub(super) async fn flush_on_shutdown(log: &Log) {
         Ok(Err(error)) => error.to_string(),
         Err(_) => format!("the final update took more than {} seconds", FLUSH_TIMEOUT.as_secs()),
     };
-    tracing::warn!("the log was not brought up to date before shutdown, so the next dealer will do that: {why}");
+    tracing::warn!("the last log entries were not signed before shutdown; the next dealer will sign them: {why}");
 }

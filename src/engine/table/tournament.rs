@@ -24,20 +24,21 @@ pub struct Tournament {
     stops: Stops,
 }
 
-/// The error for an invalid schedule. Level indexes start at 0.
+/// The error for an invalid schedule. Level indexes start at 0. Each message describes a valid value, because the API
+/// reports it after the word "expected".
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum TournamentError {
     /// There are no levels, or too many.
-    #[error("1 to {} levels", Tournament::MAX_LEVELS)]
+    #[error("a schedule with 1 to {} levels", Tournament::MAX_LEVELS)]
     Count,
     /// A level other than the last has a duration of zero.
-    #[error("a duration above zero; only the last level needs none")]
+    #[error("a duration greater than zero, because only the last level may omit its duration")]
     NoLength(usize),
     /// A level has no ante, so a player who folds every hand could stay in forever.
-    #[error("an ante of at least 1: each level of a tournament has one (R43)")]
+    #[error("an ante of at least 1, because every level of a tournament must have an ante (R43)")]
     NoAnte(usize),
     /// The last level is a break.
-    #[error("stakes: the last level never ends, so it cannot be a break (R43)")]
+    #[error("stakes for the last level, because that level never ends and so cannot be a break (R43)")]
     EndsInBreak(usize),
 }
 

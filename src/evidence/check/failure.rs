@@ -7,40 +7,41 @@ use crate::replay::{CardConflict, RuleViolation, ViolationKind, Wrong};
 /// The first check that an evidence file failed. The error message may quote text from the file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum Failure {
-    #[error("the signature of the checkpoint is false")]
+    #[error("the checkpoint's signature is invalid")]
     FalseSignature,
     #[error(
-        "none of your keys has signed it, so nothing is proved. After a change of keys or a restore, you need the \
-         house's older key too. If the house has never published the key {named}, the file is forged"
+        "none of your keys has signed the file's checkpoint, so nothing is proved. If the house has changed its keys \
+         or restored a backup, you need its older key too. If the house has never published the key {named}, the file \
+         is forged"
     )]
     OtherKey { named: String },
-    #[error("the proof does not show these records in the log: the file was changed, or the stored records were")]
+    #[error("the proof that these records are in the log is invalid: the file or the stored records were changed")]
     NotInLog,
     #[error(transparent)]
     BadRecord(Wrong),
-    #[error("the last record neither settles nor voids the hand")]
+    #[error("the hand is incomplete: its last record neither settles nor voids it")]
     NotEnded,
     #[error(transparent)]
     MisplacedProof(Wrong),
     #[error("{part}: {error}")]
     Proof { part: String, error: ProofError },
-    #[error("the deck was not made as the first record says")]
+    #[error("the opened deck and the first record disagree on whether the deck was shuffled or scripted")]
     WrongDeckOrigin,
     #[error(transparent)]
     WrongCut(Wrong),
     #[error("record 1 is not what the house showed to your program: {0}. Keep this file and your receipts")]
     NotYourCut(String),
-    #[error("the hand was dealt from the deck with root {signed}, not {given}")]
+    #[error("the hand's signed deck root is {signed}, but you expected {given}")]
     OtherRoot { signed: Root, given: Root },
-    #[error("{0} is for another hand or another root")]
+    #[error("{0} does not belong to this hand: it has a different hand ID or deck root")]
     OtherHand(String),
-    #[error("position {0} is in the deck, but it was never dealt")]
+    #[error("the file claims the card at deck position {0}, but the records show that this card was never dealt")]
     NotDealt(u8),
-    #[error("position {position} was due to seat {seat}, which is not the seat of the file's player")]
+    #[error("the file gives its player the card at deck position {position}, but that card was dealt to seat {seat}")]
     WrongSeat { position: u8, seat: Seat },
-    #[error("the sealed cards are not those that were due to seat {0}")]
+    #[error("the sealed cards are wrong: their deck positions differ from those dealt face down to seat {0}")]
     WrongSealedCards(Seat),
-    #[error("the sealed cards: {0}")]
+    #[error("the sealed cards cannot be opened: {0}")]
     Sealed(HandoverError),
     #[error(transparent)]
     Conflict(#[from] CardConflict),

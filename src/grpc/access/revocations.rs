@@ -55,8 +55,8 @@ impl RevocationPoller {
         if cursor.is_some() && records.first() != cursor.as_ref() {
             records = self.dealer.revocations(0).await?;
             tracing::error!(
-                "the database has lost revocations: issue them again, or they will stop applying when this dealer \
-                 restarts"
+                "the database has lost revocations of tokens. This dealer enforces them only until it restarts, so \
+                 revoke the tokens again"
             );
         } else if records.last() == cursor.as_ref() {
             return Ok(());

@@ -198,6 +198,6 @@ async fn sample_responses(tables: &mut Vec<Driver>) -> anyhow::Result<Vec<crate:
     let mut driver = driver.play(StopCondition::Hands(SAMPLE_HANDS)).await?;
     let responses = driver.responses.take().unwrap_or_default();
     tables.insert(0, driver);
-    anyhow::ensure!(!responses.is_empty(), "no action succeeded, so the echo service has no sample response");
+    anyhow::ensure!(!responses.is_empty(), "cannot sample responses for the echo service: no Act call succeeded");
     Ok(responses)
 }

@@ -160,7 +160,7 @@ async fn fetch_when_logged(
         let is_writer = !direct.0.store().is_shared();
         let is_alone = is_writer || matches!(url, DatabaseUrl::Sqlite(path) if !sqlite::has_writer(path));
         if is_alone && !has_key && has_error_reason(&response, "LOG_NOT_SIGNED") {
-            anyhow::bail!("database {url}: its log is not signed: run `razz-dealer serve` once, which starts the log");
+            anyhow::bail!("database {url}: its log is not signed. Run `razz-dealer serve` once to start signing it");
         }
         // Sign the log here if possible. With SQLite, only the one process that writes to the file can do so.
         if has_key && (is_writer || !is_sqlite) && is_not_logged(&response) {

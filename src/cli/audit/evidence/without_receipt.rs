@@ -91,7 +91,7 @@ async fn search_player_hands<'a>(
         }
         request.page_token = page.next_page_token;
     }
-    anyhow::bail!("only the newest {MAX_PAGES} pages of up to {PAGE_SIZE} hands were searched")
+    anyhow::bail!("the list of hands is too long: only its newest {MAX_PAGES} pages of {PAGE_SIZE} were searched")
 }
 
 async fn fetch_page(source: &mut HandSource, request: &pb::ListHandsRequest) -> anyhow::Result<pb::ListHandsResponse> {

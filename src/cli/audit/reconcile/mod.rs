@@ -248,8 +248,8 @@ async fn check_database(
     let store = match database::open(&url, &args.postgres, database::Mode::Read).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
             return Err(error.context(
-                "the database cannot be checked. If a service is using it, use --connect, or call \
-                 AuditService/Reconcile there",
+                "cannot open the database to check it. If a running service has locked the database, use --connect \
+                 to run the check through that service",
             ));
         }
         opened => opened?,
@@ -263,8 +263,8 @@ async fn check_database(
     let code = outcome.print_summary(args, external, scope.keys.is_some());
     anyhow::ensure!(
         !has_lost_reports || !outcome.findings.is_empty(),
-        "an earlier check compared the reports, but this one could not: fix the cause given in the warning, and run \
-         the check again"
+        "this check could not compare the reports with the records, although an earlier check compared the reports. \
+         Fix the problem that the warning describes, and run the check again"
     );
     Ok(code)
 }

@@ -132,7 +132,7 @@ impl SavedFindings {
     pub fn acknowledge(&mut self, ids: &[String], reason: &str, run: &CompletedRun<'_>) -> anyhow::Result<()> {
         for id in ids {
             let saved = self.0.iter().find(|saved| saved.id() == Some(id)).with_context(|| {
-                format!("no finding has the ID {id}. IDs change when their records do, so use one from the latest run")
+                format!("no finding has the ID {id}: use an ID from the latest check, because IDs can change")
             })?;
             saved.check_acknowledgeable(run).with_context(|| format!("finding {id} cannot be acknowledged"))?;
         }
@@ -178,7 +178,7 @@ impl SavedFinding {
 
     fn check_acknowledgeable(&self, run: &CompletedRun<'_>) -> anyhow::Result<()> {
         if matches!(self.finding.r#type(), FindingType::Log | FindingType::Checkpoint) {
-            bail!("the finding is about the signed log or a checkpoint, on which all later checks rely");
+            bail!("the finding is about the signed log or a checkpoint, and later checks need both to be intact");
         }
         ensure!(self.needs != RequiredCoverage::Reports, "the finding is about the reports. {REBUILD_REPORTS}");
         // An unreadable hash in the signed log is reported as a `record` finding without a table or player.

@@ -58,9 +58,9 @@ impl State {
         let HouseIdentity { origin, first_leaf } = &self.house;
         ensure!(
             first_leaf.is_none() || *first_leaf == found.first_leaf || origin.is_some() && *origin == found.origin,
-            "the file belongs to another house: its first leaf is not in this database's log. Use a separate state \
-             file for each database, and create it with --full. If both the file and the database are the right ones, \
-             the whole log was replaced: keep the file as evidence"
+            "the file belongs to another house, because it describes a different signed log from this database's. \
+             Each database needs its own state file, created with --full. If this file was created for this \
+             database, the whole log has been replaced, so keep the file as evidence"
         );
         Ok(())
     }

@@ -153,8 +153,8 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     let is_current = (MIN_CHECKS_VERSION..=CHECKS_VERSION).contains(&checks);
     ensure!(
         is_current || extent == Extent::Full,
-        "the file was written by version {checks} of the checks, but this program has version {CHECKS_VERSION}: \
-         add --full"
+        "the file cannot be used for an incremental check, because it was written by version {checks} of the checks \
+         and this program has version {CHECKS_VERSION}: add --full"
     );
     let subtrees: Option<Vec<TreeHash>> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect();
     let subtrees = subtrees.filter(|all| all.len() == leaves.count_ones() as usize).ok_or_else(damaged)?;

@@ -151,7 +151,7 @@ async fn check_deck_key(store: &dyn Store, checked: &ValidatedConfig) -> anyhow:
     let has_key = checked.keys.iter().any(|keys| keys.ids().any(|id| id.to_vec() == first.deck.key_id));
     ensure!(
         has_key,
-        "the first stored deck needs the key {}, which is missing: restore the right deck.key",
+        "the database's first deck is encrypted with the key {}, which is missing: restore the right deck.key",
         hex::encode(&first.deck.key_id)
     );
     Ok(())

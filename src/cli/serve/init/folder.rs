@@ -100,7 +100,8 @@ impl Folder {
         // database.
         ensure!(
             !self.has(VERIFIER_KEY),
-            "{} belongs to another database, and one key must never sign two logs: use an empty folder",
+            "{} shows that this folder's log key was used for another database. A key must never sign two logs, so \
+             use an empty folder",
             self.display_path(VERIFIER_KEY)
         );
         keyfile::load_or_create(&self.path(DECK_KEY), &self.world)?;
@@ -110,7 +111,7 @@ impl Folder {
         let has_name = log_name.is_none_or(|name| old.iter().all(|key| key.verifier().name() == name));
         ensure!(
             has_name,
-            "{} has a different log name: remove --tlog-name, or use an empty folder",
+            "the log name in {} differs from --tlog-name: remove that option, or use an empty folder",
             self.display_path(LOG_KEY)
         );
         Ok(())
@@ -133,7 +134,7 @@ impl Folder {
         let is_orphaned = self.has(file) && !self.has(key);
         ensure!(
             !is_orphaned,
-            "{} exists without its key: restore {key}, or use an empty folder",
+            "{} exists, but the key that it was derived from is missing: restore {key}, or use an empty folder",
             self.display_path(file)
         );
         Ok(())

@@ -118,10 +118,7 @@ impl Options {
             folder.display_path("razz-dealer.db")
         );
         let is_usable = self.has("token-keys") || !self.has("token-roles-claim");
-        ensure!(
-            is_usable,
-            "--token-roles-claim is for an identity provider: pass the provider's keys with --token-keys"
-        );
+        ensure!(is_usable, "--token-roles-claim requires --token-keys: specify the keys of your identity provider");
         for (name, file) in
             [("database", DATABASE), ("key-file", DECK_KEY), ("tlog-key-file", LOG_KEY), ("token-keys", TOKEN_KEYS)]
         {
@@ -168,7 +165,7 @@ impl Options {
         if let (Some([given]), [saved]) = (self.0.get("database").map(Vec::as_slice), saved("database")) {
             let given = DatabaseUrl::parse(given)?.to_string();
             let saved = DatabaseUrl::parse(saved)?.to_string();
-            ensure!(given == saved, "the file is for the database {saved}. For {given}, use another folder");
+            ensure!(given == saved, "the file is for the database {saved}, not {given}: use another folder");
         }
         for (name, values) in &self.0 {
             let is_same = if values.is_empty() { saved(name) == ["true"] } else { saved(name) == values };

@@ -222,7 +222,7 @@ pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
         tracing::warn!("fsync or synchronous_commit is off: a power failure can lose acknowledged commands");
     }
     if !can_write {
-        tracing::warn!("the database is read-only, or the role may not add records: only reads will work");
+        tracing::warn!("the database is read-only, or this dealer's role cannot add records: only reads will work");
         return Ok(());
     }
     if pool
@@ -239,14 +239,17 @@ pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
         if let Some(why) = repair::incomplete_schema_message(&pool.read(repair::missing_guards_query).await?) {
             tracing::error!("{why}");
         } else if let Some((needed,)) = pool.read(repair::missing_rights_query).await?.first() {
-            tracing::warn!(needed, "the schema is missing privileges: run `razz-dealer migrate` as its owner");
+            tracing::warn!(needed, "database privileges are missing: run `razz-dealer migrate` as the schema's owner");
         }
     }
     if pool.servers.settings.connections < 4 {
-        tracing::warn!("with --database-connections below 4, a slow report delays other calls");
+        tracing::warn!("--database-connections is below 4, so a slow report can delay other calls");
     }
     if is_owner {
-        tracing::warn!("the role of this dealer owns the schema: use a role that is only a member of razz_dealer");
+        tracing::warn!(
+            "this dealer's database role owns the schema, so it has more privileges than it needs: connect with a \
+             role that is only a member of razz_dealer"
+        );
     }
     if !is_cashier {
         tracing::info!("the role of this dealer is not in razz_cashier, so deposits and withdrawals are refused");

@@ -93,7 +93,7 @@ async fn play_continues_with_damaged_or_missing_log_key() {
     let files = create_signed_database().await;
     files.copy(KEY_FILE, "backup");
     fs::write(files.path(KEY_FILE), "PRIVATE+KEY+cut").expect("written");
-    for message in ["restore the key file", "is missing. Restore it"] {
+    for message in ["restore the key file", "is missing. Restore the file"] {
         let serve = files.serve();
         assert_contains(&serve.log(), &["does not sign the log", message]);
         add_leaves(&serve, 1).await;

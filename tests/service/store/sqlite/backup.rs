@@ -118,7 +118,7 @@ async fn failed_backup_leaves_no_files() {
         (&path, "letter", "already exists"),
         (&path, "razz.db", "already exists"),
         (&path, "razz.db-wal", "temporary files"),
-        (&path, "used.db", "belongs to another database"),
+        (&path, "used.db", "another database left "),
         (&path, "no/folder.db", "/no does not exist; create it"),
         (&file("missing.db"), "copy.db", "No such file"),
         (&file("letter"), "copy.db", "not a database of this service"),
