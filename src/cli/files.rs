@@ -94,8 +94,8 @@ pub(super) fn check_writable(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Creates or replaces a file. An existing file stays intact until the new one is complete, and its permissions are
-/// preserved.
+/// Creates or replaces a file. An existing file keeps its permissions, and stays intact until the new one is complete.
+/// The exceptions are links, pipes, devices and files in an unwritable folder, which are written in place.
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let old = path.symlink_metadata().ok();
     // Write through a link, pipe or device directly, because a rename would replace it.

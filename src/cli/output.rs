@@ -11,7 +11,7 @@ use super::exit::{RewordedError, exit_code};
 use crate::client::answer_in;
 use crate::text::escape_line;
 
-/// Whether a write to standard output has failed.
+/// Whether a write to standard output has failed for a reason other than a closed pipe.
 pub(super) static OUTPUT_FAILED: AtomicBool = AtomicBool::new(false);
 
 /// Prints a line to standard output. A closed pipe, as with `| head`, is not an error, and the command continues. Any
@@ -52,7 +52,8 @@ pub(super) fn reword(error: &anyhow::Error, message: String) -> anyhow::Error {
     RewordedError { message, code: exit_code(error) }.into()
 }
 
-/// Prints any warnings that `work` logs, such as why it is waiting. Without this, only `serve` prints log lines.
+/// Prints any warnings that `work` logs, such as why it is waiting. Without this, only `serve`, `console` and `sandbox`
+/// print log lines.
 pub(super) fn with_warnings<T>(work: impl Future<Output = T>) -> impl Future<Output = T> {
     let fields = debug_fn(|line, field, value| match field.name() {
         "message" => write!(line, "razz-dealer: warning: {value:?}"),

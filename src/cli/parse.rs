@@ -80,7 +80,8 @@ fn exit_with_errors(mut errors: Vec<clap::Error>, others: &[String], inputs: &In
     std::process::exit(UNUSABLE.into());
 }
 
-/// Adds a tip to an unknown `--tls` or `--ca` error, because `health` enables TLS differently from other commands.
+/// Adds a tip if the error is about an unknown `--tls` or `--ca` option, because `health` enables TLS differently from
+/// other commands.
 fn suggest_tls(error: &mut clap::Error) {
     if error.kind() == ErrorKind::UnknownArgument && matches!(invalid_option_name(error).as_deref(), Some("tls" | "ca"))
     {

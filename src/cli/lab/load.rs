@@ -108,7 +108,7 @@ pub struct LoadArgs {
     json: bool,
 }
 
-/// Plays, measures and prints the report.
+/// Runs the load test, prints the report, and returns the exit code.
 ///
 /// # Errors
 /// If the service cannot be started, or does not answer for a minute.

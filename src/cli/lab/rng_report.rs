@@ -47,7 +47,7 @@ fn parse_svg_path(path: &str) -> Result<PathBuf, String> {
     if is_svg { Ok(path) } else { Err("the picture is an SVG file, so its name must end in .svg".to_owned()) }
 }
 
-/// Shuffles, tests and prints the report.
+/// Runs and tests the shuffles, prints the report, and returns the exit code.
 ///
 /// # Errors
 /// If there is no randomness, or the picture cannot be written.

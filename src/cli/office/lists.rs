@@ -43,8 +43,8 @@ impl FilterArgs {
     }
 }
 
-/// Returns the ID of the table that `table` identifies by ID or name, or an empty string if `table` is `None`. Also
-/// returns the table names to use in the output.
+/// Resolves `table`, which is an ID or a name, to a table ID. The ID is empty if `table` is `None`. Also returns the
+/// table names to use in the output.
 async fn find_table(
     service: &Service,
     table: Option<&str>,

@@ -28,8 +28,8 @@ pub(super) struct ListLayout {
 }
 
 impl ListLayout {
-    /// Creates a list's frame with the title `subject`. Pass `None` as the currency if the rows can be in different
-    /// currencies.
+    /// Creates a layout whose title consists of `subject` and the currency. Pass `None` as the currency if the rows can
+    /// be in different currencies.
     pub fn new(subject: &str, currency: Option<&str>) -> ListLayout {
         let title = match currency {
             None => subject.to_owned(),

@@ -111,7 +111,7 @@ pub(super) struct Pages<'a, L: ListCall> {
     /// Rows that have been fetched but not yet returned.
     rows: Vec<L::Row>,
     token: String,
-    /// The IDs of the rows that the service could not read.
+    /// The IDs or descriptions of the rows that the service could not read.
     pub damaged: Vec<String>,
     /// How many more rows the limit allows.
     remaining: usize,

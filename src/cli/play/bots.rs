@@ -56,7 +56,7 @@ fn parse_cut_time(text: &str) -> Result<prost_types::Duration, &'static str> {
     time.and_then(|time| time.try_into().ok()).ok_or("expected 0.1 to 10 seconds")
 }
 
-/// Runs the bots until a signal stops the command.
+/// Runs the bots until a signal stops the command or the table is closed.
 ///
 /// # Errors
 /// If the service is unreachable at startup, or rejects a request.

@@ -104,7 +104,7 @@ fn combine_errors(mut errors: Vec<ConfigError>) -> anyhow::Error {
 pub(in crate::cli) fn run_all_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<ConfigError>> {
     let mut errors = ConfigErrors::default();
     for error in telemetry_settings(config).check() {
-        // Every telemetry setting except the log filter depends on the machine's `OTEL_*` variables.
+        // All telemetry errors except those in the log filter can depend on the machine's `OTEL_*` variables.
         let depends_on_machine = !matches!(error, TelemetryError::Filter { .. } | TelemetryError::NoLevel { .. });
         errors.0.push(ConfigError { error: error.into(), depends_on_machine });
     }
@@ -166,7 +166,7 @@ pub(in crate::cli) fn run_all_checks(config: &ServeConfig) -> Result<ValidatedCo
     }
 }
 
-/// Runs the checks of `serve` that apply to the options of `sandbox`. They read no environment variables.
+/// Runs the checks of `serve` that apply to the options of `sandbox`. These checks read no environment variables.
 ///
 /// # Errors
 /// One error that lists all problems.

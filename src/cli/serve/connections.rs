@@ -7,7 +7,7 @@ use crate::grpc::{Allowance, Allowances, ConnectionSettings, TlsFiles};
 
 /// Builds the connection settings: limits, allowed origins and TLS.
 pub(in crate::cli) fn settings(config: &ServeConfig, max_connections: u32) -> ConnectionSettings {
-    // Let a single caller's slow list requests use at most three quarters of the concurrent reads.
+    // Limit each kind of list call from a single caller to three quarters of the concurrent reads.
     let lists = (max_concurrent_reads(config) * 3 / 4).max(1);
     let limits = &config.limits;
     ConnectionSettings {

@@ -71,8 +71,8 @@ fn is_hand_list(path: &Path) -> bool {
     path.ends_with(hand_list::FILE_NAME) && path.is_file() && !may_be_json(path)
 }
 
-/// Whether a file has a `.json` extension or starts like a JSON object. The content is checked too, so that forged
-/// evidence is not skipped because of its file name.
+/// Whether a file has a `.json` extension, starts like a JSON object, or cannot be read. The content is checked too, so
+/// that forged evidence is not skipped because of its file name.
 fn may_be_json(path: &Path) -> bool {
     let mut start = Vec::new();
     let is_unreadable = File::open(path).and_then(|file| file.take(1024).read_to_end(&mut start)).is_err();

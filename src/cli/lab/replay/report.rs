@@ -11,8 +11,8 @@ use crate::text;
 
 /// The buffer size at which the buffered lines are printed.
 const BUFFER_BYTES: usize = 16 * 1024;
-/// The maximum printed length of a hand's name or of a message, in bytes. Both can contain arbitrarily long text from a
-/// file.
+/// The maximum number of bytes to print from a hand's name or from a message. Both can contain arbitrarily long text
+/// from a file.
 const MAX_QUOTE_BYTES: usize = 600;
 
 /// The result of replaying one hand, or the error for a file that cannot be read.

@@ -42,7 +42,7 @@ impl ScopeArgs {
         ScopeArgs::layout_for_currency(self.currency.name(), subject, period, coverage)
     }
 
-    /// Like `list_layout`, but with the currency that the service returned.
+    /// Like `list_layout`, but uses the given currency instead of `--currency`.
     pub(super) fn layout_for_currency(
         currency: &str,
         subject: &str,

@@ -1,4 +1,4 @@
-//! Describes a table's events and state as lines of text. The caller must escape them.
+//! Describes a table's events and state as lines of text. The caller must escape the lines before printing them.
 
 use super::level;
 use crate::history::PlayerLabel;

@@ -14,7 +14,7 @@ use crate::text::{display_width, isolate_rtl, truncate};
 pub struct Scene<'a> {
     /// The latest state of the table.
     pub table: &'a pb::Table,
-    /// How long ago the service sent the table's state. This is subtracted from the player's remaining time.
+    /// The time since the table's state was received. It is subtracted from the player's remaining time.
     pub age: Duration,
     /// Descriptions of the latest events, oldest first.
     pub events: &'a [String],

@@ -108,7 +108,7 @@ impl Line {
     }
 }
 
-/// Wraps `text` at word boundaries into lines of `width` columns.
+/// Wraps `text` at word boundaries to fit `width` columns. A longer word is not split.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split_whitespace() {

@@ -86,8 +86,8 @@ impl<'a> Database<'a> {
         state.with_context(|| format!("database {url}"))
     }
 
-    /// Creates the schema, and then starts the signed log. The log is started with the dealer's database role, to prove
-    /// that this role can write.
+    /// Creates the schema if it is missing, starts the signed log, and checks the deck key. The log is started with the
+    /// dealer's database role, to prove that this role can write.
     pub async fn set_up(&self, state: DatabaseState, checked: &ValidatedConfig) -> anyhow::Result<()> {
         let context = || format!("database {}", self.url);
         let store = match &self.url {
@@ -131,8 +131,8 @@ fn database_name(url: &PostgresUrl) -> Option<String> {
     Some(Url::parse(url.servers.first()?).ok()?.path().to_owned())
 }
 
-/// Starts the log if the database is empty. If two `init` runs race for one database, the loser reports that the
-/// database is in use.
+/// Starts the log if the database is empty. If two `init` runs with different folders race for one database, the loser
+/// reports that the database is in use.
 async fn start_log(store: &Arc<dyn Store>, keys: &[Signer]) -> anyhow::Result<()> {
     if detect_state(&**store, keys).await? == DatabaseState::Empty {
         Log::new(Arc::clone(store), keys.to_vec()).start_if_empty().await?;

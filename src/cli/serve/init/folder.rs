@@ -30,7 +30,7 @@ pub(super) const TOKEN_KEY: &str = "token-key.pem";
 pub(super) const TOKEN_KEYS: &str = "token-keys.json";
 pub(super) const TOKEN: &str = "platform.token";
 
-/// The permissions of public key files. Only the file's owner may write to it, regardless of the umask.
+/// The permissions of public key files. Regardless of the umask, only a file's owner may add a key to it.
 const PUBLIC_MODE: u32 = 0o644;
 const MICROS_PER_SECOND: i64 = 1_000_000;
 
@@ -96,8 +96,8 @@ impl Folder {
     pub fn create_keys(&self, log_name: Option<&str>) -> anyhow::Result<()> {
         let random_name = keyfile::log::random_name(&self.world)?;
         let new = keyfile::log::generate(log_name.unwrap_or(&random_name), &self.world).context("--tlog-name")?;
-        // The verifier key file is written only after a log has started, so an existing file belongs to another
-        // database.
+        // The verifier key file is written only after a log has started. This database's log has not started, so an
+        // existing file belongs to another database.
         ensure!(
             !self.has(VERIFIER_KEY),
             "{} shows that this folder's log key was used for another database. A key must never sign two logs, so \
