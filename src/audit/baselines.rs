@@ -86,7 +86,7 @@ pub(super) struct ChainLink {
     pub hash: [u8; 32],
 }
 
-/// The last record or hand of a series that has a leaf before the next audit's resume point.
+/// The last record or hand of a series whose leaf is below the boundary, and the log index of that leaf.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(super) struct LoggedEntry {
     pub link: ChainLink,

@@ -54,7 +54,8 @@ enum TimeoutKind {
     /// The player was timed out with time left. Version 0.1.0 wrote such a time-out if an absent player returned just
     /// as they were being timed out.
     Early(TimingAnomaly),
-    /// The time-out left the player no extra time to reconnect, so it is valid only if the player was connected.
+    /// The time-out left the player no extra time to reconnect, so it is valid only if the player was connected or
+    /// away.
     Connected(TimingAnomaly),
 }
 
@@ -208,7 +209,7 @@ impl Audit<'_> {
     }
 
     /// Reads the table's records after `seq`, because they may justify time-outs in the latest hand. That hand was read
-    /// later than the table's row, so it can be ahead of the row.
+    /// after the table's row, so its time-outs can depend on records that the row does not cover.
     pub(super) async fn observe_newer_records(
         &mut self,
         activity: &mut ActivitySinceDeal,

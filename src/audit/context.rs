@@ -25,13 +25,13 @@ const HANDS_PER_YIELD: u32 = 4;
 pub(super) struct Audit<'a> {
     pub store: &'a dyn Store,
     pub scope: &'a Scope,
-    /// The store's queries for auditing the log. `None` if this kind of store has no log.
+    /// The store's audit queries for leaves, decks, totals and columns. `None` if this kind of store has no log.
     pub reads: Option<&'a dyn LogAudit>,
     /// The signed log. `None` if the store has no log, or its head cannot be read.
     pub log: Option<LogSnapshot<'a>>,
     /// The resume points that the earlier audit saved, and the new ones. `None` if this audit saves no resume points.
     pub incremental: Option<&'a IncrementalAudit<'a>>,
-    /// The expected report totals, which all jobs add to. They are later compared with the stored reports.
+    /// The comparison with the stored reports. All jobs add their expected totals to it.
     pub comparison: Option<&'a Mutex<Option<Comparison>>>,
     /// A callback that adds to the progress of the whole audit.
     add_progress: &'a (dyn Fn(Progress) + Sync),

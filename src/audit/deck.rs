@@ -60,8 +60,8 @@ impl<'a> Audit<'a> {
         Ok(after.map(|_| page))
     }
 
-    /// Decrypts the deck of each hand in `hands`, and compares it with the hand's deck root and records. Returns how
-    /// many hands with `is_in_baseline` had their deck decrypted.
+    /// Decrypts the deck of each hand in `hands`, and compares it with the hand's deck root and records. Without the
+    /// deck's key, checks only its envelope. Returns the number of decrypted decks whose hand has `is_in_baseline` set.
     pub(super) async fn check_decks(&mut self, table: TableId, hands: Vec<PendingDeck>) -> Result<u64, StoreError> {
         let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;

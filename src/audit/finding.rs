@@ -138,7 +138,7 @@ impl Finding {
         }
     }
 
-    /// Returns the finding's location, or `None` if it concerns the whole database.
+    /// Returns the finding's location, or `None` if this kind of finding has none.
     pub const fn place(&self) -> Option<&Place> {
         match self {
             Finding::Record { at, .. }

@@ -10,8 +10,8 @@ use crate::replay::{CutCheck, HandCards, PlayedHand};
 use crate::store::AuditedHand;
 
 impl Audit<'_> {
-    /// Replays and checks a table's next hand, and returns the hand with its events. Returns `None` if a record is
-    /// invalid.
+    /// Replays and checks a table's next hand, and returns the hand with its events. Returns `None` if the hand has no
+    /// records, or if one of them cannot be replayed.
     pub(super) fn replay_hand(
         &mut self,
         at: &Place,

@@ -42,8 +42,8 @@ impl ExpectedWakeTimes {
 }
 
 impl Audit<'_> {
-    /// Checks the columns of all hands of a table, including hands that the replay did not reach. An incremental audit
-    /// starts at hand number `baseline_hand`, so all later hands must have a higher `ended`.
+    /// Checks the columns of a table's hands, including hands that the replay did not reach. An incremental audit skips
+    /// the hands before `baseline_hand`. It reads that hand again, because all later hands must have a higher `ended`.
     pub(super) async fn check_hand_columns(
         &mut self,
         table: TableId,

@@ -40,7 +40,7 @@ pub(super) struct NextBaselines {
     pub wallets: BTreeMap<PlayerId, WalletBaseline>,
     /// The series that had new entries to replay. Used only with [`Extent::New`].
     pub replayed: BTreeSet<LeafSeries>,
-    /// The lowest `ended` value among the hands that were checked.
+    /// The lowest `ended` value among the hands after the earlier audit's resume points.
     pub first_end: Option<i64>,
     /// The lowest ID among the finished hands that were checked.
     pub first_hand: Option<HandId>,

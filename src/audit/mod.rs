@@ -53,7 +53,7 @@ pub struct Progress {
     pub hands: u64,
     /// The number of wallets checked.
     pub wallets: u64,
-    /// The total number of tables, hands and wallets, counted when the audit starts.
+    /// The number of tables, hands and wallets to check, counted when the audit starts.
     pub streams: u64,
 }
 
@@ -127,8 +127,8 @@ pub async fn check(
 }
 
 /// Like [`check`] for all tables, but continues from the resume points that an earlier audit saved. Returns the new
-/// resume points, unless there is a finding about the log's hashes. The next incremental audit resumes after all other
-/// findings, so the caller must keep them until the next full audit.
+/// resume points, unless there is a finding about the log's hashes. The resume points move past any other damage, so
+/// the caller must keep the findings until the next full audit.
 #[doc(hidden)]
 pub async fn check_since(
     store: &dyn Store,

@@ -92,7 +92,7 @@ pub struct LogFinding {
 pub enum Witness {
     /// The rest of the database.
     Database,
-    /// A checkpoint that was kept outside the database.
+    /// A checkpoint that was kept outside the database, or the tree head that an earlier audit saved.
     Checkpoint,
 }
 

@@ -76,7 +76,8 @@ impl<'a, T> Rows<'a, T> {
         }
     }
 
-    /// Returns the next row if it satisfies `condition`. After a `Corrupt` error, the next call skips the corrupt row.
+    /// Returns the next row if it satisfies `condition`. After a `Corrupt` error, call this again to get past the
+    /// corrupt row. The same error may be returned more than once.
     pub async fn next_if(&mut self, condition: impl Fn(&T) -> bool) -> Result<Option<T>, StoreError> {
         self.fill_page().await?;
         let is_match = self.page.front().is_some_and(condition);

@@ -42,8 +42,8 @@ impl Audit<'_> {
         let Some(first) = stored.records.first().filter(|_| seconds_between(in_id, in_record).is_some()) else {
             return;
         };
-        // Consider the record only if it was stored late. A record that was stored before its timestamp has already
-        // been reported.
+        // Use the gap between the first record's timestamp and `stored_at` only if the record was stored late. A record
+        // that was stored before its timestamp has already been reported.
         let late = seconds_between(in_record, first.stored_at).filter(|_| is_stored_later(in_record, first.stored_at));
         if let Some(seconds) = seconds_between(in_id, first.stored_at).or(late) {
             self.add_finding(Finding::Time { at: at.clone(), seconds });

@@ -19,8 +19,8 @@ use crate::ledger::{HandId, Seq, TableId};
 use crate::sha256::sha256;
 use crate::store::{LogAudit, LogStore, StoreError, StoredLog};
 
-/// A snapshot of the log, taken before the audit reads any record. Every leaf in it must therefore have a record in the
-/// rows that are read later.
+/// A snapshot of the log, taken before the audit reads any record. The rows of tables and wallets are read later, so
+/// they must cover the record of every leaf in the snapshot.
 #[derive(Clone, Copy)]
 pub(super) struct LogSnapshot<'a> {
     pub store: &'a dyn LogStore,

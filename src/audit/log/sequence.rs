@@ -22,9 +22,9 @@ pub(in crate::audit) struct LeafSequence {
     /// The log index of the previous record's leaf.
     previous: Option<u64>,
     pub logged: LoggedEntry,
-    /// The last record or hand whose leaf an earlier audit checked, if the replay has not reached it yet. The replay is
-    /// compared with the hash saved here, not with the leaves up to this point. This audit does not hash those leaves
-    /// again, so they would prove nothing.
+    /// The last record or hand whose leaf an earlier audit checked. `None` once the replay has reached it with the same
+    /// hash. Up to that point, the replay is not compared with the leaves. This audit does not hash those leaves again,
+    /// so they would prove nothing.
     pending_link: Option<ChainLink>,
 }
 
@@ -151,7 +151,8 @@ impl Audit<'_> {
         Ok(first.stored.index)
     }
 
-    /// Reports any leaves that remain after the last record of a series. `open` is the number of the open hand, if any.
+    /// Reports the leaves that remain after the last record of a series, unless they were added during the audit.
+    /// `open` is the number of the open hand, if any.
     pub(in crate::audit) async fn finish_sequence(
         &mut self,
         mut sequence: LeafSequence,
@@ -192,8 +193,8 @@ impl Audit<'_> {
         Ok(leaves)
     }
 
-    /// Returns the next leaf if its number is at most `last`. The leaf is counted as compared, so the caller must
-    /// compare it with the records.
+    /// Returns the next leaf if its number is at most `last`. A leaf that predates the audit is counted as compared, so
+    /// the caller must compare it with the records.
     async fn next_leaf(&mut self, sequence: &mut LeafSequence, last: u64) -> Result<Option<NumberedLeaf>, StoreError> {
         let Some(log) = self.log else { return Ok(None) };
         let next = sequence.next_up_to(log, last).await?;

@@ -215,8 +215,8 @@ impl Audit<'_> {
 }
 
 /// Uses consistency proofs to check the tree heads that are smaller than `start`, and returns how many it checked.
-/// Among the external checkpoints below `start`, only the largest is kept in `claims`. Each proof costs reads, and a
-/// log watcher's newest checkpoint covers its older ones.
+/// First removes from `claims` all but the largest of the external checkpoints below `start`. Each proof needs database
+/// reads, and a log watcher's newest checkpoint covers its older ones.
 async fn verify_older_heads(
     log: LogSnapshot<'_>,
     claims: &mut Vec<ClaimedHead>,

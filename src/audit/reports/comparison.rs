@@ -24,7 +24,7 @@ pub(in crate::audit) struct Comparison {
     stored: DailyTotals,
     counted: DailyTotals,
     /// The number of log entries that each page of stored sums included when it was read. The key is the ID after which
-    /// the page starts.
+    /// the page starts. A page is omitted if its number equals that of the previous page.
     sizes: BTreeMap<SumId, u64>,
     /// A batch of the log entries that are included in every stored sum. Most hands add to the same few sums, so
     /// batching them avoids hashing a sum once per hand.
@@ -91,7 +91,8 @@ impl Comparison {
         }
     }
 
-    /// Adds an entry to the expected totals, but only for the stored sums that already included it when they were read.
+    /// Adds the sums in `batch` to the expected totals. Skips each sum whose stored counterpart did not yet include the
+    /// log entry at `index` when it was read.
     fn add_expected_sums(&mut self, index: u64, batch: Batch) {
         for row in batch.sums.into_iter().map(|(key, sum)| StoredSum { id: key.into(), sum }) {
             if self.sizes.range(..&row.id).next_back().is_some_and(|(_, size)| index < *size) {
@@ -101,7 +102,7 @@ impl Comparison {
     }
 
     /// Describes the differences between the stored reports and the expected totals. Returns `None` if the reports were
-    /// discarded in the meantime.
+    /// discarded in the meantime, or if their cursor moved back.
     pub async fn finish(
         mut self,
         store: &dyn ReportStore,

@@ -89,7 +89,8 @@ impl Audit<'_> {
         Ok(())
     }
 
-    /// Returns the number of log entries in the reports, if the reports match the totals from the table checks.
+    /// Returns the number of log entries that the reports include, if the reports match the totals from the table
+    /// checks and the audit has no findings.
     async fn entry_count_if_reports_match(&self, store: &dyn ReportStore, reads: &dyn ReportAudit) -> Option<u64> {
         let (comparison, log) = (self.comparison?.lock().take()?, self.log?);
         let head = comparison.head;

@@ -49,7 +49,7 @@ struct TableReplay<'a> {
     hands: u64,
     /// The latest hand, and the hash of its last record.
     latest: Option<(HandId, Hash)>,
-    /// The last record hash of the latest finished hand, as of the time when the table's row was read.
+    /// The hash of the last record of the latest hand that had ended when the table's row was read.
     last_hand: Hash,
     /// Whether the latest hand has ended although the table's row shows it as open. Either it ended after the row was
     /// read, or the row is wrong.

@@ -89,7 +89,8 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
         ensure!(folder.try_exists()?, "the folder {} does not exist; create it first", folder.display());
     }
     let (draft, file) = AtomicFile::create(out, PRIVATE_MODE)?;
-    // Delete the journal on drop, because a signal ends the process before SQLite can delete it.
+    // Delete the journal on drop. A signal drops this future, and then ends the process before SQLite can delete the
+    // journal.
     let _journal = TempPath::try_from_path(sqlite::auxiliary_path(draft.temporary_path(), sqlite::JOURNAL))?;
     let copied = match sqlite::back_up(source, draft.temporary_path()).await {
         Err(held @ StoreError::Held) => {

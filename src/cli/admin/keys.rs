@@ -200,7 +200,7 @@ async fn rewrap_decks(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u
                 let sealed = fairness::seal(current, world.random::<24>()?, hand.0, *number, &secret);
                 match store.reseal_deck(*hand, old, &SealedDeck { key_id: current.id().to_vec(), sealed }).await {
                     Ok(()) => encrypted += 1,
-                    // Another process is re-encrypting the same deck.
+                    // Another process has re-encrypted this deck since it was read.
                     Err(StoreError::Conflict) => unchanged += 1,
                     Err(error) => return Err(error.into()),
                 }

@@ -111,7 +111,8 @@ fn read_key_set(path: &Path) -> anyhow::Result<Value> {
     }
 }
 
-/// Replaces a file atomically, because a running service may be reading it. The new file is world-readable.
+/// Replaces a file atomically, because a running service may be reading it. The new file is world-readable, unless the
+/// umask prevents that.
 fn replace_atomically(path: &Path, text: &str) -> anyhow::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);

@@ -16,7 +16,7 @@ use crate::store::postgres::{
 use crate::store::sqlite::SqliteStore;
 use crate::store::{Store, StoreError};
 
-/// How a command accesses the database. This matters for SQLite, which allows only one writer.
+/// How a command accesses the database. The variants describe the effect on SQLite, which allows only one writer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(in crate::cli) enum Mode {
     /// Read-only access, which works while a dealer is running.
