@@ -1,9 +1,9 @@
 //! The rules of Razz, as pure functions over plain data. This module never blocks, reads a clock or uses randomness.
 //!
 //! [`Table::deal`], [`Table::play`] and [`Table::decide`] turn a request into events, or reject it. Only
-//! [`Table::apply`], [`Table::apply_to_hand`] and [`Hand::apply`] change state, both in play and in replay.
-//! [`Hand::legal`] returns the legal actions, and a [`View`] contains what one viewer may see. R1 to R47 refer to the
-//! rules in `docs/rules.md`.
+//! [`Table::apply`], [`Table::apply_to_hand`], `Table::take_hand` and [`Hand::apply`] change state, both in play and in
+//! replay. [`Hand::legal`] returns the legal actions, and a [`View`] contains what one viewer may see. R1 to R47 refer
+//! to the rules in `docs/rules.md`.
 //!
 //! The submodules are layered, and each uses only those listed before it: `values`, `rules`, `pots`, `hand`, and then
 //! `table` and `view`.

@@ -17,7 +17,7 @@ pub(crate) const FORMAT: &str = "razz.evidence.v1";
 pub struct Evidence {
     /// The ID of the hand.
     pub hand: HandId,
-    /// The player for whom the evidence is created. `None` means that it contains only public information.
+    /// The player for whom the evidence is created, or `None` if it is for the public or an auditor.
     pub player: Option<PlayerId>,
     /// The stored bytes of the hand's records, in order.
     pub records: Vec<Vec<u8>>,

@@ -49,8 +49,9 @@ impl Inclusion {
     /// Returns the size and root of each version of the tree that can be computed from this proof of `leaf`, smallest
     /// first. Returns `None` if the proof is invalid.
     ///
-    /// The leaf and the path's hashes divide the tree into consecutive ranges. For each range, the result has the tree
-    /// that ends with that range. Two proofs that disagree on the hash of a range therefore also disagree on a root.
+    /// The leaf and the path's hashes divide the tree into consecutive ranges of leaves. For each range, the result
+    /// contains the version of the tree that ends with that range. Two proofs that disagree on the hash of a range
+    /// therefore also disagree on a root.
     pub(super) fn proved_heads(&self, leaf: &[u8]) -> Option<Vec<Head>> {
         let signed = self.proves(leaf).then(|| self.checkpoint.head())?;
         let mut ranges: Vec<_> = inclusion_ranges(self.index, signed.size).into_iter().zip(self.path.clone()).collect();

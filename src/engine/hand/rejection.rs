@@ -8,8 +8,8 @@ use crate::engine::values::chips::Chips;
 use crate::engine::values::seat::Seat;
 use crate::engine::values::time::Micros;
 
-/// The reason why a request was rejected. A rejected request changes nothing. If several variants apply, the one listed
-/// first is returned. No variant reveals anything about a hidden card.
+/// The reason why a request was rejected. A rejected request changes nothing. Among the variants up to `WrongAmount`,
+/// the first one that applies is returned. No variant reveals anything about a hidden card.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Rejection {
     /// The table has already dealt a hand with this number.

@@ -28,8 +28,8 @@ impl Hand {
         }
     }
 
-    /// Returns the live player who made the last bet or raise on the street `on`, or in the whole hand if `on` is
-    /// `None`. The search needs only each player's most recent bet or raise.
+    /// Returns the live player who bet or raised last. If `on` specifies a street, only that street counts. The search
+    /// needs only each player's most recent bet or raise.
     fn last_aggressor(&self, on: Option<Street>) -> Option<Seat> {
         let live = self.players().filter(|(_, player)| !player.folded);
         let marks = live.filter_map(|(seat, player)| Some((player.aggression?, seat)));

@@ -77,7 +77,7 @@ pub enum MuckedHands {
 pub enum OddChip {
     /// Odd chips go to the winners in the lowest seats.
     LowestSeat,
-    /// Odd chips go first to the winner whose highest card has the best suit.
+    /// Odd chips go first to the winner who holds the best suit of the highest rank in the five-card hand.
     HighCard,
 }
 
@@ -132,7 +132,7 @@ impl Rake {
         self.amount
     }
 
-    /// The pot size by which the rake increases: `amount` is taken once for every `step` called chips.
+    /// The unit in which the pot is raked: `amount` is taken once for every full `step` of called chips.
     pub const fn step(&self) -> Chips {
         self.step
     }

@@ -27,7 +27,7 @@ impl Table {
         let used =
             self.occupants().filter(|(_, occupant)| occupant.first_hand <= self.hands).map(|(seat, occupant)| {
                 let used = self.hand.time_used(seat);
-                // Reset the count for a player who has already been sat out for missing turns.
+                // Reset `missed_turns` for a player who has already been sat out for missing them.
                 let missed_turns = if occupant.absent_in == self.hands { 0 } else { used.missed_turns };
                 (seat, TimeUsed { missed_turns, ..used })
             });

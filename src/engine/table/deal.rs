@@ -106,9 +106,9 @@ impl Table {
         self.state.settings.tournament.as_ref().map(|tournament| tournament.level_at(at).number)
     }
 
-    /// Returns the delay before the next automatic deal in milliseconds, or `None` if the dealer waits for a request.
-    /// If all players at a tournament table sit out, the delay is at least `time_to_act_ms`. Otherwise the antes would
-    /// drain their stacks in seconds (R42).
+    /// Returns the delay before the next automatic deal in milliseconds, or `None` if the table deals only on request
+    /// or its tournament is paused. If all players at a tournament table sit out, the delay is at least
+    /// `time_to_act_ms`. Otherwise the antes would drain their stacks in seconds (R42).
     pub(crate) fn auto_deal_delay_ms(&self) -> Option<u32> {
         let settings = &self.state.settings;
         let pause = settings.deal_after_ms.filter(|_| !settings.is_paused())?;

@@ -58,7 +58,8 @@ pub enum TableCommand {
         /// Whether the player is connected.
         connected: bool,
     },
-    /// Sit out or sit in, with effect from the next hand. Sitting in also cancels a request to leave.
+    /// Sit out or sit in, with effect from the next hand. Sitting in also cancels a request to leave, unless the
+    /// platform has requested that the player leave after playing the hand (R45).
     SetSittingOut {
         /// The ID of the player.
         player: PlayerId,

@@ -63,8 +63,8 @@ impl Occupant {
         }
     }
 
-    /// Whether the platform is moving the player to another table after this hand. Until then, the player can still sit
-    /// out and sit back in (R45).
+    /// Whether the platform has requested that the player finish this hand and then leave, as in a move to another
+    /// table. Until then, the player can still sit out and sit back in (R45).
     pub(super) const fn is_being_moved(&self) -> bool {
         self.removed && self.plays_on
     }

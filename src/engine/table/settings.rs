@@ -25,7 +25,7 @@ pub struct TableSettings {
     pub min_buy_in: Chips,
     /// The largest stack that a player may have after a buy-in.
     pub max_buy_in: Option<Chips>,
-    /// How long after leaving a returning player must buy in for at least the stack that they left with, in
+    /// How long after leaving a player must bring back at least their previous stack to sit down again, in
     /// milliseconds. 0 disables this rule.
     pub return_window_ms: u32,
     /// The delay between hands when dealing automatically, in milliseconds. If `None`, the dealer waits for a `Deal`
@@ -142,7 +142,8 @@ pub struct TableState {
     pub settings: TableSettings,
     /// The player in each seat.
     pub seats: PerSeat<Option<Occupant>>,
-    /// The players who left less than `return_window_ms` ago, in the order in which they left.
+    /// The players who recently left with chips, in the order in which they left. Entries older than `return_window_ms`
+    /// are removed when a player next sits down or leaves.
     pub departures: Vec<Departure>,
     /// Whether the table is closed to new hands and players.
     pub closed: bool,

@@ -1,4 +1,4 @@
-//! Seats, sets of seats, and lists with one value for each seat.
+//! Seats, sets of seats, and arrays with one value for each seat.
 
 use std::fmt;
 use std::ops::{Index, IndexMut};
@@ -129,7 +129,7 @@ impl fmt::Debug for SeatSet {
 pub struct PerSeat<T>([T; Seat::COUNT]);
 
 impl<T> PerSeat<T> {
-    /// Creates the list by calling `make` for each seat.
+    /// Creates the array by calling `make` for each seat.
     pub fn from_fn(mut make: impl FnMut(Seat) -> T) -> PerSeat<T> {
         #[expect(clippy::cast_possible_truncation, reason = "a seat index is below 8")]
         PerSeat(std::array::from_fn(|index| make(Seat(index as u8))))

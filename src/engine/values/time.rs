@@ -24,9 +24,9 @@ impl Now {
     /// An upper bound on the difference between two dealers' clocks, in microseconds.
     pub const MAX_SKEW: i64 = 2_000_000;
 
-    /// Returns a lower bound on the microseconds elapsed since `recorded`. If `recorded` is in the future, the clock
-    /// must have been set back since. In that case, returns the time since the reset, so that callers need not wait for
-    /// the clock to catch up.
+    /// Returns a lower bound on the microseconds elapsed since the time `recorded`. If that time is more than
+    /// `MAX_SKEW` in the future, the clock must have been set back. The result is then measured from `set_at`, so that
+    /// callers need not wait for the clock to catch up.
     pub fn elapsed_since(self, recorded: Micros) -> i64 {
         let then = if self.is_in_future(recorded) { self.set_at } else { recorded };
         self.at.0.saturating_sub(then.0)

@@ -106,7 +106,7 @@ pub struct View {
     pub deck_root: [u8; 32],
     /// Whether the view contains cards that are hidden from the public.
     pub confidential: bool,
-    /// The awards, starting with the last side pot. Empty until the hand is played out.
+    /// The awards, starting with the last side pot. Empty until the hand is played out, and in a voided hand.
     pub awards: Vec<Award>,
 }
 
@@ -165,7 +165,7 @@ impl View {
     }
 
     /// Describes the result, main pot first, for example `Seat 1 wins 80 with 7-4-3-2-A (seven-four low).` Returns an
-    /// empty string until the hand is played out.
+    /// empty string until the hand is played out, and for a voided hand.
     pub fn result_in_words(&self) -> String {
         let sentences: Vec<String> = self.awards.iter().rev().map(|award| self.describe_award(award)).collect();
         sentences.join(" ")

@@ -56,8 +56,8 @@ fn viewer<'a>(file: &EvidenceFile, records: &'a Records) -> Option<&'a DealtIn> 
     records.opening.dealt_in.iter().find(|dealt| Some(&dealt.player) == file.player.as_ref())
 }
 
-/// Returns the seat of the player for whom the file was created. If the file specifies no player but all its hidden
-/// cards belong to one seat, returns that seat.
+/// Returns the seat of the player for whom the file was created. If the file specifies no player and the deck is not
+/// open, returns the seat that received all of the file's hidden cards, if there is such a seat.
 pub(super) fn own_seat(file: &EvidenceFile, records: &Records) -> Option<Seat> {
     if file.player.is_some() || file.deck.is_some() || records.opening.settings.open_decks {
         return viewer(file, records).map(|dealt| dealt.seat);

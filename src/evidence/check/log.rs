@@ -70,8 +70,8 @@ pub(super) fn check_inclusion(file: &EvidenceFile, keys: &[Verifier]) -> Result<
     })
 }
 
-/// Decodes only the fields that are needed to build the hand's leaf. Full decoding waits until the leaf is verified, so
-/// an altered record fails as `NOT_IN_LOG`, and only a signed record can fail as `BAD_RECORD`.
+/// Reads only the fields that are needed to build the hand's leaf. The record is validated after the leaf is verified,
+/// so an altered record fails as `NOT_IN_LOG`, and only a signed record can fail as `BAD_RECORD`.
 fn read_table_and_hand_number(first: &[u8]) -> Option<(TableId, u64)> {
     let record = pb::HandRecord::decode(first).ok()?;
     let Some(pb::hand_event::Kind::HandOpened(opened)) = &record.events.first()?.kind else { return None };

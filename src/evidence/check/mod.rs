@@ -51,7 +51,7 @@ pub(crate) struct CheckedHand {
     pub(crate) proved: KnownDeck,
     /// The player for whom the file claims to have been created.
     pub(crate) player: Option<PlayerId>,
-    /// The user's seat according to their receipts, or else the seat of `player`.
+    /// The user's seat according to their receipts, or else according to the file.
     pub(crate) own_seat: Option<Seat>,
     pub(crate) sealed: SealedCards,
     pub(crate) warnings: Vec<Warning>,

@@ -14,17 +14,17 @@ pub(super) type LogId = usize;
 /// A table, and the sequence number of one of its records.
 type TableRecordId = (TableId, u64);
 
-/// The question that a fact answers. If the house is honest, all files give the same value for each topic.
+/// The subject of a fact. If the house is honest, all files give the same `FactValue` for each key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum FactKey {
     Hand(HandId),
-    /// Which hand has this number at this table.
+    /// The hand that has this number at this table.
     HandNumber(TableId, u64),
     Currency(TableId),
     TableRecord(TableRecordId),
     Stakes(TableRecordId, Option<u32>),
     Player(TableRecordId, Seat),
-    /// A seat's stack after the hand with this number. The topic includes the latest table record, because only a table
+    /// A seat's stack after the hand with this number. The key includes the latest table record, because only a table
     /// record can change a stack between two hands.
     Stack(TableRecordId, Seat, u64),
     Leaf(LogId, HandId),

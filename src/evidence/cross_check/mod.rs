@@ -30,7 +30,7 @@ struct DeckClaims<F> {
     /// The files that contributed cards.
     files: Vec<F>,
     /// The hand's records, kept only if a player was allowed to muck. They are checked again when a later file adds
-    /// cards, which may prove that the player should have had to show.
+    /// cards, which may prove that the rules required the player to show.
     records: Vec<HandRecord>,
 }
 
