@@ -72,8 +72,8 @@ impl State {
             return Ok(cached);
         }
         let caught_up = progress.and_then(|progress| self.catch_up(&cached, &progress));
-        // Discard the stale snapshot first. If the new one ends up not being published, readers that share this check
-        // must not fall back to the old one.
+        // Discard the stale snapshot first. If the new one is not published, readers that share this comparison must
+        // not fall back to the old one.
         slot.discard(&cached);
         if let Some(caught_up) = caught_up {
             return Ok(self.cache_table(caught_up, slot, generation));
@@ -211,7 +211,7 @@ impl State {
         LoadedHand { table: played.start.table, hand: played.hand, cached }
     }
 
-    /// Returns the time of a hand's last record on this dealer's clock, given that it was stored `idle` ago.
+    /// Returns the time of a hand's last record on this dealer's clock. `idle` is the age of that record.
     pub(super) fn last_record_time(&self, log: &HandLog, idle: Duration) -> Micros {
         let stored_at = Micros(self.now().0.saturating_sub(i64::try_from(idle.as_micros()).unwrap_or(i64::MAX)));
         // Never go below the recorded time, so that no timer fires early even if the clock jumped before the commit.

@@ -40,8 +40,8 @@ impl State {
         Ok(Some((id, played.start)))
     }
 
-    /// Reads the table events between `after` and `until`, skipping quiet deck openings. Returns the events and the
-    /// last record that was included. Stops before the first record whose timestamp `wanted` rejects.
+    /// Reads the next page of table events after `after`, up to `until`, skipping quiet deck openings. Returns the
+    /// events and the last record that was included. Stops before the first record whose timestamp `wanted` rejects.
     pub async fn read_table_events(
         &self,
         table: TableId,

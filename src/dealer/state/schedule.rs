@@ -25,7 +25,7 @@ pub(crate) enum Task {
     ActForAbsent,
     /// Time out the player to act.
     TimeOut,
-    /// End the wait for cuts, and deal from those received.
+    /// Stop waiting for cuts, and deal with the cuts received so far.
     EndCut,
     /// Settle the hand with this number.
     Settle(u64),
@@ -49,9 +49,9 @@ impl CachedTable {
         tasks
     }
 
-    /// Returns the earliest task that this dealer should run for a hand that it follows, because the dealer running the
-    /// hand might be late with it. Ordinary time-outs are left to that dealer, which announced the deadline and knows
-    /// best whether the player could act (R40).
+    /// Returns the earliest task of a followed table that another dealer might run too late, because its copy of the
+    /// table is stale. Ordinary time-outs are left to that dealer, which announced the deadline and knows best whether
+    /// the player could act (R40).
     pub fn next_task_for_follower(&self) -> Option<ScheduledTask> {
         self.unsorted_tasks().filter(|scheduled| scheduled.task != Task::TimeOut).min_by_key(|scheduled| scheduled.at)
     }
@@ -69,7 +69,7 @@ impl CachedTable {
     /// Returns the time until which a task must wait, or `None` if it is due.
     pub fn waits_until(&self, scheduled: ScheduledTask, now: Micros) -> Option<Micros> {
         match scheduled.task {
-            // Compare the times directly, so that no player loses a seat early because the clock was set back.
+            // Do not use `is_due`, so that no player loses a seat early because the clock was set back.
             Task::AutoCommand(_) => (scheduled.at > now).then_some(scheduled.at),
             _ if !self.is_due(scheduled.at, now) => Some(scheduled.at),
             // A break may have begun since the deal was due (R43).
@@ -95,8 +95,8 @@ impl CachedTable {
         }
     }
 
-    /// Whether a task scheduled for `at` is due. If the clock was set back since the latest hand's last record, all
-    /// tasks are due, so that play does not wait for the clock to catch up.
+    /// Whether a task scheduled for `at` is due. If the clock was set back to more than `MAX_LAG` before the latest
+    /// hand's last record, any time counts as due, so that play does not wait for the clock to catch up.
     pub fn is_due(&self, at: Micros, now: Micros) -> bool {
         at <= now || self.latest.as_ref().is_some_and(|latest| latest.moved_at.0 > now.0.saturating_add(MAX_LAG))
     }

@@ -35,7 +35,7 @@ pub(crate) struct Timer {
 #[derive(Default)]
 pub(crate) struct Timers {
     queue: Mutex<Queue>,
-    /// Notified when the earliest timer changes.
+    /// Wakes the task that waits for timers when the earliest due time may have changed.
     pub wake: Notify,
 }
 
@@ -46,7 +46,7 @@ struct Queue {
     /// The tables that this dealer changed during an open hand, each with its last known position.
     followed: BTreeMap<TableId, TablePlace>,
     polled_at: Micros,
-    /// Since when the queue has been polled without a long gap. A gap is caused by a stall or by an idle period.
+    /// When the last long gap between polls ended. A gap is caused by a stall or by an idle period.
     moving_since: Micros,
 }
 
@@ -120,7 +120,7 @@ impl Timers {
         queue.set(table, at, None, 0);
     }
 
-    /// Schedules a retry, unless the table already has a new timer. Transient failures do not increase the backoff.
+    /// Schedules a retry, unless the table already has a new timer. A transient failure resets the backoff.
     pub fn schedule_retry(&self, table: TableId, now: Micros, failed: Timer, is_transient: bool) {
         let mut queue = self.queue.lock();
         if !queue.by_table.contains_key(&table) {

@@ -1,5 +1,5 @@
-//! Decides whether a player had a fair chance to act in time (R40). A player is never timed out, and their time bank is
-//! never charged, for a delay that the dealer caused.
+//! Decides whether a player had a fair chance to act in time (R40). This protects players from being timed out, or
+//! charged time from their time bank, for a delay that the dealer caused.
 
 use crate::record::Micros;
 
@@ -18,7 +18,7 @@ pub(crate) enum TurnFairness {
     Fair,
     /// The dealer noticed the deadline too late, so it may have been stalled and missed an action.
     Stalled,
-    /// The dealer or its database was unreachable during the turn.
+    /// The dealer or its database was unreachable during the turn, or the dealer delayed the player.
     Interrupted,
 }
 

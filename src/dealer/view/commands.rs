@@ -16,9 +16,9 @@ pub(crate) enum AccessCheck {
 }
 
 /// Checks that the viewer may send a command to a table or to one of its hands. Does not read the store if the cached
-/// table already shows that the viewer has access.
+/// table already shows that the check passes.
 ///
-/// The cache can be stale. A rejected command or a retry refreshes it, so repeat this check after either.
+/// The cache can be stale. A rejected command or a retry refreshes it, so check the guest list again after either.
 pub(crate) async fn check_command(
     state: &State,
     table: TableId,

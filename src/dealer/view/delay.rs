@@ -21,7 +21,8 @@ use crate::replay::PlayedHand;
 pub(super) struct SpectatorState {
     /// The chips in front of each player.
     pub chips: PerSeat<Chips>,
-    /// The part of the last visible hand whose delay has passed, or `None` if there is no such hand or it is missing.
+    /// The last hand that spectators may see, limited to its released records. `None` if there is no such hand or it is
+    /// missing.
     pub last: Option<LoadedHand>,
     /// The number of hands whose deal spectators have seen.
     pub hands: u64,
@@ -29,7 +30,8 @@ pub(super) struct SpectatorState {
     began_with: Tip,
 }
 
-/// Returns whether the viewer is a spectator, meaning neither seated at the table nor dealt into its latest hand.
+/// Returns whether the viewer is a spectator: the public, or a player who is neither seated at the table nor dealt into
+/// its latest hand.
 pub(crate) fn is_spectator(cached: &CachedTable, viewer: &Viewer) -> bool {
     let table = &cached.table;
     match viewer {

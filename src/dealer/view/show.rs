@@ -22,7 +22,8 @@ pub(crate) async fn hand_view(
     let deck = match needs_deck.then_some(state.deck_of(hand)) {
         None => None,
         Some(deck) => match deck.await {
-            // This dealer cannot decrypt a deck that is public. Omit the down cards, so that the table remains usable.
+            // The deck is public, but this dealer cannot read it. Omit the down cards, so that the table remains
+            // usable.
             Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => None,
             deck => Some(deck?),
         },
@@ -122,7 +123,7 @@ pub(crate) async fn delayed_table(
     Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, pledges: PerSeat::default(), ..response })
 }
 
-/// Returns a view of the table that contains the hand `shown`. The caller must already have checked `spectator_delay`.
+/// Returns a view of the table with `shown` as its hand. The caller must already have checked `spectator_delay`.
 pub(crate) async fn table_with_hand(
     state: &State,
     table: &CachedTable,

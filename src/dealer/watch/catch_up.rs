@@ -18,7 +18,7 @@ const MAX_POLL_DELAY: Duration = Duration::from_millis(250);
 /// Roughly how often each watched table is polled when other dealers cannot announce their commits. If few tables are
 /// watched, `MAX_POLL_DELAY` shortens the interval.
 const FAST_POLL: Duration = Duration::from_millis(500);
-/// The polling interval when other dealers announce their commits. Polling is then only a fallback for lost
+/// Replaces `FAST_POLL` when other dealers announce their commits. Polling is then only a fallback for lost
 /// announcements.
 const SLOW_POLL: Duration = Duration::from_secs(5);
 

@@ -149,8 +149,8 @@ impl Change {
         Ok(TableUpdate { table, events: self.events.clone(), known, place: self.to, message: OnceLock::new() })
     }
 
-    /// Returns the update for viewers who see only public information. The first caller builds it, and later callers
-    /// get the cached copy.
+    /// Returns the update for viewers who see only public information. The update is cached for `MAX_SHARED_AGE`, so
+    /// that those viewers can share it.
     pub(super) async fn public_update(&self, state: &State) -> Result<Arc<TableUpdate>, DealerError> {
         let now = state.now();
         let is_fresh = |created: &Micros| (0..MAX_SHARED_AGE).contains(&now.0.saturating_sub(created.0));

@@ -35,7 +35,8 @@ pub(super) async fn table_at_departure(
     loop {
         let _permit = state.permits.acquire_read().await?;
         match state.hand_after(now.id, &end, &present).await? {
-            // Reject the cursor if it would replay a hand that was dealt before the table record to which it points.
+            // Reject an inconsistent cursor: it would replay a hand that was dealt before the cursor's own table
+            // record.
             Some((_, start)) if end.hands >= from.hands && start.table_tip.seq < from.table.seq => return Ok(None),
             Some((id, start)) if start.table_tip.seq < tip.seq => (end.hands, end.hand) = (end.hands + 1, Some(id)),
             _ => break,

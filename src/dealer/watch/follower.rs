@@ -163,7 +163,8 @@ impl Follower {
         Ok(())
     }
 
-    /// Queues an empty first change that shows `table`, or the hand `earlier` if one is given.
+    /// Queues an empty first change that shows `table`. If `earlier` is set, the change refers to that hand instead of
+    /// the table's latest one.
     pub fn queue_initial_state(&mut self, table: Arc<CachedTable>, earlier: Option<LoadedHand>) {
         self.pending.push_back(Arc::new(Change::new(self.cursor, self.cursor, table, earlier, Vec::new())));
     }

@@ -186,8 +186,8 @@ impl Hand {
         if self.seen.insert(card) { Ok(()) } else { Err(Impossible::CardTwice) }
     }
 
-    /// Whether the seat's next card is dealt face up. It is if it is an up card, or if the player's hand has already
-    /// been turned over (R9, R24, R41).
+    /// Whether the seat's next card is dealt face up. That applies to up cards, and to the last card of a hand that has
+    /// already been turned over (R9, R24, R41).
     pub(super) fn is_next_card_face_up(&self, seat: Seat) -> bool {
         let Some(player) = self.player(seat) else { return false };
         match self.street {

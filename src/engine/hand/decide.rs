@@ -12,7 +12,7 @@ use crate::engine::values::chips::Chips;
 use crate::engine::values::low::Low;
 use crate::engine::values::seat::Seat;
 
-/// The reason why [`decide`] produced no events: either a rule violation or a bug in the engine.
+/// The reason why [`decide`] failed: either a rule violation or a bug in the engine.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refused {
     /// The rules do not allow the command.

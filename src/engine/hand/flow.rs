@@ -138,8 +138,8 @@ impl Hand {
             return None;
         }
         if let Some(first) = self.first_to_bet {
-            // If the first player is all-in, the turn passes clockwise (R13, R26). If only one player has chips, there
-            // is no bet to call yet, so that player does not act (R22).
+            // If the first player is all-in, the turn passes clockwise (R13, R26). If only one player has chips, that
+            // player does not act, because there is no bet to call and nobody to bet against (R22).
             let able = self.able();
             return if able.len() > 1 { able.at_or_after(first).map(Due::Bet) } else { None };
         }

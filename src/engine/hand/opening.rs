@@ -84,7 +84,7 @@ pub struct Settings {
     pub open_decks: bool,
     /// The players' time limits.
     pub clock: Clock,
-    /// How long the hand's events are withheld from everyone except its players, in milliseconds.
+    /// How long the hand's events are withheld from spectators, in milliseconds.
     pub spectator_delay_ms: u32,
 }
 

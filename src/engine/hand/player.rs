@@ -19,7 +19,7 @@ pub struct Player {
     pub put_in: Chips,
     /// The player's contribution in the current round. The antes count as a separate round.
     pub wager: Chips,
-    /// Whether the player has posted the ante. A partial ante or an ante of zero also counts.
+    /// Whether the player has posted the ante, even a partial one. Stays false if the stakes have no ante.
     pub(super) anted: bool,
     /// Whether the player has folded.
     pub folded: bool,
