@@ -1,4 +1,4 @@
-//! Opens a database that may be new, without ever replacing a lost database with an empty one.
+//! Opens a database that may be new, and guards against replacing a lost database with an empty one.
 //!
 //! A key file does not prove that a database existed, because the key can be created before the first start. Start-up
 //! therefore writes a marker file next to an SQLite database once its schema is in place.
@@ -24,7 +24,8 @@ fn append_suffix(path: &Path, suffix: &str) -> PathBuf {
     path.into()
 }
 
-/// Fails if an SQLite database is missing or blank although a marker file or key file shows that it was once in use.
+/// Fails if an SQLite database appears to be lost. A missing or blank file counts as lost if both its marker file and a
+/// deck key exist. For a blank file, the key file next to it is enough.
 pub(in crate::cli) fn check_database_not_lost(url: &DatabaseUrl, has_configured_keys: bool) -> anyhow::Result<()> {
     let DatabaseUrl::Sqlite(path) = url else { return Ok(()) };
     let has_key_file = url.key_path().is_some_and(|key| key.exists());

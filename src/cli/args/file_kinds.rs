@@ -195,8 +195,8 @@ impl InputFiles {
         InputFiles(inputs)
     }
 
-    /// If the command failed, reports any input files of the wrong kind. The hints are appended to the command's error,
-    /// or are printed.
+    /// Appends a hint to the command's error for each input file of the wrong kind. If the command returned the exit
+    /// code `UNUSABLE` or `UNAVAILABLE` instead of an error, prints the hints.
     pub fn add_hints(&self, outcome: anyhow::Result<u8>) -> anyhow::Result<u8> {
         if let Ok(UNUSABLE | UNAVAILABLE) = outcome {
             self.print_hints();

@@ -103,7 +103,7 @@ impl DefaultKeyFiles {
     }
 
     /// Writes `keys` at the top of the verifier key file. Older keys are kept below them, because older evidence can be
-    /// verified only with those keys. The older keys are also written to `FILE.old`.
+    /// verified only with those keys. The older keys are also written to a second file, whose name ends in `.old`.
     pub fn publish(&self, keys: &[Signer]) -> anyhow::Result<()> {
         let mut old = self.load_published()?;
         old.retain(|old| keys.iter().all(|key| key.verifier() != old));

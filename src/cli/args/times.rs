@@ -49,8 +49,8 @@ pub(in crate::cli) enum Time {
     StartOf(Day),
     Local(DateTime),
     Exact(Timestamp),
-    /// A length of time ago. Days and weeks keep the same time of day across a daylight saving change, while hours and
-    /// minutes are exact durations.
+    /// The time that is this long before now. Days and weeks keep the same time of day across a daylight saving change,
+    /// while hours and minutes are exact durations.
     Ago(Span),
 }
 

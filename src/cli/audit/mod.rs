@@ -1,4 +1,4 @@
-//! Commands that show, export and check past hands.
+//! Commands that show, export and check past hands, and that manage and watch the signed log.
 
 pub mod cards;
 mod checkpoint_files;

@@ -46,8 +46,8 @@ pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
 }
 
 async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Receipts) -> anyhow::Result<u8> {
-    // Also fetch hands that the player was dealt into although the receipts say that they were not playing, because the
-    // summary must count those hands.
+    // The player may have been dealt into a hand although the receipts say that they were not playing. Fetch those
+    // hands too, because the summary of `verify` must count them.
     let mut dealt_in = Box::pin(without_receipt::find_and_report(source, receipts, &args.out)).await?;
     dealt_in.retain(|(at, _, player)| receipts.was_shown_as_not_playing(player, *at));
     let hands = receipts
@@ -84,8 +84,8 @@ async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Rece
                 draft.and_then(AtomicFile::publish).with_context(|| path.display().to_string())?;
                 counts.written += 1;
             }
-            // Only an authentication failure ends the run. `NOT_ALLOWED` does not, because the dealer also returns that
-            // error for an unknown hand.
+            // An authentication failure is the only error from the dealer that ends the run. `NOT_ALLOWED` must not end
+            // it, because the dealer also returns that error for an unknown hand.
             Err(error) if error_reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
             Err(error) => {
                 let is_retryable = is_unavailable || error_reason(&error) == "HAND_IN_PROGRESS";

@@ -29,9 +29,9 @@ use crate::store::sqlite;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
 /// The delay before a retry, after hitting the rate limit or requesting a hand that is not in the signed log yet.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
-/// The number of retries after which the command tells the user why it is waiting.
+/// The number of retries after which the command tells the user that it is waiting for the log to be signed.
 const SILENT_RETRIES: u32 = 8;
-/// The number of retries after which the command gives up. They take 15 seconds in total.
+/// The maximum number of retries while a hand is not in the signed log yet. Their delays add up to 15 seconds.
 const MAX_RETRIES: u32 = 60;
 
 /// Options of `evidence`.
@@ -143,7 +143,7 @@ async fn print_verify_hint(source: &mut HandSource, arguments: &str) {
     }
 }
 
-/// Fetches the evidence, waiting until a signed checkpoint covers the hand.
+/// Fetches the evidence, waiting up to 15 seconds for a signed checkpoint to cover the hand.
 async fn fetch_when_logged(
     args: &EvidenceArgs,
     source: &mut HandSource,

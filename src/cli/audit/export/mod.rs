@@ -282,7 +282,7 @@ fn build_request(args: &ExportArgs) -> pb::ExportHandsRequest {
     }
 }
 
-/// How many hands were exported, and how many were left out because they are damaged.
+/// How many hands were exported, and how many were left out because they could not be read.
 #[derive(Clone, Copy, Default)]
 struct Counts {
     written: usize,

@@ -18,7 +18,7 @@ const REQUEST_BYTES: usize = 60 * 1024;
 pub(super) struct Checkpoints {
     /// The checkpoints with a valid signature, sorted by tree size and without duplicates.
     pub verified: Vec<SavedCheckpoint>,
-    /// A warning for each file that was skipped.
+    /// A warning for each file that was wholly or partly skipped.
     pub skipped: Vec<String>,
 }
 
@@ -92,8 +92,9 @@ impl Checkpoints {
         self.verified.iter().map(|saved| saved.checkpoint.head()).collect()
     }
 
-    /// Selects as many signed checkpoints as fit into a request. Those that were added to a folder by hand take
-    /// priority, because a watcher's newest checkpoint vouches only for the older ones that the same watcher saved.
+    /// Selects a sample of the signed checkpoints that fits into a request. At least half of the space is available to
+    /// those that were added by hand, because a watcher's newest checkpoint vouches only for the older ones that the
+    /// same watcher saved.
     pub fn notes_for_request(&self) -> Vec<String> {
         // Allow 4 bytes for each note's protobuf tag and length.
         let longest = self.verified.iter().map(|saved| saved.note.len() + 4).max().unwrap_or(1);

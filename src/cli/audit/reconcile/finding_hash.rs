@@ -50,9 +50,9 @@ impl FindingHasher<'_> {
         let hands = self.store.hands_of(table, finding.hand_number.unsigned_abs().saturating_sub(1), 1).await?;
         let Some(hand) = hands.iter().find(|hand| hand.id.to_string() == finding.hand_id) else { return Ok(()) };
         let sealed: Vec<Sealed> = hand.records.iter().map(|row| row.record.clone()).collect();
-        // If the hand is damaged, hash all its records. An audit stops at the damaged record, so only this hash can
-        // detect a change to a later one. Otherwise leave out the records after the finding, because an open hand may
-        // still get more records.
+        // Hash all records if the finding has no `seq`, or if the hand is damaged. An audit stops at a damaged record,
+        // so only this hash can detect a change to a later one. Otherwise leave out the records after the finding,
+        // because an open hand may still get more records.
         let is_whole = finding.seq == 0 || PlayedHand::replay(hand.id, &sealed).is_err();
         for row in hand.records.iter().filter(|row| is_whole || row.record.seq.0 <= finding.seq.unsigned_abs().into()) {
             self.add_record(row);

@@ -129,8 +129,8 @@ pub(in crate::cli) struct Options {
 const KEY_FILE_HELP: &str = "Decrypt each deck with the keys in this file, and compare it with its commitment. No \
                              card is shown. Can be repeated. With --connect, the service uses its own keys";
 
-/// Lets `--key-file` and `--ca` accept an empty path. Other commands share their environment variables, and an empty
-/// variable must not fail a check that does not need the file.
+/// Lets `--key-file` and `--ca` accept an empty path. Their environment variables are shared with other commands, and
+/// an empty variable must not fail a check that does not need the file.
 fn allow_empty_path(arg: clap::Arg) -> clap::Arg {
     if ["key_file", "ca"].contains(&arg.get_id().as_str()) {
         arg.value_parser(OsStringValueParser::new().map(PathBuf::from))
@@ -298,7 +298,7 @@ async fn check_store(
     state.findings.update(&run, outcome);
     state.findings.compute_hashes(store).await.with_context(database)?;
     let accepted = state.findings.acknowledge(&acknowledge, &reason, &run);
-    // Update the outcome before failing on an unknown ID, so that the findings are printed with their correct IDs.
+    // Update the outcome even if `--acknowledge` failed, so that the findings are printed with their correct IDs.
     state.update(run, outcome);
     accepted.with_context(|| format!("{} is unchanged", file.name))?;
     file.save(&state)?;

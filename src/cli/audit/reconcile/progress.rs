@@ -6,8 +6,8 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::cli::output::warn;
 
-/// The delay before the first progress line. The delay doubles after each line, so that a long run does not flood a
-/// log.
+/// The delay before the first progress line. The delay doubles after each line, up to `MAX_INTERVAL`, so that a long
+/// run does not flood a log.
 const FIRST_INTERVAL: Duration = Duration::from_secs(2);
 const MAX_INTERVAL: Duration = Duration::from_mins(1);
 

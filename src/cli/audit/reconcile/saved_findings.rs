@@ -145,7 +145,7 @@ impl SavedFindings {
     }
 
     /// Assigns IDs to the findings in `outcome`, separates the acknowledged ones, and adds the findings of earlier
-    /// runs. Returns the number of findings added.
+    /// runs. Returns how many of the added findings fail the run.
     pub fn apply_to(&self, outcome: &mut CheckOutcome) -> usize {
         let found = std::mem::take(&mut outcome.findings);
         let by_text: BTreeMap<&str, &SavedFinding> = self.0.iter().map(|saved| (&*saved.finding.text, saved)).collect();

@@ -99,8 +99,8 @@ impl State {
         if is_first || baselines.is_some() {
             self.house = house;
         }
-        // Keep the old resume points if the log has a finding, so that a bad log never becomes the baseline for later
-        // checks.
+        // Keep the old resume points if there is a finding about the log's hashes, so that a bad log never becomes the
+        // baseline for later checks.
         if let Some(baselines) = baselines {
             self.baselines = baselines;
         }

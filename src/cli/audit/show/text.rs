@@ -57,8 +57,8 @@ fn format_card_groups(cards: &[String]) -> String {
     [down, up, last].map(|group| group.join(" ")).join("  ").trim_end().to_owned()
 }
 
-/// Returns the label by which each player appears in the play-by-play lines, keyed by seat. Only the header always
-/// shows the full IDs.
+/// Returns the label by which each player appears in the play-by-play lines, keyed by seat. A label may omit the
+/// player's ID, which the header shows in full.
 fn player_labels(hand: &pb::Hand) -> BTreeMap<i32, String> {
     let players = hand.players.iter().map(PlayerLabel::from);
     let is_short = players.clone().all(|player| player.name().is_some() || player.id.len() <= MAX_ID_LEN);

@@ -13,8 +13,8 @@ use crate::cli::audit::checkpoint_files::{self, SavedCheckpoint};
 use crate::cli::output::warn;
 use crate::evidence::{Checkpoint, Verifier};
 
-/// The number of comparisons from which their results are cached in the folder. Each comparison costs a call to the
-/// dealer, which the cache saves at the next start.
+/// The minimum number of new comparisons for which the cache file is written. Each comparison costs a call to the
+/// dealer, which the cache avoids at the next start.
 const CACHE_THRESHOLD: usize = 10;
 
 /// A file's length and modification time, used to detect changes.
@@ -38,7 +38,7 @@ impl Backlog {
         self.seen.insert(path.to_owned(), file_stamp(path));
     }
 
-    /// Reads the new and changed files, and warns about those that contain no valid checkpoint of this log.
+    /// Reads the new and changed files, and warns about any content that is not a valid checkpoint of this log.
     pub fn scan(&mut self, folder: &WatcherFolder, origin: &str, keys: &[Verifier]) -> anyhow::Result<()> {
         let check = |checkpoint: &Checkpoint| {
             ensure!(

@@ -75,7 +75,8 @@ enum PollResult {
     Consistent,
     /// A saved checkpoint could not be compared with the log. Contains the reason.
     Unfinished(String),
-    /// The dealer's response is inconsistent with the saved checkpoint.
+    /// The dealer's response failed verification. Contains the alarm, the response, and the saved checkpoint that the
+    /// response was compared with, if there is one.
     Alarm(Alarm, CheckpointResponse, Option<Box<SavedCheckpoint>>),
 }
 
@@ -84,7 +85,7 @@ struct Watcher<'a> {
     service: CheckpointClient,
     folder: WatcherFolder,
     /// The keys that may sign a new checkpoint. If neither the options nor the folder provide any, the list starts
-    /// empty, and the first keys that the dealer reports are trusted.
+    /// empty. It is then filled with the keys that the dealer reports and that signed the first accepted checkpoint.
     trusted: Vec<Verifier>,
     /// The keys that are saved in the folder.
     saved_keys: Vec<Verifier>,
@@ -217,7 +218,7 @@ impl<'a> Watcher<'a> {
         let mut why = String::new();
         for attempt in 0..MAX_COMPARE_ATTEMPTS {
             // On a retry, also refresh the newest checkpoint, because the log may have grown. Send both requests
-            // concurrently, so that they get the same checkpoint.
+            // concurrently, so that they are likely to get the same checkpoint.
             let newest = async {
                 if attempt == 0 { None } else { self.service.fetch_checkpoint(self.newest_size()).await.ok() }
             };

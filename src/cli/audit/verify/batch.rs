@@ -187,7 +187,8 @@ impl<'a> Batch<'a> {
     }
 }
 
-/// Returns one line per card in a proof file, saying which seat should have received that card.
+/// Returns one line per card in a proof file, saying which seat should have received that card. Returns no lines for a
+/// proof of the whole deck.
 fn describe_seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure> {
     let cards = if matches!(file.proof, Proof::Deck(_)) { Vec::new() } else { file.cards() };
     let line = |(position, card)| match deal.seat_of(position)? {
@@ -200,7 +201,7 @@ fn describe_seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure>
 #[derive(Default)]
 pub(super) struct Counts {
     pub proved: usize,
-    /// The number of valid files for which no deck root was given to compare with.
+    /// The number of proof files that count as proved although there was no trusted deck root to compare with.
     pub without_root: usize,
     pub refused: usize,
     /// The number of evidence files that are unchecked because no verifier key was given.

@@ -13,7 +13,7 @@ use crate::input;
 use crate::ledger::TableId;
 use crate::text::escape_for_terminal;
 
-/// The maximum number of hands that the summary lists under each reason why a cut does not count as full.
+/// The maximum number of hands that `format_hand_list` lists. Any further hands are only counted.
 const MAX_LISTED_HANDS: usize = 20;
 
 /// Reads and merges receipt files.
@@ -159,7 +159,8 @@ fn ranges_by_table(hands: impl Iterator<Item = TableHandNumber>) -> BTreeMap<Tab
     spans
 }
 
-/// Formats hands as `: hands 7, 8 of table ID; and 1 more`. Returns an empty string if `sorted` is empty.
+/// Formats hands as `: hands 7, 8 of table ID; and 1 more`. `count` is the total number of hands, including any that
+/// are not in `sorted`. Returns an empty string if `sorted` is empty.
 pub(in crate::cli) fn format_hand_list(sorted: impl Iterator<Item = TableHandNumber>, count: u64) -> String {
     let known: Vec<TableHandNumber> = sorted.take(MAX_LISTED_HANDS).collect();
     let more = count - known.len() as u64;
