@@ -16,7 +16,7 @@ use crate::world::World;
 
 /// How long a stream may be silent before it counts as lost. This equals three heartbeat intervals.
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(45);
-/// The error reasons after which a stream must restart without its resume token. Restarting loses nothing, because a
+/// The error reasons after which a stream must restart without its resume token. Restarting loses no hand, because a
 /// resumed stream would also show only the latest hand.
 const UNRESUMABLE_REASONS: [&str; 2] = ["RESUME_TOKEN_INVALID", "HAND_ARCHIVED"];
 /// The timeout for each attempt of a call.
@@ -94,15 +94,15 @@ pub(crate) fn spawn_bot_cutters(client: &Client, table: TableId, players: Vec<Pl
     players.into_iter().map(|player| run_cutter(client.clone(), Cutter::new(table, player), |_| Ok(()), drop)).collect()
 }
 
-/// Retries a call until the dealer responds, and returns a notice if the call is rejected. `ids` holds the table,
-/// player and request IDs.
+/// Sends a call until it succeeds or is rejected with an error that a retry cannot fix. Returns a notice if it is
+/// rejected. `ids` holds the table, player and request IDs.
 async fn send_with_retries(mut client: Client, call: CutterCall, ids: [String; 3]) -> Option<Notice> {
     let mut backoff = INITIAL_BACKOFF;
     let reason = loop {
         match timeout(ATTEMPT_TIMEOUT, Box::pin(send_once(&mut client, &call, ids.clone()))).await {
             Ok(Ok(())) => return None,
-            // Retry if the token has expired, because it may be renewed soon. For other rejections, report only the
-            // error reason, because the error message could contain the cut.
+            // Retry after an authentication error, because an expired token may be renewed soon. For other rejections,
+            // report only the error reason, because the error message could contain the cut.
             Ok(Err(failed)) if !failed.again && failed.reason != "NOT_AUTHENTICATED" => break failed.reason,
             _ => sleep(backoff).await,
         }

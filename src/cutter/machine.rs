@@ -51,8 +51,8 @@ pub struct Cutter {
     /// The highest hand number reported by the previous message.
     latest_hand: u64,
     has_watched: bool,
-    /// The range of uncounted hands that has yet to be saved. Its line must copy the hand number of an earlier line, so
-    /// the range stays here until the file has one.
+    /// The range of uncounted hands that has yet to be saved. Its receipt normally copies the hand number of an earlier
+    /// receipt, so the range waits here until the file has one.
     not_counted: Option<(u64, u64)>,
     session: SeatSession,
     /// The reason why the player cannot cut, as last reported to them. `None` if they can cut.
@@ -160,7 +160,7 @@ impl Cutter {
         effects
     }
 
-    /// Saves a receipt for each hand that the house skipped while the player was seated (step 1).
+    /// Saves a receipt for each hand that the house skipped while the player was seated and not sitting out (step 1).
     fn record_hands_not_shown(
         &mut self,
         new_numbers: RangeInclusive<u64>,
@@ -188,7 +188,8 @@ impl Cutter {
         }
     }
 
-    /// Saves a receipt and returns the `Cut` call, if the hand awaits one of our unused cuts (step 2).
+    /// Saves a receipt and returns the `Cut` call, if the hand awaits one of our unused cuts and no hand with its
+    /// number has been cut yet (step 2).
     fn cut_if_awaited(&mut self, hand: &ShownHand<'_>, fresh: Cut, effects: &mut Effects) -> Option<CutterCall> {
         let number = hand.number;
         let seat = hand.seat?;

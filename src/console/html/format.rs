@@ -97,7 +97,8 @@ pub fn is_alias(display_name: &str, id: &str) -> bool {
     !display_name.trim().is_empty() && display_name != id
 }
 
-/// Appends the player's ID to each display name. Used at self-service tables, where players choose their own names.
+/// Appends the player's ID to each display name that differs from the ID. Used at self-service tables, where players
+/// choose their own names.
 pub fn append_player_ids(events: &mut [pb::GameEvent]) {
     for event in events.iter_mut().filter(|event| is_alias(&event.display_name, &event.player_id)) {
         event.display_name = format!("{} ({})", event.display_name, event.player_id);

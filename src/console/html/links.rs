@@ -1,4 +1,4 @@
-//! Renders links between pages. Links to pages that the visitor's role cannot open are omitted.
+//! Renders links between pages. A link to a player, a table or a form is omitted if the visitor may not open it.
 
 use maud::{Markup, html};
 

@@ -8,7 +8,7 @@ use crate::console::http::PageResult;
 use crate::pb;
 
 /// Renders a titled section of a page. If `content` is an error, the section shows the error, and the rest of the page
-/// still appears. The element's ID is the title in lower case.
+/// still appears. The element's ID is the title in lower case, with hyphens instead of spaces.
 pub fn panel(title: &str, content: PageResult<Markup>) -> Markup {
     html! {
         section.panel id=(title.to_lowercase().replace(' ', "-")) {
@@ -31,8 +31,8 @@ pub fn damage_notices(noun: &str, ids: &[String]) -> Markup {
     }
 }
 
-/// Renders `rows` as a table, or the text `none` if there are no rows. A heading that starts with `#` marks a numeric
-/// column.
+/// Renders `rows` as a table. `none` is the message to show if there are no rows. A heading that starts with `#` marks
+/// a numeric column.
 pub fn data_table<const N: usize>(headings: [&str; N], rows: impl Iterator<Item = [Markup; N]>, none: &str) -> Markup {
     let rows: Vec<_> = rows.collect();
     let class = |heading: &str| heading.starts_with('#').then_some("n");

@@ -92,7 +92,7 @@ fn turn_buttons(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
 }
 
 /// Renders the buttons for choosing an action ahead of one's turn. They submit nothing themselves, and are handled by
-/// `advance.js`. Each is in the same position as the matching button during the turn.
+/// `advance.js`. The fold and call buttons are in the same positions as during the turn.
 fn pre_action_buttons(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
     let to_call = (bet_to_match(hand) - own.bet).min(own.stack);
     html! {

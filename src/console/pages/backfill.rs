@@ -13,8 +13,8 @@ fn is_delayed(page: &PageContext, table: &pb::Table) -> bool {
         && !table.players.iter().any(|player| player.player_id == page.player())
 }
 
-/// Returns the events of the table's current hand so far, or an empty list if the visitor may not read them. Returns
-/// `None` if the hand has changed since `table` was read.
+/// Returns the events of the table's current hand so far, or an empty list if the visitor may not read them or the call
+/// fails. Returns `None` if the hand has changed since `table` was read.
 pub async fn fetch_events(page: &PageContext, table: &pb::Table) -> Option<Vec<pb::GameEvent>> {
     let may_read =
         |hand: &&pb::Hand| !is_delayed(page, table) && hand.players.iter().any(|it| page.may_see_player(&it.player_id));

@@ -36,8 +36,8 @@ fn offer_kind(page: &PageContext, table: &pb::Table) -> Option<OfferKind> {
         table.settings.as_ref().filter(|settings| can_buy_in_without_staff(page, settings) && is_open(table))?;
     let Some(own) = own_seat(page, table) else { return has_free_seat(table, settings).then_some(OfferKind::Seat) };
     let dealt = hand_in_progress(table).and_then(|hand| hand.players.iter().find(|it| it.player_id == own.player_id));
-    // Offer no rebuy during a hand. If the player's turn began just as they tapped, they could hit a bet button
-    // instead.
+    // Offer no rebuy while the player is still in a hand. If their turn began just as they tapped, they could hit a bet
+    // button instead.
     let is_in_hand = dealt.is_some_and(|dealt| dealt.status() != pb::HandPlayerStatus::Folded);
     // Count the chips in the pot too, because voiding the hand would return them.
     let held = own.chips + dealt.map_or(0, |dealt| dealt.paid_in);
@@ -77,8 +77,8 @@ impl Offer {
     }
 }
 
-/// The visitor's cached balance and recent cash-out, which set their maximum and minimum buy-in at one table. If these
-/// cannot be loaded, the default buy-in is offered.
+/// The cached amounts that bound the visitor's buy-in at one table. Their balance is the upper bound, and their recent
+/// cash-out is a lower bound. If the amounts cannot be loaded, the default buy-in is offered.
 #[derive(Default)]
 pub struct Funds {
     balance: Option<i64>,

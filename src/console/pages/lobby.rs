@@ -6,7 +6,7 @@ use crate::console::context::PageContext;
 use crate::console::html::{format, links, widgets};
 use crate::pb;
 
-/// The names of the newest tables. Other tables are labelled with their IDs.
+/// The names of the newest tables. Any other table is labelled with the last characters of its ID.
 pub struct TableNames(Vec<pb::TableSummary>);
 
 impl TableNames {

@@ -30,7 +30,8 @@ pub fn form(page: &PageContext, table: &pb::Table, content: &Markup) -> Markup {
     }
 }
 
-/// Handles a button press at a table. The move is always made as the visitor's own player.
+/// Handles a button press at a table. The player ID in each request is the visitor's own, and never comes from the
+/// form.
 pub async fn submit(page: &PageContext, id: &str) -> PageResult {
     let table_id = id.to_owned();
     let player_id = page.player().to_owned();

@@ -1,4 +1,5 @@
-//! The start page, which shows the tables, the rake, the books and the newest checkpoint.
+//! The start page for staff, which shows the tables, the rake, the books and the newest checkpoint. Players get the
+//! page in `home` instead.
 
 use jiff::civil::Date;
 use maud::{Markup, html};

@@ -59,7 +59,8 @@ async fn fetch_initial_table(page: &PageContext, id: &str) -> PageResult<Option<
     if !page.player().is_empty() {
         return Ok(call!(page, tables.get_table(pb::GetTableRequest { table_id, as_player }))?.table);
     }
-    // Use a stream for staff, because their `spectator_delay` applies only to streams.
+    // Use a stream for staff, because the dealer applies the table's `spectator_delay` only to their streams, and not
+    // to their other calls.
     let mut stream = call!(page, watch.watch_table(pb::WatchTableRequest { table_id, ..Default::default() }))?;
     Ok(with_timeout("watch_table", stream.message()).await?.and_then(|message| message.table))
 }

@@ -12,7 +12,8 @@ use crate::dealer::state::CachedTable;
 use crate::engine::{AutoCommand, Rejection};
 use crate::ledger::TableId;
 
-/// An upper bound on a table's pending automatic commands: two per seat, one to collect the rake and one to close.
+/// An upper bound on a table's pending automatic commands. A table has at most two per seat, one to collect the rake
+/// and one to close.
 const MAX_AUTO_COMMANDS: usize = 24;
 
 /// Builds the request for an automatic command, with a request ID that the table has not used yet.

@@ -144,8 +144,8 @@ impl Command<'_> {
         }
     }
 
-    /// Returns the latest hand if the request has its hand number but must not run against it. That is the case if the
-    /// hand already contains the request ID, or if the request specifies a different hand ID.
+    /// Returns the latest hand if the request specifies that hand's number but must not run against it. That is the
+    /// case if the hand already contains the request ID, or if the request specifies a different hand ID.
     fn retried_or_mismatched_hand<'a>(&self, cached: &'a CachedTable) -> Option<BorrowedHand<'a>> {
         let hand = cached.latest().filter(|latest| self.request.hand() == Some(latest.number()))?;
         (self.context.check_hand(hand.log.id).is_err() || retry::original_seq(hand, self.context).is_some())
@@ -198,8 +198,8 @@ impl Command<'_> {
     }
 }
 
-/// The slow paths. Each starts by comparing the cached table with the store, because another dealer may have changed
-/// the table, or a failover may have lost its last records.
+/// The slow paths. They compare the cached table with the store before they rely on it, because another dealer may have
+/// changed the table, or a failover may have lost its last records.
 impl Command<'_> {
     async fn is_stale(&self, cached: &Arc<CachedTable>) -> Result<bool, DealerError> {
         Ok(!Arc::ptr_eq(&self.state.snapshot_from_slot(self.table, self.slot).await?, cached))

@@ -15,7 +15,8 @@ use crate::console::{Console, guard, verify};
 /// dealer.
 const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Returns the `/verify` page with alerts in its footer, or `None` if the visitor is not a player.
+/// Returns the `/verify` page with alerts in its footer, or `None` if the dealer does not identify the visitor as a
+/// player in time.
 pub async fn page(console: Arc<Console>, request: &Parts) -> Option<Response> {
     let token = guard::token_from_cookie(request);
     let begin = PageContext::new(console, token.as_deref(), "/verify", Params::default());

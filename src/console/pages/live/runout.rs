@@ -6,8 +6,8 @@ use crate::pb::{self, GameEventType as Type, HandPlayerStatus as Status};
 const THIRD: i32 = pb::Street::Third as i32;
 const SEVENTH: i32 = pb::Street::Seventh as i32;
 
-/// Returns a snapshot of the table before each street that was dealt after the last bet in `events`. The snapshots
-/// reveal no card that `table` does not.
+/// Returns a snapshot of the table before each street that was dealt after the last bet in `events`, if the hand has
+/// reached a showdown. The snapshots reveal no card that `table` does not.
 pub fn snapshots(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb::Table> {
     let has_showdown = table.hand.as_ref().is_some_and(felt::has_showdown);
     let is_bet = |it: &&pb::GameEvent| {
@@ -15,8 +15,8 @@ pub fn snapshots(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<
     };
     let streets = events.iter().rev().take_while(|it| !is_bet(it)).filter(|it| it.r#type() == Type::StreetDealt);
     let Some(first) = streets.last().filter(|_| has_showdown) else { return Vec::new() };
-    // Hide the opponents' down cards, unless the rules turn all hands face up before the runout (R41). Otherwise the
-    // visitor could tell the result from who has shown.
+    // Hide the opponents' down cards, because seeing who has shown would give the result away. Leave them visible if
+    // the rules turn all hands face up before the runout (R41).
     let last_shown = events.iter().rposition(|it| it.r#type() == Type::HandShown);
     let are_open = last_shown < events.iter().rposition(|it| it.r#type() == Type::StreetDealt);
     let mut table = table.clone();

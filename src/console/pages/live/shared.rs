@@ -126,7 +126,8 @@ impl SharedStream {
         }
     }
 
-    /// Starts watching the player's `tables`, and stops watching any other table that has no open page.
+    /// Starts watching the player's `tables`, as far as `MAX_STREAMS` allows. Stops watching any other table that has
+    /// no open page.
     fn sync_watched_tables(&mut self, tables: &[String]) {
         let left = self.watchers.keys().filter(|(table, page)| page.is_empty() && !tables.contains(table));
         let left: Vec<_> = left.cloned().collect();

@@ -26,7 +26,8 @@ const HISTORY_RETRIES: u8 = 3;
 
 /// An item from one table's stream.
 pub enum LiveUpdate {
-    /// The table has changed. `seat` goes to all pages, and `update` only to the table's own page.
+    /// A change at the table, or an error of its stream. `seat` goes to all pages, and `update` only to the table's own
+    /// page.
     Table { seat: Option<Value>, update: Option<Value> },
     /// The dealer has stopped accepting the visitor's token.
     SignedOut,
@@ -116,8 +117,8 @@ impl TableWatcher {
             }
             // A resumed stream is silent while the spectator delay holds back the next change, so send an empty update.
             Err(_) if is_resumed => Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)) }),
-            // Reconnect to get the current tournament level. A level change causes no event, but a new stream starts
-            // with the current state.
+            // Reconnect, because the stream is lost or a tournament level is due. A level change causes no event, but a
+            // new stream starts with the current state.
             Err(_) => None,
         };
         self.stream = item.is_some().then_some(stream);
