@@ -1,4 +1,5 @@
-//! Limits on work in progress. A request that exceeds a limit is rejected immediately, so that queues stay short.
+//! Limits on work in progress. An excess command is rejected immediately, so that queues stay short. An excess read
+//! waits in a bounded queue.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,7 +33,7 @@ impl Default for Limits {
 /// wait for all earlier ones to fail.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The maximum number of queued reads.
+/// The maximum number of reads that may wait in one `ReadQueue`.
 const MAX_WAITING_READS: u32 = 4_096;
 
 /// A semaphore that rejects a request instead of queueing it.

@@ -161,7 +161,7 @@ impl Dealer {
         &*self.state.store
     }
 
-    /// Acquires the permit for a reconciliation. Only one may run at a time, because it reads the whole database.
+    /// Acquires the permit for a reconciliation. Only one may run at a time, because it can read the whole database.
     ///
     /// # Errors
     /// [`DealerError::Crowded`] if another reconciliation is running.

@@ -1,7 +1,8 @@
 //! Executes requests that change state. This is the only write path.
 //!
-//! `hands`, `tables`, `wallets`, `decks` and `staff` contain the public methods. `execute` passes each request for a
-//! table through `decide`, `prepare` and `commit`. `retry` recognises a request that was already executed.
+//! `hands`, `tables`, `wallets`, `decks`, `staff`, `tournament` and `scripts` contain the entry points. `execute`
+//! passes each request for a table through `decide`, `prepare` and `commit`. `retry` recognises a request that was
+//! already executed.
 
 mod auto_commands;
 mod clock_copy;

@@ -179,8 +179,8 @@ pub(super) async fn prepare_transfer(
     let stream = Stream::Wallet(wallet.player.clone());
     let damaged = || DealerError::Corrupt(format!("the {stream} holds {}", wallet.balance));
     let balance = transfer.balance_after(before.ok_or_else(damaged)?);
-    // Check the record format before the balance. During an upgrade, a wallet in a new currency cannot be funded, so an
-    // error about its balance would mislead.
+    // Call `chain`, which checks the record format, before checking the balance. During an upgrade, a wallet in a new
+    // currency cannot be funded, so an error about its balance would mislead.
     let record = WalletRecord { origin, transfer, balance: balance.unwrap_or(Chips::ZERO) };
     let sealed = state.chain(&stream, wallet.tip, &record).await?;
     let WalletRecord { transfer, .. } = record;

@@ -72,8 +72,9 @@ impl Dealer {
     }
 }
 
-/// Checks that the player and the case exist, so that a mistyped ID does not appear to succeed. Wallets and cases are
-/// never deleted, so a retry also passes.
+/// Checks that the player exists, unless `allow_no_wallet` is set, and that a reinstatement refers to an existing case.
+/// Otherwise a request with a mistyped ID would appear to succeed. Wallets and cases are never deleted, so a retry also
+/// passes.
 async fn check_player_and_case_exist(
     state: &State,
     player: &PlayerId,

@@ -53,6 +53,7 @@ impl Dealer {
         let suspend = TableRequest::Table(TableCommand::Suspend { player: player.clone() });
         match execute(self, table, context, &suspend).await {
             // The wallet has no room for the stack, so the player keeps the seat and is sat out instead.
+            // `RequestIdReused` means that an earlier attempt already did so.
             Err(DealerError::ChipLimit | DealerError::RequestIdReused) => {}
             done => return done.map(drop),
         }

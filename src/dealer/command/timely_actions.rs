@@ -33,7 +33,8 @@ pub(super) fn arrival_time(state: &State, slot: &Slot, request: &TableRequest) -
     (is_action && slot.latest().is_none_or(|table| table.has_clock())).then(|| state.now())
 }
 
-/// Acquires the table's lock. An action that is about to miss its deadline continues without the lock.
+/// Acquires the table's lock. If the store is shared, an action that is about to miss its deadline continues without
+/// the lock.
 ///
 /// Waiting is risky, because the lock's holder may be stuck on a locked row while another dealer times the player out.
 /// Skipping the lock is safe, because it only reduces conflicts. The database resolves a conflict between two commands,
@@ -83,8 +84,9 @@ pub(super) fn record_overload_delay(
     }
 }
 
-/// Removes the settlement from an action's effect if the player has no time to wait for a lock. Returns whether the
-/// commit may still wait for that lock while the player's clock runs on a shared database.
+/// Removes the settlement from an action's effect if the player has no time to wait for a locked row, or if an earlier
+/// attempt found the row locked (`was_locked`). Applies only on a shared store while the player's clock is running.
+/// Returns `true` if it applies but the action keeps its settlement.
 ///
 /// An action only inserts a row, but a settlement updates the table's row, which another database session can lock.
 /// While the action waits for that row, any dealer could time the player out. A deferred settlement gets a separate

@@ -25,7 +25,8 @@ const PAGE_SIZE: u32 = 25;
 const MAX_CONCURRENT_COPIES: usize = 3;
 
 impl Dealer {
-    /// Pauses or resumes a table's tournament. When this returns, all of its tables have the updated clock.
+    /// Pauses or resumes the tournament that `table` belongs to. On success, all of the tournament's open tables have
+    /// the updated clock.
     #[doc(hidden)]
     pub async fn pause_or_resume(
         &self,

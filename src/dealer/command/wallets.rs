@@ -1,4 +1,5 @@
-//! Deposits and withdrawals. The database computes every balance, and rejects overdrafts.
+//! Deposits and withdrawals, and the locks that serialise the commands to a wallet. The database computes every
+//! balance, and rejects overdrafts.
 
 use tokio::sync::{Mutex, MutexGuard, SemaphorePermit};
 

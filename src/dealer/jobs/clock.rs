@@ -54,8 +54,8 @@ impl Dealer {
         }
     }
 
-    /// Fires the timers that are currently due, and returns the number of tables affected. Intended for callers that
-    /// drive the clock manually.
+    /// Fires the timers that are currently due, and returns how many fired. Intended for callers that drive the clock
+    /// manually.
     pub async fn do_due(&self) -> usize {
         Box::pin(self.poll_followed_hands()).await;
         let now = self.tick();

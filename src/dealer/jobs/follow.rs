@@ -72,7 +72,7 @@ impl Dealer {
         Ok(())
     }
 
-    /// Returns the tables that have advanced past the given cursors.
+    /// Returns the tables whose position in the store differs from the given cursor.
     async fn tables_changed_since(
         &self,
         tables: &[(TableId, TablePlace)],

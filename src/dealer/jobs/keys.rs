@@ -14,8 +14,8 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 /// The number of decks read per page.
 const PAGE: u32 = 200;
 /// The check reads this many consecutive pages of decks, and then samples as many again from later decks. It cannot
-/// read everything, because deck keys are not indexed and a room can have billions of decks. Sampling across time finds
-/// the keys, because each key is in use for one continuous period.
+/// read everything, because deck keys are not indexed and a room can have billions of decks. Sampling across time is
+/// likely to find every key, because each key is in use for a period of time.
 const PAGES: i64 = 50;
 
 /// Logs each missing deck key. If the check itself fails, retries it until it completes.
@@ -49,7 +49,7 @@ async fn check_deck_keys(dealer: &Dealer) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Returns the IDs of the deck keys in a sample of finished hands, each with the number of decks that use it.
+/// Returns the IDs of the deck keys in a sample of finished hands, each with the number of sampled decks that use it.
 async fn keys_of_ended_hands(store: &dyn Store) -> Result<BTreeMap<Vec<u8>, u64>, StoreError> {
     let mut keys = BTreeMap::new();
     let mut after = None;

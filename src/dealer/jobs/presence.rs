@@ -76,8 +76,8 @@ impl PlayerStreams {
 pub struct Presence {
     dealer: Arc<Dealer>,
     key: PlayerKey,
-    /// Whether this stream counts as a connection of the player. It does once it shows the player seated, so
-    /// spectators' streams need no tracking.
+    /// Whether this stream is counted in `PlayerStreams`. A stream is counted once it has shown the player in a seat,
+    /// so spectators' streams are not tracked.
     is_counted: bool,
     /// The latest table record at which this stream showed the player as connected.
     connected_at: Option<Seq>,

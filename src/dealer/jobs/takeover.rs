@@ -21,7 +21,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// The number of hands or tables read per page.
 const PAGE: u32 = 100;
 
-/// The initial backoff after a failed settlement, in microseconds. It doubles up to `MAX_BACKOFF`.
+/// The initial backoff after a failed settlement, in microseconds. It doubles with each failure, up to `MAX_BACKOFF`.
 const MIN_BACKOFF: i64 = 10_000_000;
 const MAX_BACKOFF: i64 = 3_600_000_000;
 

@@ -20,7 +20,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// No heartbeat is written if another dealer wrote one within this many microseconds.
 const MIN_HEARTBEAT_GAP: i64 = 500_000;
 
-/// The job checks once in this many rounds whether a tournament still needs heartbeats.
+/// How often the repair loop checks whether a tournament still needs heartbeats, in rounds of that loop.
 const REVIEW_ROUNDS: usize = 15;
 
 impl Dealer {

@@ -104,7 +104,8 @@ impl Dealer {
         Ok(actors)
     }
 
-    /// Returns who is responsible for each feed entry, where there is such an actor. The caller must hold a permit.
+    /// Returns the actor of each feed entry, or `None` for an entry that has no single actor or cannot be read. The
+    /// caller must hold a permit.
     pub(super) async fn entry_actors(&self, entries: &[Entry]) -> Result<Vec<Option<Attribution>>, StoreError> {
         let mut reader = TableReader::new(&*self.state.store);
         let mut actors = Vec::new();
@@ -174,8 +175,9 @@ impl TableReader<'_> {
         for seq in (first..).take(SEARCH_LIMIT) {
             match self.get(start.table, seq).await? {
                 Some(record) if seq == first || record.origin.at <= at => {
-                    // If the player missed no turns, the dealer can only have acted because they were away. So keep an
-                    // absence that has already ended: the player's return raced with the action.
+                    // Unless the player missed enough turns to count as absent, the dealer can only have acted because
+                    // they were away. So keep an absence that has already ended: the player's return raced with the
+                    // action.
                     let earlier = last_away.filter(|_| !has_missed_turns);
                     last_away = record.state.is_away(seat).then_some(seq).or(earlier);
                 }

@@ -63,7 +63,7 @@ pub(crate) struct ExportedHand {
     pub actors: HandActors,
     /// The number of seats at the table when the hand was dealt.
     pub seat_count: u8,
-    /// The seats that were sitting out when the hand was dealt.
+    /// The seats whose players were away when the hand was dealt, as defined by `TableState::is_away`.
     pub sitting_out: SeatSet,
     /// The hand's tournament level, not counting breaks.
     pub level: Option<u32>,

@@ -54,7 +54,7 @@ pub(crate) struct DeckOpening {
 pub(crate) struct OpeningPage {
     /// The openings, newest first.
     pub openings: Vec<DeckOpening>,
-    /// The cursor before which the next page starts, or `None` on the last page.
+    /// The cursor to pass as `before` to get the next page, or `None` on the last page.
     pub next: Option<u64>,
     /// Whether decks can be opened without notifying the table's watchers.
     pub allows_quiet: bool,

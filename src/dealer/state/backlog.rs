@@ -1,5 +1,5 @@
 //! Tracks the hands of a table that are still hidden from spectators. All readers of the table share this backlog, so
-//! each hand is read from the store only once.
+//! they do not each load those hands from the store.
 
 use std::collections::VecDeque;
 
@@ -70,8 +70,8 @@ impl HandSummary {
 }
 
 impl SpectatorBacklog {
-    /// Whether it is certain that no hand up to this snapshot has a spectator delay. The backlog need not have read the
-    /// table's last record, because the snapshot has those settings.
+    /// Whether it is certain that no spectator delay hides any hand up to this snapshot. The backlog need not have read
+    /// the table's last record, because the snapshot contains that record's settings.
     fn has_no_delayed_hands(&self, table: &CachedTable) -> bool {
         let is_read = self.epoch == table.epoch && table.tip.seq <= self.read_up_to.next();
         is_read && self.max_delay_ms == 0 && current_max_delay_ms(table) == 0

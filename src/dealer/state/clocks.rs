@@ -18,8 +18,9 @@ impl ActiveClocks {
         self.0.lock().values().cloned().collect()
     }
 
-    /// Updates the clock in the table's settings with any outage that has not been copied to the table yet. Pauses are
-    /// left out, because a pause is shown only once the table has recorded it.
+    /// Updates the clock in the table's settings with any outage that has not been copied to the table yet. Does
+    /// nothing if the tournament's clock or the table's copy is paused, because a pause is shown only once the table
+    /// has recorded it.
     pub fn apply_pending_outage(&self, table: &mut TableState, now: Micros) {
         let Some(clock) = table.clock_key().and_then(|key| Some(self.0.lock().get(&key)?.clock)) else { return };
         let copy = table.settings.stops();
