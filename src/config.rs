@@ -219,8 +219,8 @@ pub struct PostgresConfig {
     pub database_pooler: bool,
 }
 
-/// Returns whether `text` contains a log key, a deck key, a webhook secret or a token. Messages must never quote such
-/// text.
+/// Returns whether `text` contains a log key, a deck key or a webhook secret, or looks like a token. Messages must
+/// never quote such text.
 pub(crate) fn has_secret_key(text: &str) -> bool {
     ["PRIVATE+KEY+", "razz-dealer-key v"].iter().any(|prefix| text.contains(prefix))
         || webhooks::has_secret(text)
@@ -242,7 +242,7 @@ fn parse_public_key(text: &str) -> Result<String, &'static str> {
     if has_secret_key(text) { Err("expected a verifier key, not the secret key") } else { Ok(text.to_owned()) }
 }
 
-/// Parses a boolean from the environment. An empty value means `false`, because scripts often pass on unset variables.
+/// Parses the value of a boolean option. An empty value means `false`, because scripts often pass on unset variables.
 pub(crate) fn parse_switch(text: &str) -> Result<bool, String> {
     match text.to_ascii_lowercase().as_str() {
         "1" | "true" | "yes" | "on" => Ok(true),

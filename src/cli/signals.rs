@@ -40,8 +40,8 @@ pub async fn run_until_signal(command: impl Future<Output = anyhow::Result<u8>>)
     }
 }
 
-/// Returns whether the process was started with SIGHUP ignored, as by `nohup`. Only Linux reports this. Other systems
-/// are assumed to ignore SIGHUP if standard error is not a terminal, because `nohup` redirects it.
+/// Returns whether the process was started with SIGHUP ignored, as by `nohup`. Only Linux reports this. On other
+/// systems, returns `true` if standard error is not a terminal, because `nohup` redirects it.
 fn is_hangup_ignored() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| u128::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());

@@ -80,7 +80,7 @@ impl Address {
     /// Returns a copy of this address that connects over TLS.
     ///
     /// # Errors
-    /// Fails if a certificate or key is invalid, or if the system has no trusted certificate authorities.
+    /// Fails if a certificate or key is invalid, or if `tls.ca` is `None` and the system trusts no authority.
     pub fn over(&self, tls: &Tls) -> Result<Address, Error> {
         let endpoint = self.https_endpoint();
         let config = tls.client_config();

@@ -61,8 +61,8 @@ pub(crate) fn as_failed_call(error: &(dyn Error + 'static)) -> Option<Failed> {
     error.downcast_ref::<Status>().cloned().map(Failed::from).or_else(|| error.downcast_ref().cloned())
 }
 
-/// Makes a test call, and returns a diagnosis together with the call's error. Returns `None` if the dealer responds or
-/// the probes time out. `tls` must be the settings that `address` was created with.
+/// Makes a test call, and returns a diagnosis together with the call's error. Returns `None` if the dealer responds, or
+/// if the probes time out or find no cause. `tls` must be the settings that `address` was created with.
 pub(crate) async fn diagnose(address: &Address, tls: &Tls) -> Option<(Diagnosis, anyhow::Error)> {
     let probes = async {
         let error = try_call(address.clone()).await.err()?;
@@ -130,7 +130,7 @@ async fn is_web_server(mut stream: impl AsyncRead + AsyncWrite + Unpin, host: &s
     _ = stream.write_all(format!("GET / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").as_bytes()).await;
     let mut line = [0; "HTTP/1.1 200".len()];
     stream.read_exact(&mut line).await?;
-    // These statuses come from a dealer, or from a proxy whose dealers are down.
+    // These statuses can come from a dealer, or from a proxy whose dealers are down.
     let may_be_dealer = [b"405", b"415", b"502", b"503", b"504"].iter().any(|status| line.ends_with(*status));
     Ok(line.starts_with(b"HTTP/1.") && !may_be_dealer)
 }

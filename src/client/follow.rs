@@ -141,7 +141,7 @@ async fn forward_updates<T: TableUpdate>(
         match stream.message().await {
             Ok(Some(update)) => {
                 update.resume_token().clone_into(&mut request.resume_token);
-                // If the receiver has been dropped, the task in `spawn` cancels this future.
+                // If the receiver has been dropped, the task in `spawn_follower` cancels this future.
                 let _ = sender.send(Ok(update)).await;
             }
             Ok(None) => return Failed::new("NO_ANSWER", true, "the service has ended the stream"),

@@ -17,8 +17,8 @@ use tonic::{Code, Status};
 use super::{Address, Bearer, CONNECT_TIMEOUT, Client, new_client};
 use crate::pb;
 
-/// The maximum number of shared connections. The dealer attributes each connection to the first caller who uses it, so
-/// this number must stay below the dealer's limit of 48 connections per player.
+/// The maximum number of shared connections. The dealer attributes each connection to its first caller, who may be the
+/// same player every time. This number therefore stays within the default limit of 48 connections per player.
 const MAX_SHARED_CONNECTIONS: usize = 32;
 /// The pool opens another connection once every connection has this many leases. The number is low because the dealer
 /// runs only a few list calls concurrently per connection.

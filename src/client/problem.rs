@@ -14,7 +14,7 @@ use super::older_dealers;
 pub(crate) enum ProblemKind {
     /// The caller needs a different token.
     NotAuthenticated,
-    /// The caller's role does not permit the request.
+    /// The caller is not permitted to make the request.
     NotAllowed,
     /// The requested resource does not exist.
     NotFound,

@@ -62,7 +62,7 @@ pub struct Failed {
 }
 
 impl Request {
-    /// Sends the request, and waits at most `within` for the response.
+    /// Sends the request and waits for the response. `within` is the time limit.
     ///
     /// # Errors
     /// Fails if the request is rejected, or no response arrives in time.
@@ -156,7 +156,7 @@ impl Failed {
         Failed { reason: reason.to_owned(), again, message: message.to_owned(), facts: BTreeMap::new() }
     }
 
-    /// Returns the metadata value for `fact`, parsed as an integer.
+    /// Returns the metadata value whose key is `fact`, parsed as an integer.
     pub fn number(&self, fact: &str) -> Option<i64> {
         self.facts.get(fact)?.parse().ok()
     }

@@ -13,7 +13,7 @@ use crate::pb::{self, Coded, read_stakes};
 pub fn view_of(hand: &pb::Hand) -> Option<View> {
     let seats: Vec<SeatView> = hand.players.iter().map(decode_seat_view).collect::<Option<_>>()?;
     let shown = seats.iter().filter(|seat| seat.showing == Showing::Shown).map(|seat| seat.seat);
-    // A hand has no street until its deck is cut, so default to third street.
+    // A hand that is waiting for its cut has no cards and no street. Use third street in that case.
     let has_no_cards = !seats.is_empty() && seats.iter().all(|seat| seat.down_count == 0);
     let street = Street::of_code(hand.street).or(has_no_cards.then_some(Street::Third))?;
     Some(View {

@@ -20,7 +20,8 @@ pub enum DatabaseUrl {
 pub struct PostgresUrl {
     /// One URL per server, in the order given. For example, `postgres://dealer@db1,db2/razz` yields two.
     pub servers: Vec<String>,
-    /// Whether the server must be a primary. True with several servers, or if `target_session_attrs` is `read-write`.
+    /// Whether the server must be a primary. True with several servers, or if `target_session_attrs` is `read-write` or
+    /// `primary`.
     pub needs_primary: bool,
 }
 

@@ -50,7 +50,7 @@ fn parse_token_file(text: &str) -> Result<Option<PathBuf>, String> {
     Ok(Some(text).filter(|text| !text.is_empty()).map(PathBuf::from))
 }
 
-/// TLS options for client connections. All files are in PEM format. They are reloaded when they change, so a renewed
+/// The server's TLS options. All files are in PEM format. They are reloaded when they change, so a renewed
 /// certificate needs no restart.
 #[derive(Clone, Debug, clap::Args)]
 pub struct TlsConfig {

@@ -73,7 +73,8 @@ impl PageContext {
         self.params.get(name).to_owned()
     }
 
-    /// Returns the URL of this page with the query parameter `name` set to `value`.
+    /// Returns the URL of this page with the query parameter `name` set to `value`. Clears `done`, so that a form's
+    /// result notice is not shown again.
     pub fn url_with(&self, name: &str, value: &str) -> String {
         let mut params = self.params.clone();
         params.set("done", "");
@@ -121,8 +122,8 @@ impl PageContext {
         !self.has_role(Role::Player) || self.caller.player_id == player
     }
 
-    /// Returns the `as_player` value for API calls. All pages get the value from here and never from the HTTP request,
-    /// so staff cannot see down cards (promise 3 in `docs/guarantees.md`).
+    /// Returns the `as_player` value for API calls, which is empty except in the demo. Pages never take this value from
+    /// the HTTP request, so staff cannot see down cards (promise 3 in `docs/guarantees.md`).
     pub fn as_player(&self) -> String {
         if let Access::Demo { player } = &self.console.access { player.clone() } else { String::new() }
     }
@@ -188,7 +189,7 @@ pub(super) async fn with_timeout<T, E: Into<Problem>>(
 pub(super) struct RetryBudget(Duration);
 
 impl RetryBudget {
-    /// Returns whether to retry the call. If so, first waits for the delay that the dealer requested.
+    /// Returns whether to retry the call. If so, first waits for the delay in `problem.retry_after`.
     pub async fn wait_for_retry(&mut self, problem: &Problem) -> bool {
         let Some(pause) = problem.retry_after else { return false };
         let pause = pause.max(Duration::from_millis(50));

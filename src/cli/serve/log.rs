@@ -20,7 +20,7 @@ use crate::world::World;
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns the keys that sign the log. These are the configured keys, or else the keys next to an SQLite database.
-/// Writes a log line with their verifier keys, or with the reason why there are no keys.
+/// Writes each verifier key to a log line, or else the reason why there are no keys.
 pub(super) async fn prepare_signing_keys(
     url: &DatabaseUrl,
     mut keys: Vec<Signer>,
@@ -54,8 +54,8 @@ pub(super) async fn prepare_signing_keys(
 }
 
 /// Loads or creates the default key, and starts the log if the key has never signed. Only the process that has the
-/// database open calls this function. Starting the log hashes only the first batch of entries, so a long history does
-/// not delay start-up.
+/// database open calls this function. Starting the log does not wait until all entries are hashed, so a long history
+/// does not delay start-up.
 async fn set_up_default_key(
     default: &DefaultKeyFiles,
     store: &Arc<dyn Store>,

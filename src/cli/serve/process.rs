@@ -39,8 +39,8 @@ pub(super) fn handle_sigxfsz() -> std::io::Result<()> {
     signal_hook::flag::register(signal_hook::consts::SIGXFSZ, std::sync::Arc::default()).map(drop)
 }
 
-/// Installs a hook that logs every panic. Unless the panic is confined to one call or table, the process exits, so that
-/// its supervisor restarts it. No data is lost, because every acknowledged command is already in the database.
+/// Installs a hook that logs every panic. Unless the panic will be caught, as in a call, the process exits so that its
+/// supervisor restarts it. No data is lost, because every acknowledged command is already in the database.
 pub(super) fn exit_on_panic() {
     std::panic::set_hook(Box::new(|info| {
         let panic = info.payload_as_str().unwrap_or_default();

@@ -1,5 +1,5 @@
-//! Defines forms and their fields, and parses submitted values. Each field has the same name as its API field, so that
-//! the dealer's validation errors can be shown next to the right input.
+//! Defines forms and their fields, and parses submitted values. A field that corresponds to an API field has the same
+//! name, so that the dealer's validation errors can be shown next to the right input.
 
 use futures_util::future::BoxFuture;
 
@@ -29,7 +29,7 @@ pub struct Form {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Subject {
     Room,
-    /// The caller identified by the `name` parameter, as named in their tokens.
+    /// The caller whose tokens carry the name in the `name` parameter.
     Name,
     /// The player identified by `player_id`.
     Player,
@@ -138,8 +138,8 @@ pub fn parse_number(values: &Params, name: &str) -> Option<i64> {
     if name.ends_with("small_bet") { parse::small_bet(values.get(name)) } else { parse::whole_number(values.get(name)) }
 }
 
-/// Parses a field as an `i32`, or returns 0 if it is missing. A value that is too large becomes `i32::MAX`, so that the
-/// dealer still rejects it.
+/// Parses a field as an `i32`, or returns 0 if it is missing or malformed. A value that is too large becomes
+/// `i32::MAX`, so that the dealer still rejects it.
 pub fn parse_i32(values: &Params, name: &str) -> i32 {
     parse_number(values, name).map_or(0, |number| number.try_into().unwrap_or(i32::MAX))
 }

@@ -81,8 +81,8 @@ pub fn add_preview(values: &Params, details: &mut SubjectDetails) {
     }
 }
 
-/// Returns a warning if any of the players is already a guest at an open table. A host can get here by accident,
-/// because their link leads to this form even in the middle of a game.
+/// Returns a warning if any of the players is already a guest at one of the newest open tables. The host can start a
+/// second game by accident, because the host's link leads to this form even in the middle of a game.
 pub async fn open_table_warning(page: &PageContext) -> Option<Markup> {
     let players = parse_players(page.params.get("players")).ok()?;
     let newest = call!(page, tables.list_tables(pb::ListTablesRequest::default())).ok()?.tables;

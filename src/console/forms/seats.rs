@@ -113,8 +113,8 @@ pub fn select_variant(page: &PageContext, values: &Params, form: &'static Form) 
     }
 }
 
-/// Sets the form's `sitting_out` value. A player whom staff seat at a cash table starts out sitting out, but only if
-/// the console uses tokens. Without tokens, the player would have no way to sign in and join the game.
+/// Sets the form's `sitting_out` value. When staff seat a player at a cash table, the player initially sits out. This
+/// applies only if the console uses tokens, because the player could not otherwise sign in and join the game.
 pub fn fill_sitting_out(page: &PageContext, values: &mut Params, table: Option<&pb::TableSettings>) {
     let is_cash = table.is_some_and(|table| table.tournament.is_none());
     let sits_out = is_cash && page.console.access == Access::Tokens && !page.has_role(Role::Player);
@@ -152,7 +152,7 @@ async fn leave_seat(page: &PageContext, play_on: bool) -> PageResult {
     let [table_id, player_id, request_id] = command_ids(page);
     let request = pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: !play_on, play_on };
     let guests = call!(page, tables.leave_seat(request))?.table.and_then(|table| table.settings?.guests);
-    // After leaving, a player who is not a guest can no longer see the private table, so redirect to the room.
+    // After leaving, a player who is not a guest can no longer see the private table, so redirect to the start page.
     let loses_access =
         page.has_role(Role::Player) && guests.is_some_and(|it| !it.player_ids.contains(&page.caller.player_id));
     Ok(if loses_access { redirect_to_result(page, "/", &[]) } else { redirect_to_table(page) })

@@ -4,7 +4,7 @@
 use super::format;
 use crate::client::{InvalidField, Problem};
 
-/// The message for each `ErrorReason`. A key may list several reasons, separated by spaces.
+/// The fixed messages, keyed by `ErrorReason`. A key may list several reasons, separated by spaces.
 const REASON_MESSAGES: &[(&str, &str)] = &[
     ("REQUEST_ID_REUSED", "This form was already carried out, with other values. Open a new one."),
     ("DATABASE_UNAVAILABLE", "The dealer cannot use its database. Try again in a moment."),
@@ -55,7 +55,7 @@ const REASON_MESSAGES: &[(&str, &str)] = &[
     ("NOT_A_TOURNAMENT", "This is a cash table. To stop its deals, empty “Pause between hands” in its settings."),
 ];
 
-/// The message for each `cause` in an error's metadata. A cause is more specific than a reason.
+/// Messages keyed by the `cause` in an error's metadata. A cause is more specific than a reason.
 const CAUSE_MESSAGES: &[(&str, &str)] = &[
     ("OTHER_PLAYER", "You can only see and change what is your own."),
     ("NOT_OWN_HAND", "You may only ask for hands that you were dealt into."),
@@ -196,8 +196,8 @@ fn to_plain_sentence(message: &str) -> String {
     sentence
 }
 
-/// Formats one word of a message. A number gets thousands separators. A field name that [`PLAIN_TERMS`] does not cover
-/// has its underscores replaced.
+/// Formats one word of a message. A number gets thousands separators. In any other word, underscores become spaces,
+/// unless the word begins with a double quote. This handles field names that are not in [`PLAIN_TERMS`].
 fn format_word(word: &str) -> String {
     let (start, end) = word.split_at(word.trim_end_matches([',', '.', ':', ';']).len());
     match start.parse() {

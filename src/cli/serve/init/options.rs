@@ -149,7 +149,8 @@ impl Options {
         text
     }
 
-    /// Checks that an existing configuration file is for the same database, and warns about other options that differ.
+    /// Checks that an existing configuration file is for the same database, and that its key files exist. Warns about
+    /// other options that differ from the file.
     pub fn compare_with_file(&self, folder: &Folder) -> anyhow::Result<()> {
         let (saved, _) = read_file(&load_file(&folder.path(CONFIG))?)?;
         let saved = |name: &str| saved.iter().find(|option| option.name == name).map_or(&[][..], |it| &it.values);
