@@ -86,7 +86,7 @@ pub(super) fn record_overload_delay(
 
 /// Removes the settlement from an action's effect if the player has no time to wait for a locked row, or if an earlier
 /// attempt found the row locked (`was_locked`). Applies only on a shared store while the player's clock is running.
-/// Returns `true` if it applies but the action keeps its settlement.
+/// Returns `true` if the store is shared and the clock is running, but the action keeps its settlement.
 ///
 /// An action only inserts a row, but a settlement updates the table's row, which another database session can lock.
 /// While the action waits for that row, any dealer could time the player out. A deferred settlement gets a separate
