@@ -38,11 +38,11 @@ pub(crate) enum Content {
 /// The reason why a leaf's records cannot be read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum Fault {
-    #[error("the entry's records are missing")]
+    #[error("its records are missing")]
     Missing,
-    #[error("the entry's stored records differ from those that were logged")]
+    #[error("its records are not those that were logged")]
     Changed,
-    #[error("the entry was logged with invalid data")]
+    #[error("what was logged is not valid")]
     Invalid,
 }
 
