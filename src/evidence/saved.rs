@@ -44,8 +44,8 @@ pub(crate) fn decode_leniently(bytes: &[u8]) -> Zeroizing<String> {
 }
 
 /// Detects the byte order of UTF-16 text from the positions of its zero bytes, which works because keys and checkpoints
-/// are mostly ASCII. Returns `None` unless the whole text is UTF-16. A file can be mixed, because PowerShell appends
-/// UTF-16 to files of any encoding.
+/// are mostly ASCII. Returns `None` if there is no zero byte, or if a long run of ASCII bytes shows that part of the
+/// text is not UTF-16. A file can be mixed, because PowerShell appends UTF-16 to files of any encoding.
 fn detect_utf16_byte_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     if !bytes.contains(&0) || bytes.split(|byte| !byte.is_ascii_graphic()).any(|word| word.len() >= 32) {
         return None;

@@ -12,8 +12,8 @@ pub fn pledge_of(cut: &Cut) -> Pledge {
 
 /// Derives the dealing order from the hash of the hand's first record and the players' cuts.
 ///
-/// The result must not depend on any other input, because the house could manipulate it. That includes the order in
-/// which the cuts arrived.
+/// The result must not depend on any other input, not even the order in which the cuts arrived. The house could vary
+/// such an input to influence the deal.
 pub fn positions_of(opening: &[u8; 32], cuts: impl IntoIterator<Item = (Seat, Cut)>) -> Positions {
     let mut cuts: Vec<(Seat, Cut)> = cuts.into_iter().collect();
     cuts.sort_by_key(|(seat, _)| *seat);

@@ -1,5 +1,6 @@
-//! Shuffles a deck from a seed, commits to it, proves its cards, and encrypts it for storage. This module is pure: the
-//! caller provides all seeds, keys and nonces.
+//! Shuffles a deck from a seed, commits to it, proves its cards, and encrypts it for storage. Also computes the
+//! players' cut, and seals cards for a player's key. This module is pure: the caller provides all seeds, keys and
+//! nonces.
 //!
 //! Each use of a secret has its own label, so no two uses derive the same bytes. Seeds, keys, decks and plaintext
 //! buffers are wiped on drop, and are never printed.

@@ -24,8 +24,8 @@ pub(crate) enum UncutReason {
     NotRecorded,
 }
 
-/// The reason why a hand does not count as fully protected by the user's cut. The summary lists the causes in the order
-/// of these variants.
+/// The reason why a hand does not count as fully protected by the user's cut. The summary lists the reasons in the
+/// order of these variants.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum DowngradeReason {
     False,
@@ -39,7 +39,7 @@ pub(crate) enum DowngradeReason {
 }
 
 impl DowngradeReason {
-    /// Returns the name of the cause, which all verifier implementations share.
+    /// Returns the name of the reason, which all verifier implementations share.
     pub const fn name(self) -> &'static str {
         match self {
             DowngradeReason::False => "false",

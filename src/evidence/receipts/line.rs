@@ -7,7 +7,7 @@ use crate::evidence::fields::{Fields, FormatResult, expected_error};
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 
-/// What a player's cutting program saved about one hand.
+/// What a player's cutting program saved about one hand, or about a range of hands that the player did not play.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Receipt {
     pub table: TableId,
@@ -27,9 +27,9 @@ pub(crate) enum ReceiptKind {
     Cut(HandId, Hash, Pledge),
     /// After the program had cut, the house showed a different hash for the hand's first record. Holds that hash.
     OtherOpening(HandId, Hash),
-    /// An inclusive range of hand numbers in which the house showed the player as not playing. The receipt's own
-    /// `number` repeats that of an earlier receipt, so that a verifier without support for ranges does not count an
-    /// extra hand.
+    /// An inclusive range of hand numbers in which the house showed the player as not playing. Where possible, the
+    /// receipt's own `number` repeats that of an earlier receipt, so that a verifier without support for ranges does
+    /// not count an extra hand.
     NotCounted(u64, u64),
 }
 

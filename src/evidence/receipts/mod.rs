@@ -23,8 +23,8 @@ pub(crate) struct Receipts {
     /// The receipts of each hand. Receipts for hands that the house never showed are stored under the key `None`.
     by_hand: BTreeMap<Option<HandId>, Vec<Receipt>>,
     ids: BTreeMap<TableHandNumber, BTreeSet<HandId>>,
-    /// For each pledge, the hash of the first record of the hand in which it was used. The value is `None` if the
-    /// pledge was used with several such hashes.
+    /// Maps each pledge to the opening (the hash of a hand's first record) that it was used with. The value is `None`
+    /// if the pledge was used with several different openings.
     openings: BTreeMap<Pledge, Option<Hash>>,
     /// The inclusive ranges of hand numbers in which the house showed a player as not playing.
     not_counted: BTreeMap<(TableId, PlayerId), Vec<(u64, u64)>>,

@@ -44,8 +44,11 @@ impl Tally {
         proved.cause.take_if(|cause| *cause == DowngradeReason::DownCardsNotProved && proved.unproved.is_empty());
     }
 
-    /// Returns one entry for each hand. The first value is the reason why the user's cut did not fully protect the
-    /// hand, or `None` if it did. The second is the hand's table and number, if known.
+    /// Returns one entry for each hand that the summary counts. An incomplete receipt line counts as a hand. A hand for
+    /// which the house showed several different first records counts once for each.
+    ///
+    /// An entry's first value is the reason why the user's cut did not fully protect the hand, or `None` if it did. The
+    /// second is the hand's table and number, if known.
     pub fn hands(&self, receipts: &Receipts) -> Vec<(Option<DowngradeReason>, Option<TableHandNumber>)> {
         // Two proved hands never share a table and number, because the second would fail with `TWO_VERSIONS`.
         let proved: BTreeSet<TableHandNumber> =

@@ -1,4 +1,5 @@
-//! A single proof that covers several cards. Each finished hand stores such a proof for the cards that it revealed.
+//! A single proof that covers several cards. If a finished hand revealed any cards, it stores one such proof for all of
+//! them.
 
 use super::error::check_no_duplicate_cards;
 use super::tree::{PADDING_LEAVES, inner_hash, leaf_hash, leaves_below, padding_hash, proof_nodes};

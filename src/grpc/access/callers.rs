@@ -24,7 +24,8 @@ use crate::identity::{
 };
 use crate::world::World;
 
-/// The size of the cache of verified callers, which exists because a signature check takes longer than many calls.
+/// The size of the cache of verified callers. The cache exists because many calls take less time than a signature
+/// check.
 const CALLER_CACHE_SIZE: NonZeroUsize = NonZeroUsize::new(10_000).unwrap();
 /// The size of the cache of forged tokens. Without the cache, resending a forged token would force another costly
 /// signature check.

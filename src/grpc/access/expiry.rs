@@ -1,4 +1,5 @@
-//! Ends a call when its token expires or is revoked, or when the token's key is removed from the key set.
+//! Ends a call when its token or certificate is revoked, or when the token's key is removed from the key set. A stream
+//! also ends when its token or certificate expires.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -14,9 +15,9 @@ use crate::grpc::methods::Kind;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::status;
 
-/// How long a command may continue after its token becomes invalid, so that the caller learns the outcome. For example,
-/// an operator who revokes their own tokens still gets the response. This period plus the interval for polling
-/// revocations must stay below the documented limit of 3 seconds.
+/// How long a command may continue after its caller's credential is revoked or the token's key is removed, so that the
+/// caller learns the outcome. For example, an operator who revokes their own tokens still gets the response. This
+/// period plus the interval for polling revocations must stay below the documented limit of 3 seconds.
 const GRACE_PERIOD: Duration = Duration::from_millis(1_500);
 
 /// Resolves to the status that ends a call early, once the caller's credential is no longer valid.
@@ -63,7 +64,8 @@ pin_project! {
 }
 
 impl<B> ExpiringBody<B> {
-    /// Wraps `inner`. The cutoff applies only to streams: a unary call has already run, so its response is always sent.
+    /// Wraps `inner`. Ignores `cutoff` unless the call is a stream, because a unary call has already run and its
+    /// response must be sent.
     pub fn new(inner: B, cutoff: Option<CredentialExpiry>) -> ExpiringBody<B> {
         ExpiringBody { inner, cutoff: cutoff.filter(|cutoff| cutoff.kind.is_stream()), has_ended: false }
     }

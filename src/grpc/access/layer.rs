@@ -19,8 +19,8 @@ use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
 use crate::identity::{Caller, Role};
 
-/// Admits only the calls that the method table allows, and adds an `Arc<Caller>` to the extensions of each admitted
-/// request.
+/// Admits only the calls that the method table allows. Adds an `Arc<Caller>` to the extensions of an admitted request,
+/// unless its method is open to anybody.
 #[derive(Clone)]
 pub(in crate::grpc) struct AccessLayer(pub Arc<Callers>);
 
@@ -67,8 +67,8 @@ impl AccessError {
 }
 
 impl<S> AccessService<S> {
-    /// Checks a request and adds its caller to the extensions. Returns the `CredentialExpiry` that can end the call
-    /// early.
+    /// Checks a request and adds its caller to the extensions, unless the method is open to anybody. If a credential
+    /// was checked, returns the `CredentialExpiry` that can end the call early.
     fn admit(&self, request: &mut Request<Body>) -> Result<Option<CredentialExpiry>, AccessError> {
         let Method { kind, allowed, .. } = (self.callers.lookup_method)(request.uri().path());
         let peer = request.extensions().get::<Peer>();

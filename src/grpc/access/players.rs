@@ -52,8 +52,8 @@ impl Requester {
 }
 
 /// Checks that the caller may specify the players in `request`, and splits the request into a `Requester` and a
-/// message. If the caller is a player, empty player fields default to the caller's ID. The check runs before any
-/// lookup, so a rejection does not reveal which players or tables exist.
+/// message. If the caller is a player, an empty `only_player` or `as_player` field defaults to the caller's ID. The
+/// check runs before any lookup, so a rejection does not reveal which players or tables exist.
 pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result<(Requester, T), Status> {
     let (metadata, mut extensions, mut message) = request.into_parts();
     // `AccessLayer` inserted the caller.

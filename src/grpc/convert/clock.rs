@@ -11,7 +11,7 @@ const HOUR: u32 = 3600 * SECOND;
 /// The minimum for `time_to_act`, in milliseconds.
 const MIN_TIME_TO_ACT_MS: u32 = 100;
 
-/// A table's time settings, in milliseconds. 0 means that a setting is unset.
+/// A table's time settings, in milliseconds. Except in `deal_after`, 0 means that a setting is unset.
 pub(super) struct TimeSettings {
     pub clock: Clock,
     /// The delay before an automatic deal. 0 means no delay, and `None` disables automatic deals.

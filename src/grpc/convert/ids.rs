@@ -61,7 +61,7 @@ pub fn parse_display_name(text: &str) -> Result<Option<PlayerName>, BadRequest> 
     PlayerName::new(text).map(Some).ok_or_else(|| invalid_field("display_name", PlayerName::EXPECTED))
 }
 
-/// Parses the ID of a player who is to sit at a table. The reserved ID `house` is rejected.
+/// Parses the `player_id` of a request that needs a real player. The reserved ID `house` is rejected.
 pub fn parse_non_house_id(text: &str) -> Result<PlayerId, BadRequest> {
     let player = parse_player_id("player_id", text)?;
     if text == HOUSE {

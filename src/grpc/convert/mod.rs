@@ -1,5 +1,5 @@
-//! Converts requests into commands, and results into API messages. All input is validated here. An error lists every
-//! invalid field together with the expected value.
+//! Converts requests into commands, and results into API messages. Request fields are validated here. One error can
+//! list several invalid fields, each with its expected value.
 
 mod audit;
 pub(crate) mod audit_coverage;
