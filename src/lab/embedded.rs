@@ -42,7 +42,7 @@ pub(crate) async fn temporary_store() -> anyhow::Result<SqliteStore> {
     Ok(store)
 }
 
-/// Whether a service updates the reports in the background, as `serve` does.
+/// Whether a service updates the reports in the background, as `razz-dealer serve` does.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ReportUpdates {
     OnDemand,
@@ -83,8 +83,9 @@ impl Embedded {
         Embedded::serve(store, world, decks, Limits::default(), ReportUpdates::OnDemand).await
     }
 
-    /// Like [`Embedded::start_with_store`], but keeps the reports up to date. Unlike `serve`, this service must not
-    /// take over existing tables, because it would encrypt their decks with a key that is lost when the service stops.
+    /// Like [`Embedded::start_with_store`], but keeps the reports up to date. Unlike `razz-dealer serve`, this service
+    /// must not take over existing tables, because it would encrypt their decks with a key that is lost when the
+    /// service stops.
     pub(crate) async fn start_with_reports(store: Arc<dyn Store>, world: World) -> anyhow::Result<Embedded> {
         Embedded::serve(store, world, Decks::OsEntropy, Limits::default(), ReportUpdates::InBackground).await
     }

@@ -88,7 +88,7 @@ pub fn deck(seed: u64, number: u64) -> Deck {
 /// Simulated players for all seats of a table. They play loosely: they enter many hands and often go to showdown.
 pub struct Bots {
     dice: Dice,
-    /// The probability that a player folds instead of calling, in percent.
+    /// The probability that a player folds after having chosen to call, in percent.
     extra_fold_percent: u64,
 }
 

@@ -1,4 +1,4 @@
-//! The API client of the bots, which retries each call until it gets a response.
+//! The API client of the bots, which retries each call until it succeeds or fails permanently.
 
 use std::time::Duration;
 
@@ -38,7 +38,7 @@ impl RetryingClient {
         format!("{:016x}-{operation}", self.run_id)
     }
 
-    /// Sends a request, and retries until it gets a response. The service executes the request only once.
+    /// Sends a request, and retries until it succeeds or fails permanently. The request takes effect at most once.
     pub async fn send(&mut self, request: &Request) -> Result<Done, Failed> {
         let mut pause = FIRST_PAUSE;
         loop {

@@ -1,5 +1,5 @@
-//! Connections to the services under test. Each call goes to a random service. If there is no response, the call is
-//! retried at another service.
+//! Connections to the services under test. Each call goes to a random service. After a temporary failure, the call is
+//! retried, at another service if there is one.
 
 use std::time::Duration;
 
@@ -42,11 +42,11 @@ impl Connections {
         (0..callers).map(&mut connections).collect()
     }
 
-    /// Sends a request, and retries until it gets a response. The inner error means that the service rejected the
+    /// Sends a request, and retries after temporary failures. The inner error means that the service rejected the
     /// request.
     ///
     /// # Errors
-    /// If there is no response for a minute.
+    /// If the request still fails after a minute of retries.
     pub async fn send(&mut self, request: &Request, metrics: &Metrics) -> anyhow::Result<Result<Done, Failed>> {
         let start = self.clock.now();
         let mut last = None;

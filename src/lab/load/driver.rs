@@ -118,10 +118,10 @@ impl Driver {
         driver
     }
 
-    /// Plays until `goal` is reached, and then returns the driver.
+    /// Plays until `goal` is reached or `MAX_REFUSALS` consecutive requests are rejected, and then returns the driver.
     ///
     /// # Errors
-    /// If the services do not respond for a minute, or a response cannot be decoded.
+    /// If the services do not respond for a minute, a response cannot be decoded, or the journal cannot be written.
     pub async fn play(mut self, goal: StopCondition) -> anyhow::Result<Driver> {
         let run = Arc::clone(&self.run);
         let _permit = match goal {

@@ -40,7 +40,7 @@ pub struct Plan {
     pub rate: Option<u32>,
     /// How long to play.
     pub length: Length,
-    /// The seed for the random choices: the players' actions, and the service for each call.
+    /// The seed for the random choices: the players' actions and pauses, and the service for each call.
     pub seed: u64,
     /// How many seconds to play before the measurement begins. The default is 1 if `length` is given in seconds, and 0
     /// if `length` is given in hands.
@@ -97,8 +97,9 @@ impl ServiceThreads {
 }
 
 impl Drop for ServiceThreads {
-    /// Waits until the runtime's tasks are dropped, so that a service that is still starting removes its temporary
-    /// files. Async code must not block on a runtime's shutdown, so a separate thread does it.
+    /// Waits up to `SHUTDOWN_TIMEOUT` for the runtime's tasks to be dropped, so that a service that is still starting
+    /// removes its temporary files. Tokio does not let async code wait for a runtime's shutdown directly, so this waits
+    /// for a thread that shuts it down.
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
             // The join fails only after a panic, which has already been reported.

@@ -17,8 +17,8 @@ pub enum NewcomerStrategy {
     Novice,
     /// Plays honestly, but never folds.
     NeverFolds,
-    /// Plays honestly, and stays in every hand until seventh street. There, folds unless they have a low of this rank
-    /// or better (ace is 1).
+    /// Plays honestly, and stays in every hand until seventh street. On that street, the newcomer calls only with a low
+    /// of this rank or better (ace is 1).
     Chaser(u8),
     /// Dumps with [`Cheat::BuildAndFold`].
     DumpByFolding,

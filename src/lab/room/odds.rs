@@ -48,7 +48,7 @@ fn scores_before_draw(after: &[f64], ranks: u8) -> Vec<f64> {
     (0..RANK_SETS).map(mean).collect()
 }
 
-/// Estimates the odds that the `own` cards lose to an opponent who shows `board`.
+/// Estimates the odds that a player who holds `own` loses to an opponent who shows `board`.
 pub(super) fn odds_against_board(street: Street, own: CardSet, board: CardSet) -> f64 {
     let to_come = Street::Seventh as usize - street as usize;
     let own = SCORES[to_come].known[usize::from(own.ranks())];

@@ -34,8 +34,8 @@ pub fn distance(mut numbers: Vec<f64>) -> f64 {
     (0..).zip(numbers).map(difference).fold(0.0, f64::max)
 }
 
-/// Returns the probability that `count` independent numbers have a Kolmogorov-Smirnov distance of at least `distance`.
-/// Uses Kolmogorov's distribution with Stephens' correction for small samples.
+/// Returns the probability that `count` independent, uniformly distributed numbers have a Kolmogorov-Smirnov distance
+/// of at least `distance`. Uses Kolmogorov's distribution with Stephens' correction for small samples.
 pub fn distance_tail(distance: f64, count: u64) -> f64 {
     let root = to_float(count).sqrt();
     let scaled = (root + 0.12 + 0.11 / root) * distance;

@@ -8,7 +8,7 @@ use super::table::{chi_square, guaranteed_event_count};
 /// Runs of this length or more are counted together.
 const MAX_LENGTH: usize = 6;
 /// The offset of the falling runs in the counts. The counts begin with the rising runs by length, followed by the
-/// falling runs by length. At `TURNS` come three totals: direction changes, blocks and hands.
+/// falling runs by length. Three totals follow at offset `TURNS`: direction changes, blocks and hands.
 const FALLING: usize = MAX_LENGTH;
 const TURNS: usize = 2 * MAX_LENGTH;
 
