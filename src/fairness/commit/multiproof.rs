@@ -1,5 +1,5 @@
-//! A single proof that covers several cards. If a finished hand revealed any cards, it stores one such proof for all of
-//! them.
+//! A single proof that covers several cards. A finished hand uses this form to store the proof of the cards that it
+//! revealed.
 
 use super::error::check_no_duplicate_cards;
 use super::tree::{PADDING_LEAVES, inner_hash, leaf_hash, leaves_below, padding_hash, proof_nodes};
