@@ -1,4 +1,4 @@
-//! The clock and the source of randomness. No other module reads a clock or generates random bytes.
+//! The clock and the source of randomness. Other modules must get the time and random bytes from here.
 
 pub(crate) mod panics;
 

@@ -115,7 +115,8 @@ pub struct PendingSuspension {
 #[async_trait]
 pub trait StaffStore: Send + Sync {
     /// Adds a staff record. For a suspension, also adds a [`PendingSuspension`] row, and the store then rejects any
-    /// commit that the suspension forbids. Returns `DuplicateRequest` if the request ID has already been used.
+    /// commit that the suspension forbids. Returns `DuplicateRequest` if the request ID has already been used for the
+    /// same subject.
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError>;
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError>;

@@ -17,8 +17,9 @@ pub(super) const SELECT_SUSPENSION_STATE: &str = "\
     FROM staff_records WHERE subject = $1 AND kind IN ('suspend', 'freeze', 'reinstate') \
     ORDER BY number DESC LIMIT 1";
 
-/// The `kind` of the player's newest staff record, and an encoded table record. That record belongs to the wallet's
-/// latest transfer, ignoring deposits. It is `None` if there is no such transfer or it involved no table.
+/// The `kind` of the player's newest suspension or reinstatement, and an encoded table record. The table record belongs
+/// to the wallet's latest transfer, ignoring deposits. It is `None` if there is no such transfer, or if the transfer
+/// involved no table.
 pub type SuspensionState = (String, Option<Vec<u8>>);
 
 /// A commit that may be forbidden if its player is suspended.

@@ -93,7 +93,7 @@ pub(super) fn select_clocks_sql(has_key: bool, now: &str) -> AssertSqlSafe<Strin
 }
 
 /// Decodes clock rows. When all clocks are listed, a damaged clock is skipped, so that other tournaments keep running.
-/// The damage is still reported whenever a hand is dealt in the affected tournament.
+/// Each attempt to deal in the affected tournament still reports the damage.
 pub(super) fn decode_clocks(rows: Vec<ClockRow>, has_key: bool) -> Result<Vec<StoredClock>, StoreError> {
     rows.into_iter().map(decode_clock).filter(|clock| has_key || clock.is_ok()).collect()
 }

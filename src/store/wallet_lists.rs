@@ -51,7 +51,7 @@ impl TransferCursor {
     }
 }
 
-/// The reads for lists that span several wallets.
+/// Queries that list wallets, and transfers across several wallets.
 #[async_trait]
 pub trait WalletLists: Send + Sync {
     /// Lists the matching wallets by key, in the database's sort order. The next page begins after the last wallet's

@@ -31,7 +31,7 @@ pub struct StoredWebhook {
     pub wait: Duration,
     /// How long the webhook has continuously had undelivered entries.
     pub behind_for: Option<Duration>,
-    /// How far in the future the timestamp is from which `behind_for` is measured. Zero unless the clock was set back.
+    /// How far the backlog's stored start time is in the future. Zero unless the database's clock was set back.
     pub ahead_by: Duration,
     /// Whether a dealer is recorded as holding the lease, even if the lease has expired.
     pub has_holder: bool,

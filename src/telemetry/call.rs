@@ -68,7 +68,8 @@ impl Method {
     pub const OTHER: Method = Method { name: names::OTHER_METHOD, is_traced: false };
 }
 
-/// A call in progress. If it is dropped before [`Call::end`], the call counts as cancelled.
+/// A call in progress. If it is dropped before [`Call::end`], the call counts as cancelled, or as timed out if it has
+/// reached its deadline.
 #[derive(Debug)]
 pub struct Call {
     method: &'static str,

@@ -25,9 +25,8 @@ const WARNING_INTERVAL: Duration = Duration::from_mins(1);
 /// more lines.
 const TRANSPORT_CRATES: [&str; 7] = ["opentelemetry", "h2", "hyper", "tonic", "tower", "rustls", "tokio_util"];
 
-/// Parses a filter such as `info,razz_dealer=debug`. A level without a target applies only to this service, because
-/// `debug` would otherwise log every HTTP/2 frame. Other crates log only warnings and errors, unless they are listed in
-/// the filter.
+/// Parses a filter such as `info,razz_dealer=debug`. A level without a target applies to this service. Other crates log
+/// at most warnings and errors unless the filter lists them, because `debug` would otherwise log every HTTP/2 frame.
 pub(super) fn parse_filter(text: &str) -> Result<EnvFilter, TelemetryError> {
     // `h2` warns about every invalid frame, so a hostile client could fill the disk. Log only its errors.
     let h2 = |level: LevelFilter| format!("h2={}", level.min(LevelFilter::ERROR));

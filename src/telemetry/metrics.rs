@@ -258,7 +258,7 @@ pub fn count_conflict() {
     }
 }
 
-/// Counts a hand that this dealer could not settle.
+/// Counts a failed attempt by this dealer to settle a hand.
 pub fn count_failed_settlement() {
     if let Some(metrics) = METRICS.get() {
         metrics.failed_settlements.add(1, &[]);

@@ -31,7 +31,7 @@ pub(super) async fn start(address: SocketAddr) -> Result<(PrometheusExporter, So
     let listener = TcpListener::bind(address).await.map_err(listen_error)?;
     let address = listener.local_addr().map_err(listen_error)?;
     let registry = Registry::new();
-    // Omit the scope labels, which would repeat in every time series what `target_info` already says about the program.
+    // Omit the scope labels. `target_info` already identifies the program, so every time series need not repeat it.
     let exporter = opentelemetry_prometheus::exporter().with_registry(registry.clone()).scope_info_enabled(false);
     let exporter = exporter.build()?;
     tokio::spawn(serve(listener, registry));

@@ -59,7 +59,7 @@ impl Step {
 
 /// A transaction that writes the records of several calls. Its span ends when this is dropped.
 ///
-/// The span belongs to the trace of the first call, and the spans of all the calls link to it.
+/// The span belongs to the trace of the first traced call, and the spans of all traced calls link to it.
 #[must_use]
 #[derive(Debug)]
 pub struct Batch {

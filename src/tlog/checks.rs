@@ -15,7 +15,8 @@ const HASHED: &str = "its head covers";
 /// tree must also extend `known`, unless `known` is the larger of the two.
 ///
 /// The tree's right edge is read from the store every time. With a cached edge, a new leaf that reused the index of a
-/// deleted one would never be hashed. Older leaves are not read, except for the neighbours of `suspect`.
+/// deleted one would never be hashed. Older leaves are read only where a proof needs them, such as around the leaf at
+/// index `suspect`.
 pub(super) async fn load_checked_tree(
     store: &dyn LogStore,
     stored: &StoredLog,

@@ -1,7 +1,7 @@
 //! Webhooks, which read the feed and post it as JSON, in order and at least once.
 //!
-//! Each webhook runs in a separate task, and commands never wait for it. All of its state is in one database row, so
-//! any dealer can make the next delivery attempt.
+//! Each webhook runs in a separate task, and commands never wait for it. Its cursor, lease and backoff are stored in
+//! one database row, so any dealer can make the next delivery attempt.
 
 mod backoff;
 mod clock;

@@ -1,5 +1,5 @@
-//! A webhook's status, for metrics. Backlog and lag come from the shared database row. They therefore survive a
-//! restart, and are the same on every dealer, including those that are not posting.
+//! A webhook's status, for metrics. Backlog and lag come from the shared database row, so they survive a restart, and
+//! dealers that are not posting report them too. The lag also covers delays that the row cannot show.
 
 use crate::store::webhooks::StoredWebhook;
 use crate::telemetry::WebhookStats;

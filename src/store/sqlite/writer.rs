@@ -1,5 +1,5 @@
-//! The task that writes commits to SQLite. Commands that arrive while a transaction is being written are all committed
-//! in the next transaction.
+//! The task that writes commits to SQLite. Commands that arrive while a transaction is being written are batched into
+//! the following transactions.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -2,7 +2,7 @@
 //!
 //! A cursor is the [`Head`] (size and root hash) of the tree up to a position in the log. Any dealer accepts the cursor
 //! for as long as the log has those leaves. Every entry is verified before it is returned: its leaf must be in the
-//! hashed tree, and its records must match the leaf.
+//! hashed tree. If its records do not match the leaf, the entry is returned as `Content::Unreadable`.
 
 mod check;
 mod records;
@@ -132,7 +132,7 @@ impl Feed {
     }
 
     /// Reads and proves more leaves if none are buffered. This is where a modified leaf is detected, because
-    /// `Log::run_once` checks only the stored subtree hashes.
+    /// `Log::run_once` relies on the stored subtree hashes for older leaves.
     async fn prove_leaves(&mut self) -> Result<(), LogError> {
         let HashedHead { head, fork } = self.hashed.borrow().clone();
         if let Some(why) = fork {

@@ -68,8 +68,8 @@ async fn read_rows(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Row
     }
 }
 
-/// Returns the content of one leaf. If `page` could not be read, reads the leaf's rows separately, so that a damaged
-/// row affects only one entry.
+/// Returns the content of one leaf. `page` is `None` if the page's rows could not be read together. The leaf's rows are
+/// then read separately, so that a damaged row affects only one entry.
 async fn read_content(
     store: &dyn Store,
     leaf: &Leaf,
