@@ -1,5 +1,5 @@
-//! Group commit. Commands that arrive while a transaction is being written are all committed in the next transaction.
-//! No timer delays a batch.
+//! Group commit. Commands that arrive while a transaction is being written are batched into the next one. No timer
+//! delays a batch.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -47,7 +47,8 @@ impl PendingCommit {
     }
 }
 
-/// The stream that a command primarily changes. Two commands with the same subject never share a transaction.
+/// The hand, table or wallet that a command applies to. For a deal or the end of a hand, this is the table. Two
+/// commands with the same subject never share a transaction.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Subject {
     Hand(HandId),

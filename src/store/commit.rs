@@ -59,8 +59,8 @@ pub struct Deal {
 }
 
 /// Returns how long a hand may be idle before a dealer checks it for overdue work. Normally this is the length of a
-/// turn. If turns are longer than `LONG_TURN_MS`, the check may come earlier, so that a hand whose play is over is
-/// settled promptly.
+/// turn, or the time allowed for cuts if that is shorter. If turns are longer than `LONG_TURN_MS`, the check may come
+/// earlier, so that a hand whose play is over is settled promptly.
 ///
 /// The audit expects this value for every stored hand, including those written by earlier releases.
 pub(crate) fn wake_after_ms(opening: &Opening) -> u32 {

@@ -44,7 +44,8 @@ pub trait DeckKeys: Send + Sync + 'static {
     /// Returns the ID of each key that is needed by an open hand, with the number of such hands.
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError>;
 
-    /// Returns the ID of each key that was once used to encrypt decks, and whether that key is retired.
+    /// Returns the ID of each key that `reseal_deck` has replaced for at least one deck, and whether that key is
+    /// retired.
     async fn old_keys(&self) -> Result<BTreeMap<Vec<u8>, bool>, StoreError>;
 
     /// Retires a key, so that no new deck can be encrypted with it. Fails with `KeyNeeded` if a deck still uses the

@@ -6,7 +6,7 @@ pub enum StoreError {
     /// Another command committed first, or the server was restarted. Reload and decide again.
     #[error("another command changed the same data first")]
     Conflict,
-    /// The command waited too long, either behind other commands or for a lock on its table. Retry later.
+    /// The operation waited too long for other commands, a lock or a connection. Retry later.
     #[error("the database is too busy")]
     Busy,
     /// The request ID has already been used.

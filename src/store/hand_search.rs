@@ -276,8 +276,8 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Adds a match to the page. Once the page is full, narrows the search to hands that would sort before its last
-    /// entry.
+    /// Adds a match to the page. Once the page is full, narrows the search to the hands that could still displace the
+    /// page's last entry.
     fn add_to_page(&mut self, attributes: &HandAttributes) {
         let limit = self.limit as usize;
         match &mut self.page {

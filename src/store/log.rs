@@ -74,8 +74,8 @@ pub trait LogStore: Send + Sync {
     /// while another dealer is appending.
     async fn append_queued(&self, limit: u32) -> Result<u64, StoreError>;
 
-    /// Stores the update `to`, provided that the stored epoch, head and checkpoint still match `from`. Returns whether
-    /// the update was stored.
+    /// Stores the `HeadUpdate`, provided that the stored epoch, tree size and checkpoint still match `from`. Returns
+    /// whether the update was stored.
     async fn update_head(&self, from: &StoredLog, to: &HeadUpdate) -> Result<bool, StoreError>;
 
     /// Discards the tree's hashes and renumbers the leaves without gaps, but keeps the checkpoint. Only the owner may

@@ -36,7 +36,7 @@ pub struct TableColumns {
     pub leaving: bool,
     pub frees_seats: bool,
     pub guests: Option<String>,
-    /// Whether the row is inconsistent: `hand` is NULL, but `hand_open` or `wake_after` is set.
+    /// Whether the row is inconsistent: `hand` is NULL, but `hand_open` is true or (in Postgres) `wake_after` is not 0.
     pub lacks_hand: bool,
     /// When the table was created, in microseconds since 1970.
     pub created_at: i64,
@@ -46,7 +46,8 @@ pub struct TableColumns {
     pub first_seq: Option<i64>,
     /// The sequence number of the last record that moved chips to or from the table. Only SQLite stores this column.
     pub bank_seq: Option<i64>,
-    /// The value that `bank_seq` should have, according to the wallet records. Set only if there is a `bank_seq`.
+    /// The value that `bank_seq` should have, according to the wallet records. `None` in Postgres, or if the table has
+    /// no transfers.
     pub transfer_seq: Option<i64>,
 }
 

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use crate::record::Micros;
 use crate::world::Stopwatch;
 
-/// Bounds the assumed drift between the local clock and the database's clock: at most one part in this many.
+/// The local clock is assumed to drift from the database's clock by at most the elapsed time divided by this number.
 const DRIFT_DIVISOR: u32 = 1_000;
 
 /// An estimate of the database's time, based on the last accepted reading.

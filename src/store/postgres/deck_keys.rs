@@ -75,8 +75,8 @@ impl DeckKeys for PostgresStore {
         Ok(self.pool.read(|| sqlx::query_as("SELECT key_id, retired FROM deck_keys")).await?.into_iter().collect())
     }
 
-    /// Retires the key without taking locks, so that dealing can continue. If no deck is sealed with the key, sets the
-    /// key's `retired` flag. Then waits for deals that began before the flag was set, and searches the decks again.
+    /// Retires the key without locking `hands`, so that dealing can continue. If no deck is sealed with the key, sets
+    /// the key's `retired` flag. Then waits for deals that began before the flag was set, and searches the decks again.
     async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError> {
         // Decks in a missing partition might still need the key.
         check_months(&self.pool, ALL_HANDS).await?;

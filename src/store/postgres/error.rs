@@ -117,7 +117,7 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
         // Two sessions inserted the same row, or deadlocked.
         ("23505" | "40001" | "40P01", _) => Failure::Raced,
         ("55P03", _) => Failure::Locked,
-        // This month's partition does not exist yet. `maintain` creates it.
+        // The partition for the row's month does not exist yet. `maintain` creates it.
         ("23514", "") if database.message().starts_with("no partition") => {
             Failure::Rejected(StoreError::Unreachable(format!("{}; it will be created soon", message())))
         }

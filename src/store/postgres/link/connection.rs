@@ -9,7 +9,7 @@ use super::options::Workload;
 use super::servers::{Servers, Session};
 use crate::store::postgres::error::Failure;
 
-/// A writer's connection, which is opened on demand and dropped after an error.
+/// A writer's connection, which is opened on demand and dropped after an error that may have left it unusable.
 pub(crate) struct WriterConnection {
     pub servers: Arc<Servers>,
     open: Option<Session>,

@@ -208,7 +208,7 @@ impl Pool {
         result.map_err(Failure::into_commit_error)
     }
 
-    /// Runs a read on a borrowed connection, and returns the connection to the pool.
+    /// Runs a read on a borrowed connection, and returns the connection to the pool if the read succeeds.
     async fn read_on_connection(
         &self,
         mut borrowed: PooledConnection,

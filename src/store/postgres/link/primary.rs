@@ -91,8 +91,8 @@ impl ClusterState {
         })
     }
 
-    /// Selects the server to use. A former primary is never used again, even if it is the only server that responds. If
-    /// several servers claim to be the primary, keeps the one in use, or returns `None` if none of them is in use.
+    /// Selects the server to use. A server on an outdated timeline is never selected, even if no other server responds.
+    /// If several servers claim to be the primary, keeps the one in use, or returns `None` if none of them is in use.
     pub fn choose_primary(&mut self, in_use: Option<Primary>) -> Option<Primary> {
         for server in self.servers.iter().flatten().flatten() {
             let newest = self.newest_timelines.entry(server.system).or_default();

@@ -22,7 +22,8 @@ pub(super) struct Probe<'a> {
     pub connect_timeout: Duration,
     /// The probe's connection, which is kept only while the server responds.
     conn: Option<PgConnection>,
-    /// The time since this probe's last commit, if that commit was not confirmed.
+    /// The time since this probe's last commit failed or timed out. `None` if that commit was confirmed, or there was
+    /// none.
     unconfirmed: Option<Stopwatch>,
     /// The cached system identifier, and the server's start time when it was read.
     system: Option<(i64, i64)>,

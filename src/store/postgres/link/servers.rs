@@ -1,9 +1,9 @@
 //! Finds the primary server, connects to it, and follows failovers.
 //!
-//! If only one server is configured, it is always used. If there are several, each is probed regularly, and a server is
-//! used only while it confirms commits. A former primary cannot confirm commits, because they wait for a standby that
-//! no longer follows it. A dealer that reaches only the former primary therefore stops serving instead of returning
-//! stale data.
+//! A single server is always used, unless its URL requires a primary. Otherwise `needs_primary` is set: each server is
+//! probed regularly, and is used only while it confirms commits. A former primary cannot confirm commits, because they
+//! wait for a standby that no longer follows it. A dealer that reaches only the former primary therefore stops serving
+//! instead of returning stale data.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -37,7 +37,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// The shortest time between two checks for abandoned sessions.
 const MIN_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
-/// How long the probe keeps an unused connection open when there is only one server.
+/// How long `monitor_single` keeps the probe's connection open while it is unused.
 const PROBE_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 const STALLED_MESSAGE: &str = "the database does not confirm commits: is its synchronous standby running?";
@@ -91,7 +91,7 @@ impl Servers {
         Probe::new(&self.settings, &self.endpoints[index], &self.budgets[index])
     }
 
-    /// Probes all servers once, and selects the primary.
+    /// Probes all servers once, and selects the primary. Does nothing unless `needs_primary` is set.
     pub async fn find_primary(&self) -> Result<(), StoreError> {
         if !self.settings.needs_primary {
             return Ok(());
@@ -137,8 +137,8 @@ impl Servers {
         }
     }
 
-    /// Monitors the server when only one is configured. The server is probed only while it is stalled or has abandoned
-    /// commits.
+    /// Monitors the single server when `needs_primary` is false. The server is probed only while it is stalled or has
+    /// abandoned commits.
     async fn monitor_single(&self, mut probe: Probe<'_>) {
         loop {
             while tokio::time::timeout(PROBE_IDLE_TIMEOUT, self.budgets[0].wait_until_check_needed()).await.is_err() {
@@ -152,8 +152,8 @@ impl Servers {
         }
     }
 
-    /// Checks at startup whether a single configured server is already stalled. Without this check, each new dealer
-    /// would add more sessions that wait for the standby.
+    /// Checks at startup whether the server is already stalled, unless `needs_primary` is set. Without this check, each
+    /// new dealer would add more sessions that wait for the standby.
     pub async fn check_stalled(&self, session: &mut Session) -> Result<(), Failure> {
         if !self.settings.needs_primary {
             let activity = status_queries::write_activity(&mut session.conn);
@@ -174,7 +174,7 @@ impl Servers {
     /// Waits briefly for a stalled server to recover, and fails if it does not. Call this before each commit, because a
     /// stalled commit would tie up a session that is needed for reads.
     pub async fn wait_until_ready_to_commit(&self) -> Result<(), Failure> {
-        // This check matters only with a single server. With several servers, a stalled one is taken out of use.
+        // This check matters only if `needs_primary` is false. Otherwise, a stalled server is taken out of use.
         let budget = &self.budgets[0];
         if !budget.is_stalled() {
             return Ok(());

@@ -1,7 +1,7 @@
 //! Divides the connection pool among the kinds of work other than gameplay.
 //!
 //! Such work can be slow or wait for locks, so each kind is limited to a *share* of the connections and cannot starve
-//! the others. A combined limit always leaves a quarter of the connections for gameplay.
+//! the others. A combined limit leaves at least a quarter of the connections for gameplay, unless there is only one.
 
 use std::sync::Arc;
 

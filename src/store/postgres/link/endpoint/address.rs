@@ -12,7 +12,7 @@ const SOCKET_FOLDERS: [&str; 2] = ["/var/run/postgresql", "/tmp"];
 pub(super) struct Address {
     /// The host to connect to, or the directory of a Unix socket. An abstract socket's name begins with a zero byte.
     pub host: String,
-    /// The host name to match in the certificate and the password file. It differs from `host` if `hostaddr` is set.
+    /// The host name to match in the certificate and the password file. It can differ from `host` if `hostaddr` is set.
     pub name: String,
     pub port: u16,
 }

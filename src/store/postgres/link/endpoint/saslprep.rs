@@ -27,9 +27,9 @@ pub(super) fn is_supported_by_driver(role: &str, password: &[u8]) -> bool {
         && saslprep(&format!("n={role}")).is_ok_and(|role| !role.contains(','))
 }
 
-/// Returns the password to pass to `ScramSha256`, padded with zeros. A zero byte stops `ScramSha256` from normalising
-/// the password by RFC 4013. A long password is hashed first. Neither step changes the HMAC key, because HMAC hashes
-/// and pads its key in the same way.
+/// Returns the password to pass to `ScramSha256`, padded with zeros to one HMAC block. `ScramSha256` normalises a
+/// password by RFC 4013 unless it contains a zero byte. A password longer than a block is hashed first. Neither hashing
+/// nor padding changes the HMAC key, because HMAC treats its key in the same way.
 pub(super) fn scram_key(password: &[u8]) -> Vec<u8> {
     let mut key = normalise_password(password);
     if key.len() > HMAC_BLOCK_BYTES {
