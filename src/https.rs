@@ -28,8 +28,8 @@ const MAX_REDIRECTS: usize = 3;
 /// How long an idle connection is kept. It is shorter than the idle timeout of typical servers, so that a POST rarely
 /// reuses a connection that the server is closing.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
-/// With `DRAIN_TIMEOUT`, limits how much of the response body of a POST is read. The body is read only so that the
-/// connection can be reused, and beyond these limits a new connection is cheaper.
+/// `DRAIN_BYTES` and `DRAIN_TIMEOUT` limit the reading of the response body after a POST. The body is read only so that
+/// the connection can be reused, and beyond these limits a new connection is cheaper.
 const DRAIN_BYTES: usize = 64 * 1024;
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 

@@ -71,7 +71,7 @@ impl Role {
 /// A caller whose token or certificate has been verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caller {
-    /// The name in the token or certificate. It is stored in every record that the caller creates.
+    /// The name in the token or certificate. It is stored in the records of the caller's commands.
     pub name: String,
     /// The caller's roles. Never empty. A player has no other role.
     pub roles: Vec<Role>,
@@ -90,7 +90,7 @@ pub enum NotACaller {
     /// The role `player` is combined with another role, which could let the player see other players' cards.
     #[error("a caller with the role player cannot have another role")]
     PlayerAndMore,
-    /// The caller is a player, but their name is not a valid player ID.
+    /// The caller is a player, but their name is not a valid player ID, or is the reserved ID `house`.
     #[error("a player's name must be the player_id: 1 to 64 printable ASCII characters without spaces")]
     NotAPlayer,
     /// The name is empty, is too long, or contains control characters.

@@ -46,8 +46,8 @@ impl PageServer {
             let response = handle_request(Arc::clone(&pages), request.map(Body::new));
             async move { Ok::<_, Infallible>(response.await.map(tonic::body::Body::new)) }
         });
-        // There is no per-address limit, because all visitors may share one proxy. If the site is full, a connection is
-        // closed at the address that has the most connections.
+        // There is no per-address limit, because all visitors may share one proxy. If the site is full, the address
+        // with the most connections gives one up.
         let counts = Limits { total: self.max_connections, per_address: u32::MAX, per_player: u32::MAX };
         let limits = ConnectionLimits { counts, max_age: None };
         listener::serve(self.listener, limits, self.tls, Transport::new(service).with_cookies(), stop).await;
@@ -87,8 +87,8 @@ fn error_response(status: StatusCode, text: &'static str) -> Response<Body> {
 struct PageBody {
     body: Body,
     budget: Arc<Budget>,
-    /// A future that ends the body when the connection closes. It is set only for event streams, which the browser
-    /// resumes. A download must not end this way, because the truncated file would look complete.
+    /// A future that ends the body when the connection begins to close. It is set only for event streams, which the
+    /// browser resumes. A download must not end this way, because the truncated file would look complete.
     end: Option<BoxFuture<()>>,
 }
 

@@ -1,5 +1,5 @@
 //! Implements `WatchService`: live updates of tables and hands. The generated server would encode each message once per
-//! watcher, so this implementation replaces it and encodes a message once for all spectators.
+//! watcher, so this implementation replaces it and encodes a table update once for all spectators.
 
 use std::convert::Infallible;
 use std::marker::PhantomData;

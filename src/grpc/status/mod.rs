@@ -134,7 +134,7 @@ pub(super) fn no_such_method() -> Status {
     StatusParts::new(Code::Unimplemented, ErrorReason::MethodNotFound).into_status(message.to_owned())
 }
 
-/// Returns the status for a new stream on a connection that already has the maximum number of streams.
+/// Returns the status for a new stream on a connection that already has the maximum number of streams of that kind.
 pub(super) fn too_many_streams(limit: usize) -> Status {
     let message =
         format!("this connection already has {limit} streams of this kind: close one, or open another connection");
@@ -164,7 +164,7 @@ pub(super) fn too_many_connections(limit: Limit) -> Status {
     parts.retry_after(RETRY_DELAY).into_status(message)
 }
 
-/// Returns the final status of a stream whose connection is closing. If the connection was evicted, `eviction_limit` is
+/// Returns the final status of a stream whose connection is closing. If the connection was evicted, `evicted_for` is
 /// the limit that caused the eviction.
 pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
     let Some((count, scope)) = evicted_for.map(describe_limit) else { return DealerError::Closed.into() };

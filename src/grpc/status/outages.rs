@@ -17,8 +17,8 @@ const MAX_DISTINCT_ERRORS: usize = 20;
 /// For each error, the time since it was last logged and the number of calls that have failed with it in that time.
 static LOGGED: Mutex<BTreeMap<String, (Stopwatch, u64)>> = Mutex::new(BTreeMap::new());
 
-/// Logs an error, unless the same error was logged within `INTERVAL`. The next line for that error includes the number
-/// of suppressed lines.
+/// Logs an error, unless the same error or `MAX_DISTINCT_ERRORS` others were logged within `INTERVAL`. The line
+/// includes the number of repeats that were suppressed since the error was last logged.
 pub(super) fn log_throttled(reason: ErrorReason, error: &str) {
     let mut logged = LOGGED.lock();
     let is_recent = |(since, _): &(Stopwatch, u64)| since.elapsed() < INTERVAL;

@@ -87,8 +87,8 @@ pub(in crate::grpc) fn status_for_add_chips(error: DealerError, amount: Chips) -
     ))
 }
 
-/// Returns the status for a `CloseTable` call that arrives during a hand, at a table that has `deal_after` set. It
-/// gives different advice, because waiting for the hand to end does not help when the next hand is dealt automatically.
+/// Returns the status for a `CloseTable` call that arrives during a hand, at a table that has `deal_after` set. The
+/// usual advice to wait for the hand to end would not help, because the next hand is dealt automatically.
 pub(in crate::grpc) fn close_mid_hand_error(number: u64, hand: Option<HandId>) -> Status {
     rejection_parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
         "hand {number} is still open, and this table deals automatically: set after_hand, or clear deal_after with \

@@ -257,7 +257,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Records an `sm` (show or muck) action, and checks it against the player's earlier `sm` actions. A player may
-    /// show twice, because some programs write a second show after an all-in.
+    /// show more than once, because some programs repeat the show after an all-in.
     fn record_show(&mut self, action: &str, player: usize, kind: ShowKind) -> Result<(), Problem> {
         let done = match (self.last_shows[player], kind) {
             (Some(ShowKind::Muck), _) => "mucked",

@@ -1,4 +1,5 @@
-//! Errors in recorded hands. Each error gives the location and what was expected.
+//! Errors in recorded hands, and the index that finds their line numbers. Each error gives the location and what was
+//! expected.
 
 use crate::engine::Card;
 
@@ -56,7 +57,7 @@ pub enum Problem {
         /// A description of the expected value.
         expected: String,
     },
-    /// An action is not one that Razz has.
+    /// An action is malformed, or does not exist in Razz.
     #[error("'{text}' is not an action of fixed-limit Razz; expected {expected}")]
     Action {
         /// The text of the action.
@@ -111,12 +112,12 @@ pub enum Problem {
         /// The reason why the card must be known.
         reason: &'static str,
     },
-    /// The service rejects an action.
+    /// An action is not legal at this point in the hand.
     #[error("'{text}' is not legal: {reason}")]
     Illegal {
         /// The text of the action.
         text: String,
-        /// The reason that the service gives.
+        /// The reason why the action is not legal.
         reason: String,
     },
     /// The service rejects the stakes, the rules or the stacks.

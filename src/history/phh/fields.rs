@@ -196,8 +196,9 @@ impl<'a> Fields<'a> {
         if self.read_amount(big_bet)? != small_bet * 2 {
             return Err(big_bet.value_error(&format!("{}, twice small_bet (R5)", self.unit.format(small_bet * 2))));
         }
-        // Compute a stand-in for unknown stacks that cannot run out. The ante and each action cost at most one big bet.
-        // Also allow for one more action, which the engine may offer after the last recorded one.
+        // Replace each unknown stack with one that is too large to run out. The ante and each action raise the cost of
+        // staying in the hand by at most one big bet. Also allow for one more action, which the engine may offer after
+        // the last recorded one.
         let actions = self.table.get("actions").and_then(Item::as_array).map_or(0, toml_edit::Array::len);
         let enough = (small_bet * 2).saturating_mul(i64::try_from(actions + 3).unwrap_or(i64::MAX));
         let seated = seats.into_iter().zip(stacks);

@@ -11,8 +11,8 @@ use toml_parser::lexer::TokenKind::{
 pub const MAX_BYTES: usize = 1024 * 1024;
 /// The maximum number of tokens (words, strings, punctuation marks and line ends) in one hand. An action takes three.
 const MAX_TOKENS: usize = 150_000;
-/// The maximum number of keys in one hand. Each dot in a key also counts, because it creates a TOML table, for which
-/// the parser needs a kilobyte.
+/// The maximum number of keys in one hand. Each dot outside strings and comments also counts, because a dot in a key
+/// creates a TOML table, for which the parser needs a kilobyte.
 const MAX_KEYS: usize = 10_000;
 /// The maximum nesting depth of brackets, and the maximum number of parts in a dotted key.
 const MAX_DEPTH: usize = 32;

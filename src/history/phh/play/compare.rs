@@ -1,5 +1,5 @@
-//! Compares the decisions and the showdown with the file. Each function describes the first difference, or returns
-//! `None`.
+//! Compares the decisions and the showdown with the file. Each `diff_*` function describes the first difference, or
+//! returns `None`.
 
 use super::{Game, player_name};
 use crate::engine::{Card, CardSet, Player, Seat};

@@ -29,8 +29,8 @@ pub(crate) struct Game {
     pub(super) has_played_all_moves: bool,
     /// Whether the file ends before the betting or the dealing does.
     pub(super) is_unfinished: bool,
-    /// The seat, street and shortfall of the last wager that the file records as less than a full wager because no
-    /// opponent could call more.
+    /// The seat, street and shortfall of the last reduced wager. A file may record less than the full wager if no
+    /// opponent can call more.
     reduced_wager: Option<(Seat, Street, i64)>,
 }
 

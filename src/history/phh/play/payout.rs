@@ -44,8 +44,8 @@ pub(super) struct Payout {
     pub implied_rake: Option<i64>,
 }
 
-/// Whether the file ends after the betting but before all players have shown. If so, its finishing stacks do not
-/// include the pot.
+/// Whether the file ends after the betting but before all players have shown. Such a file is recognised by finishing
+/// stacks that do not include the pot.
 pub(super) fn ends_before_showdown(parsed: &ParsedHand, game: &Game) -> bool {
     let live = game.hand.live();
     let recorded = &parsed.recorded;
