@@ -30,8 +30,8 @@ impl Parameters {
         let mut given = BTreeMap::new();
         for (name, value) in UrlParts::parse(url)?.as_parameters() {
             let (name, value) = rules::canonicalize(&name, value);
-            // Decode a plus sign in `options` as a space. libpq does not do this, but there a plus sign cannot mean
-            // anything else.
+            // Decode a plus sign in `options` as a space. libpq does not do this, but in that parameter a plus sign
+            // cannot mean anything else.
             let value = if name == "options" { value.replace('+', " ") } else { value.to_owned() };
             given.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
         }

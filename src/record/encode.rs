@@ -87,7 +87,7 @@ fn encode_open_deck(deck: &OpenDeck) -> pb::DeckSecret {
     pb::DeckSecret { from: Some(from) }
 }
 
-/// Encodes a table event. New settings and a newly seated player are omitted, because the record's state has them.
+/// Encodes a table event. Omits some values that the record's state holds, such as new settings and a new player.
 fn encode_table_event(event: &TableEvent) -> pb::table_event::Kind {
     use pb::table_event::Kind;
     match event {

@@ -15,8 +15,8 @@ pub(crate) struct Format {
 impl Format {
     const FIRST: Format = Format { number: 1, feature: "a record" };
 
-    /// Returns the newest format that is required by a feature that the record uses. Each row has a format number, a
-    /// feature, and whether the record uses that feature. On a tie, the first row wins.
+    /// Returns the newest format among the features that the record uses. Each row has a format number, a feature, and
+    /// whether the record uses that feature. On a tie, the first row wins.
     fn newest_required(rows: &[(u32, &'static str, bool)]) -> Format {
         rows.iter().fold(Format::FIRST, |newest, &(number, feature, is_used)| {
             if is_used && number > newest.number { Format { number, feature } } else { newest }

@@ -49,7 +49,7 @@ pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), S
         Some(Command::Deal(_)) => (HOUSE, "the deal"),
         Some(Command::Settle) => (HOUSE, "the settlement"),
         Some(Command::Void { .. }) => (PLATFORM, "a void"),
-        // Skip a record that matches no command, because `check_command` rejects it.
+        // Skip a record that matches no command, because `check_command` and `check_play` reject such a record.
         None => return Ok(()),
     };
     allowed.check(&record.origin, what)

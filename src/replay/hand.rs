@@ -53,8 +53,8 @@ impl Requests {
 
     /// Returns the number of the record that the given request caused, if any.
     pub fn find(&self, actor: &str, request_id: &str) -> Option<Seq> {
-        // Rule out a new request with one substring search. Nearly all requests are new, and the search is faster than
-        // splitting the lines.
+        // If the ID occurs nowhere in the text, the request is new. Nearly all requests are new, and one substring
+        // search is faster than splitting the lines.
         if !self.lines.contains(request_id) {
             return None;
         }

@@ -1,5 +1,8 @@
 //! Replays stored records to rebuild the state of a hand, a table or a wallet. The dealer loads its state this way, and
 //! an audit checks the whole history with the same code.
+//!
+//! This module also checks what a replay alone does not: actors, cuts, card proofs, timing, and the rules of play and
+//! of the table.
 
 mod actors;
 mod cards;

@@ -76,7 +76,8 @@ fn check_record(
     if let (Some(Event::TimedOut { away, .. }), Event::TimedOut { away: claimed, .. }) = (due.first_mut(), &events[0]) {
         *away = *claimed;
     }
-    // The engine settles the hand in the same step, but the settlement may be stored in a separate record. Allow that.
+    // If the settlement is due at once, the engine settles the hand in the same step. The settlement may still be
+    // stored in a separate record, so allow that.
     if due.len() == events.len() + 1 && matches!(due.last(), Some(Event::HandSettled { .. })) {
         due.pop();
     }

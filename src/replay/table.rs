@@ -21,7 +21,7 @@ impl PlayedTable {
     /// needed. `previous` is the tip before the record.
     ///
     /// # Errors
-    /// [`Wrong`] if the record was modified.
+    /// [`Wrong`] if the record was modified, does not follow `previous`, or cannot be decoded.
     pub fn read(id: TableId, sealed: &Sealed, previous: Tip) -> Result<TableRecord, Wrong> {
         check_chain(sealed, &Stream::Table(id), previous)?;
         TableRecord::decode(&sealed.bytes).map_err(|why| Wrong::unread(sealed.seq, &why))

@@ -8,7 +8,7 @@ use std::fmt;
 use crate::engine::{Event, Hand, Micros, Seat};
 use crate::record::{Actor, HandRecord};
 
-/// The maximum difference between two dealers' clocks, in microseconds.
+/// The largest tolerated difference between two dealers' clocks, in microseconds.
 const MAX_CLOCK_SKEW: i64 = 10_000;
 
 /// The largest backward jump in time that is tolerated. Small jumps are normal, because dealers keep resynchronising
@@ -41,8 +41,9 @@ impl Span {
         self.0.saturating_add(MAX_CLOCK_SKEW) < due.0
     }
 
-    /// Whether a timer of length `due` fired early, if it fired after this span. A negative span is never early,
-    /// because it means that the clock was set back, and the dealer does not wait for the clock to catch up.
+    /// Whether a timer fired early. `self` is the time that elapsed, and `due` is the timer's length. A negative span
+    /// is never early, because it means that the clock was set back, and the dealer does not wait for the clock to
+    /// catch up.
     pub(crate) const fn fired_before(self, due: Span) -> bool {
         self.0 >= 0 && self.is_short_of(due)
     }
@@ -59,8 +60,8 @@ impl fmt::Display for Span {
     }
 }
 
-/// The highest timestamp so far in a sequence of records. Each record is compared with this one rather than with its
-/// predecessor, so that many small backward jumps are detected when they add up.
+/// The highest timestamp so far in a sequence of records. Each record is compared with this timestamp rather than with
+/// the previous record's, so that many small backward jumps are detected when they add up.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(crate) struct LatestTimestamp(pub Option<Micros>);
 
@@ -138,8 +139,8 @@ impl TimingAnomaly {
                 Some(TimingAnomaly::Settlement { took, due })
             }
             Event::DeckCut { .. } if took.0 >= 0 => {
-                // Measure from the earlier of the two timestamps. If the clock was set back before a cut, the dealer
-                // counted from the time of that cut.
+                // Measure from the hand's first record or its latest one, whichever has the earlier timestamp. If the
+                // clock was set back before a cut, the dealer counted from the time of that cut.
                 let took = Span::between(began_at.min(moved_at), record.origin.at);
                 let due = Span::from_total_millis([hand.opening().cut_time_ms]);
                 took.is_short_of(due).then_some(TimingAnomaly::Cuts { took, due })

@@ -14,7 +14,7 @@ use crate::store::StoreError;
 use crate::store::reports::{HandRow, ReportStore, Selection, Slice, TableRange, damaged_row_error};
 use crate::world::panics::catch;
 
-/// The number of hands per read. Other tasks can run between reads.
+/// The maximum number of hands per read. Other tasks can run between reads.
 pub(super) const HANDS_PER_READ: u32 = 1_000;
 /// The number of ranges of table records that one read covers. Each range has about a hundred hands.
 pub(super) const RANGES_PER_READ: usize = 16;

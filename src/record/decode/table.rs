@@ -8,8 +8,8 @@ use crate::engine::{Departure, LeaveCause, Micros, Occupant, PerSeat, Seat, Tabl
 use crate::pb::record as pb;
 use crate::pb::record::table_event::Kind;
 
-/// Decodes a table event. The encoded event omits new settings and a newly seated player, so those are taken from
-/// `state`, the table's state after the event.
+/// Decodes a table event. The encoded event omits some values, such as new settings and a newly seated player, so those
+/// are taken from `state`, the table's state after the event.
 pub(super) fn decode_event(kind: &Kind, state: &TableState) -> Decoded<TableEvent> {
     let occupant = |field: &'static str, seat: Seat| {
         state.seats[seat].as_ref().ok_or_else(|| fault(field, "a seat that is occupied in the state"))

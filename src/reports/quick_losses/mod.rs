@@ -29,7 +29,7 @@ const LOOK_BACK: i64 = DAY;
 pub struct QuickLoss {
     /// The ID of the player who lost.
     pub player: String,
-    /// The smallest set of players who together received 80% of the loss, largest share first.
+    /// The smallest set of players who together received at least 80% of the loss, largest share first.
     pub receivers: Vec<String>,
     /// The largest loss that met the rule.
     pub loss: Loss,

@@ -50,7 +50,7 @@ pub(super) struct HandLoss<'a> {
     pub at: Option<Micros>,
     pub small_bet: i64,
     pub chips: i64,
-    /// The chips that went to each opponent.
+    /// Each opponent's player index, with the chips lost to that opponent. Chips won from an opponent are negative.
     pub paid: &'a [(usize, i64)],
 }
 
@@ -137,8 +137,8 @@ fn qualifying_loss(windows: &[LossWindow], ended_at: Micros) -> Option<Loss> {
     Some(Loss { began_at, ended_at, hands, bought_in, chips, bets, steadiness, share, examples, receivers })
 }
 
-/// Returns the smallest set of opponents who together received `MIN_SHARE` of a loss, and the fraction that they
-/// received. Returns `None` if the set would have more than `MAX_RECEIVERS` opponents.
+/// Returns the smallest set of opponents who together received at least `MIN_SHARE` of a loss, and the fraction that
+/// they received. Returns `None` if the set would have more than `MAX_RECEIVERS` opponents.
 fn find_receivers(windows: &[LossWindow], lost: i128) -> Option<(Vec<usize>, f64)> {
     let mut paid = Vec::new();
     for window in windows {

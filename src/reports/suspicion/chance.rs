@@ -16,8 +16,8 @@ pub(super) fn tail_probability(hits: usize, odds: &[f64], variance: f64) -> f64 
     const STEP: f64 = 0.2;
     let given = |deviations: f64| {
         let factor = (deviations * variance.sqrt()).exp();
-        // Use the mean probability for all trials. That overestimates the variance, so the error makes players look
-        // less suspicious.
+        // Use the mean probability for all trials. The number of successes then varies more than with unequal
+        // probabilities, so this approximation makes players look less suspicious.
         let mean = odds.iter().map(|odds| odds_to_probability(odds * factor)).sum::<f64>() / to_float(odds.len());
         binomial_tail(hits, odds.len(), mean) * (-deviations * deviations / 2.0).exp()
     };

@@ -32,7 +32,7 @@ pub(super) struct Side {
     pub player: u32,
     /// The amount lost to the opponent, in whole small bets.
     pub lost: u8,
-    /// The number of low cards on the player's board on [`HeadsUpSpot::street`].
+    /// The number of low cards on the player's board on [`HeadsUpSpot::street`]. Cards of the same rank count once.
     low_cards: u8,
     /// How often the player called or raised while showing fewer low cards than the opponent. The whole hand counts,
     /// not only the spot.
@@ -86,7 +86,7 @@ fn last_two_players(conduct: &[u8], players: usize) -> Option<[usize; 2]> {
 }
 
 /// Fills `sides` with the actions of the last two players in the hand. Returns the value for [`HeadsUpSpot::street`],
-/// or `None` if they had no heads-up spot.
+/// or `None` if they had no heads-up spot or if either of them timed out.
 fn record_actions(conduct: &[u8], mut live: usize, two: [usize; 2], sides: &mut [Side; 2]) -> Option<Street> {
     let mut street = Street::Third;
     let mut began_alone = false;

@@ -33,7 +33,7 @@ pub struct Verdict {
 /// Two players who play differently against each other than against everyone else.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SuspiciousPair {
-    /// The ID of the net loser of the pair, who lost more chips to `other` than they won back.
+    /// The ID of the pair's net loser, who lost at least as many chips to `other` as they won back.
     pub player: String,
     /// The ID of the other player.
     pub other: String,

@@ -17,7 +17,7 @@ const PAIR_VARIANCE: f64 = 0.06;
 const MAX_OPPONENT_WEIGHT: f64 = 100.0;
 const NEWTON_ROUNDS: usize = 5;
 
-/// The indexes of a trial's three factors.
+/// The positions of the situation, the player and the opponent in `Trial::keys` and `Model::factors`.
 const SITUATION: usize = 0;
 const PLAYER: usize = 1;
 const OPPONENT: usize = 2;
@@ -25,7 +25,8 @@ const OPPONENT: usize = 2;
 /// One observation for the model: whether one player showed the signal in one heads-up spot.
 #[derive(Clone, Copy)]
 struct Trial {
-    /// The IDs of the situation, the player and the opponent, which are indexes into `Model::factors`.
+    /// The situation's code, the player's number and the opponent's number. Each is an index into the corresponding
+    /// list in `Model::factors`.
     keys: [u32; 3],
     hit: bool,
     weight: f64,
