@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-/// The longest wait for a lock. It is short so that a dealer that is blocked while changing a table can still enforce
-/// the time limit of the player to act.
+/// The longest time that a change to a table or wallet waits for a lock. The wait is short, so that a dealer that finds
+/// a table locked can still enforce the time limit of the player to act.
 const MAX_LOCK_TIMEOUT: Duration = Duration::from_millis(1_500);
 
 /// Settings for connecting to a Postgres database.

@@ -209,7 +209,7 @@ pub trait ReportStore: Send + Sync {
     /// Lists the hands whose log index is in `indexes`.
     async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError>;
 
-    /// Lists the hands in `stretches` that were settled during `period`.
+    /// Lists the hands that were dealt in one of the given table ranges and settled during `period`.
     async fn hands_by_table_range(
         &self,
         stretches: &[TableRange],

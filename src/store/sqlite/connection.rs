@@ -38,7 +38,8 @@ pub(super) struct Connection {
     open: Option<SqliteConnection>,
     /// The writer's lock, which is held even during an outage. `None` for readers.
     lock: Option<WriterLock>,
-    /// Whether the file belongs to another process, and must not be modified.
+    /// Whether this connection must leave the files unchanged. Set if the database was opened for reading in place,
+    /// rather than for writing or as a temporary copy.
     must_not_modify: bool,
     /// The state of the files when the connection was opened. Set only if the connection takes no locks.
     files_at_open: Option<Box<FileStats>>,
@@ -334,7 +335,7 @@ impl Connection {
         }
     }
 
-    /// Closes the connection after an outage. The next use reopens it.
+    /// Closes the connection, for example after an outage. The next use reopens it.
     pub async fn disconnect(&mut self) {
         let Some(mut open) = self.open.take() else { return };
         if self.is_writer() {

@@ -49,7 +49,7 @@ impl WriterLock {
             match OpenOptions::new().write(true).create_new(true).mode(database_metadata.mode() & 0o660).open(path) {
                 Ok(file) => {
                     // Give the lock file the same owner as the database file. Otherwise a lock file left by a killed
-                    // root process would lock that user out. This call may fail unless we run as root.
+                    // root process would lock out the database's owner. This call may fail unless we run as root.
                     let _ = fchown(&file, Some(database_metadata.uid()), Some(database_metadata.gid()));
                     file
                 }

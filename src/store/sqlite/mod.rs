@@ -69,7 +69,8 @@ pub struct SqliteStore {
     slow_reads: Mutex<Connection>,
     is_writer: bool,
     queue: mpsc::Sender<PendingCommit>,
-    /// Whether a write has failed and no trial write has succeeded since.
+    /// Whether a commit has failed because of an outage or `check_writable` has failed to write, and no trial write has
+    /// succeeded since.
     has_failed: AtomicBool,
 }
 
@@ -97,7 +98,8 @@ impl SqliteStore {
     /// start and stop while it is open.
     ///
     /// # Errors
-    /// The same as [`SqliteStore::open_existing`], except that `Held` occurs only if an older dealer is using the file.
+    /// The same as [`SqliteStore::open_existing`], except that a running dealer causes `Held` only if it is an older
+    /// version or has opened the file under another name.
     #[doc(hidden)]
     pub async fn open_reader(path: &Path) -> Result<SqliteStore, StoreError> {
         file::check_existing(path)?;

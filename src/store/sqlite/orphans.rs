@@ -7,7 +7,7 @@ use super::SqliteStore;
 use crate::ledger::{HandId, TableId};
 use crate::store::{StoreError, Stray};
 
-/// Selects the last hand of the next chunk to search. A chunk has 20,000 records, and other callers can use the
+/// Selects the last hand of the next chunk to search. A chunk has about 20,000 records, and other callers can use the
 /// connection between chunks.
 const SELECT_STEP_END: &str =
     "SELECT hand FROM hand_records WHERE hand > coalesce(?1, x'') ORDER BY hand LIMIT 1 OFFSET 20000";

@@ -1,4 +1,5 @@
-//! Reads a database that no dealer has open, without changing anything in its folder.
+//! Chooses how to read a database. If no dealer has it open, it is read without changing anything in its folder, using
+//! a temporary copy if necessary.
 //!
 //! An ordinary connection creates the `-wal` and `-shm` files, even if it is read-only. The last connection to close
 //! also moves the write-ahead log into the database.
@@ -23,7 +24,7 @@ const WAL_HEADER_BYTES: u64 = 32;
 /// The offset of the header byte that is 2 if the database uses a write-ahead log.
 const WRITE_VERSION_OFFSET: usize = 18;
 
-/// The number of attempts. Retrying gives a dealer two seconds to finish starting or stopping.
+/// How many times to check for a hidden writer. Retrying gives a dealer two seconds to finish starting or stopping.
 const ATTEMPTS: u32 = 80;
 const RETRY_INTERVAL: Duration = Duration::from_millis(25);
 

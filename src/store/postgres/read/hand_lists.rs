@@ -82,7 +82,8 @@ pub(crate) async fn last_end_number(pool: &Arc<Pool>) -> Result<u64, StoreError>
     Ok(last.map_or(0, |(last,)| last.unsigned_abs()))
 }
 
-/// Returns the first hand ID of the monthly partition that is `later` months after the one containing `hand`.
+/// Returns the first hand ID of a monthly partition. If `later` is 0, it is the partition that contains `hand`.
+/// Otherwise it is that many months later.
 fn first_id_of_month(hand: HandId, later: i32) -> Option<HandId> {
     let day = Offset::UTC.to_datetime(Timestamp::from_microsecond(hand.began_at().0).ok()?).date();
     let first = day.first_of_month().checked_add(later.months()).ok()?;

@@ -1,4 +1,4 @@
-//! The statements that write a batch. Their parameters are arrays with one element per command.
+//! The statements that write a batch. Their parameters are arrays with one element per command, or per player's result.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -128,7 +128,7 @@ struct SkippedCommit<'a> {
 
 impl<'a> SkippedCommit<'a> {
     /// Describes a skipped `Commit::Deal` or `Commit::End`. Returns `None` for an action, because locks never cause an
-    /// action to be skipped. An unwritten action was simply too late.
+    /// action to be skipped. An action is skipped because it came too late or the epoch has changed.
     fn from_commit(epoch: Epoch, commit: &'a Commit) -> Option<SkippedCommit<'a>> {
         if let Some(deal) = commit.as_deal() {
             let facts = (&deal.table_hash.0[..], deal.number, &deal.deck.key_id[..]);
@@ -139,7 +139,7 @@ impl<'a> SkippedCommit<'a> {
     }
 }
 
-/// Finds out why each skipped command was not written. `None` means that another session had locked the table.
+/// Finds out why each skipped deal or hand end was not written. `None` means that another session had locked the table.
 pub(super) async fn find_skip_reasons(
     conn: &mut PgConnection,
     skipped: &[(Epoch, &Commit)],

@@ -1,6 +1,6 @@
-//! Keeps a player's commits from racing with that player's suspension, across all dealers. A commit takes a shared lock
-//! on the player, and a suspension takes an exclusive lock. As a result, either the commit sees the suspension, or the
-//! suspension sees the player's new seat.
+//! Keeps a player's commits from racing with that player's suspension, across all dealers. A commit that depends on the
+//! player's suspension status takes a shared lock on the player, and a suspension takes an exclusive lock. As a result,
+//! either the commit sees the suspension, or the suspension sees the player's new seat.
 
 use sqlx::{PgConnection, query, query_as};
 

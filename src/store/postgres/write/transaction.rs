@@ -1,5 +1,5 @@
 //! Commits the few commands that need their own transaction: table changes, transfers, and hands that end as soon as
-//! they are dealt.
+//! they are dealt. If batching is turned off, all commands are committed this way.
 
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 

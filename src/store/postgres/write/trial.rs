@@ -13,7 +13,8 @@ use crate::store::writable::TRIAL_WRITE_BYTES;
 /// The size of each row of a trial write. Larger rows would be compressed by Postgres.
 const ROW_BYTES: i32 = 1_900;
 
-/// Fails if the server is read-only or does not confirm commits. The check takes no locks.
+/// Fails if the server is read-only or does not confirm commits. Takes no locks, unless the session reports that it is
+/// read-only and a trial write is needed.
 pub(super) async fn check_server_state(pool: &Arc<Pool>) -> Result<(), StoreError> {
     pool.servers.wait_until_ready_to_commit().await.map_err(Failure::into_read_error)?;
     let sql = "SELECT current_setting('transaction_read_only')::boolean";

@@ -20,7 +20,7 @@ use crate::telemetry::Batch;
 /// commit does not fail with an unknown outcome.
 const PING_AFTER_IDLE: Duration = Duration::from_secs(1);
 
-/// The delay before retrying a batch in which every command found its table locked by another session.
+/// The delay before retrying a batch in which every command must be retried, usually because its table was locked.
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The kind of command that a writer handles. Actions have their own writers, because they are frequent and cheap.
@@ -34,7 +34,8 @@ pub(super) enum WriterKind {
     Ends,
 }
 
-/// The outcome of each command in a batch. `None` means that its table was locked by another session.
+/// The outcome of each command in a batch. `None` means that the command must be retried, for example because another
+/// session had locked its table.
 type Outcomes = Vec<Option<CommitResult>>;
 
 /// Writes batches from the queue until the store is closed. Several writers can share a queue.

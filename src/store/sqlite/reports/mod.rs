@@ -1,4 +1,4 @@
-//! Reports in SQLite. They are read on a separate connection, so they never block a command.
+//! Reports in SQLite. They are read on a separate connection, so commands do not wait for those reads.
 
 mod audit;
 
