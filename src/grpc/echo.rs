@@ -95,8 +95,8 @@ pub async fn serve(
         Some(store) => {
             let house = PlayerId::new(HOUSE).ok_or_else(unimplemented_method)?;
             let (epoch, _) = store.wallet(&house).await?;
-            // A hand ID begins with a timestamp in milliseconds, followed by 16 more bits. Start the counter at the
-            // current time, so that each generated ID looks slightly newer than the previous one.
+            // The counter becomes the start of each hand ID: a timestamp in milliseconds, followed by 16 more bits.
+            // Start at the current time. Each generated ID then looks slightly newer than the previous one.
             let now = store.now().map_or_else(|| world.now(), |now| now.0);
             let next = AtomicU64::new(u64::try_from(now / 1000)? << 16);
             Some(RecordWriter { store, epoch, next })

@@ -83,8 +83,8 @@ const STANDARD_METHODS: &[(&str, Kind, AllowedCallers)] = &[
     ("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Reflection, AllowedCallers::Authenticated),
 ];
 
-/// The roles that may call each method. Calls to unlisted methods are rejected. A player may not specify another player
-/// in a request.
+/// The roles that may call each method. Calls to unlisted methods are rejected, except for health checks, reflection
+/// and a sandbox's `ScriptHand`. A player may not specify another player in a request.
 pub const ROLES: &[(&str, &[Role])] = &{
     let mut roles = [("", ALL_ROLES); METHODS.len()];
     let mut row = 0;

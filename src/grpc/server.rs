@@ -39,7 +39,8 @@ pub struct ConnectionSettings {
     pub max_age: Option<Duration>,
     /// The rate and concurrency limits for each caller. `None` means no limits.
     pub allowances: Option<Allowances>,
-    /// The origins, such as `https://poker.example`, from which web pages may call the service with gRPC-Web.
+    /// The origins, such as `https://poker.example`, from which web pages may call the service. gRPC-Web is accepted
+    /// only if this list is not empty.
     pub web_origins: Vec<String>,
     /// The TLS files. If set, the server accepts only TLS connections.
     pub tls: Option<TlsFiles>,
@@ -104,7 +105,7 @@ impl Incoming {
 
     pub(super) async fn serve(self, transport: Transport, stop: impl Future<Output = ()>) {
         let ConnectionSettings { max_connections, max_per_address, max_age, allowances, .. } = self.settings;
-        // A player needs at most one connection for each call and each stream, which is what HTTP/1.1 requires.
+        // Over HTTP/1.1, each call and each stream needs its own connection. A player never needs more than that.
         let per_player = allowances.map_or(u32::MAX, |it| it.player.calls.saturating_add(it.player.streams));
         let counts = Limits { total: max_connections, per_address: max_per_address, per_player };
         let limits = ConnectionLimits { counts, max_age };
@@ -126,7 +127,7 @@ impl From<TcpListener> for Incoming {
 }
 
 /// Serves the API, health checks and reflection (v1 and v1alpha) on this listener until `stop` completes. Calls in
-/// progress are finished before the future resolves.
+/// progress then have a few seconds to finish before the future resolves.
 ///
 /// It also runs [`Dealer::feed_watchers`] and hashes the signed log, but does not start the clock. For time-outs and
 /// automatic deals, run [`Dealer::run_clock`] alongside it. `docs/api/embed.md` shows how, and lists the jobs that are

@@ -105,8 +105,8 @@ where
                 }
             };
             let end = kind.is_endless().then(|| Box::pin(closing.wait().map(final_status)) as BoxFuture<Status>);
-            // A reflection call may keep its request stream open, so it has no timeout. The size limit applies to the
-            // total of its messages.
+            // A reflection call may keep its request stream open, so `REQUEST_TIMEOUT` does not apply. The size limit
+            // applies to the total of its messages.
             let request = request.map(|body| RequestBody::limit(body, &budget, kind != Kind::Reflection));
             let response = match (kind, &counted) {
                 (Kind::Lobby | Kind::List | Kind::SlowReport, Some(counted)) => {
@@ -320,7 +320,7 @@ mod tests {
             timeout(REQUEST_TIMEOUT, lists.recv()).await.expect("the list begins");
         }
         assert!(timeout(WAIT, lists.recv()).await.is_err(), "one list too many");
-        // The database keeps working for a moment after a list call is cancelled, so the call keeps its permit.
+        // `ListTables` is a lobby call, so a cancelled call keeps its permit until the database is done.
         calls.iter().for_each(tokio::task::JoinHandle::abort);
         let _next = call();
         assert!(timeout(WAIT, lists.recv()).await.is_err(), "cancelled lists still count");

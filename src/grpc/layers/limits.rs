@@ -26,7 +26,8 @@ pub struct Allowance {
     pub rate: u32,
     /// The maximum number of calls in progress.
     pub calls: u32,
-    /// The maximum number of open streams.
+    /// The maximum number of open endless streams, such as `WatchTable`. A finite stream, such as an export, counts as
+    /// a call.
     pub streams: u32,
 }
 
@@ -39,7 +40,8 @@ pub struct Allowances {
     /// address.
     pub platform: Allowance,
     /// The maximum number of concurrent list calls per caller, so that one caller cannot use all of the dealer's
-    /// capacity for reads. For a player, the limit is always one.
+    /// capacity for reads. Lobby calls, reports and other list calls are counted separately. For a player, the limit is
+    /// always one.
     pub lists: u32,
 }
 
@@ -49,8 +51,8 @@ struct Usage {
     streams: AtomicU32,
     /// One semaphore each for lobby calls, reports and other list calls, so that one kind never waits for another.
     lists: [Arc<Semaphore>; 3],
-    /// The time until which the caller's calls so far have used up its rate, in microseconds on the limiter's clock.
-    /// Each call moves this time forward.
+    /// When the calls so far would have been made if the caller had made them at its maximum rate, in microseconds on
+    /// `CallerLimits::clock`.
     spent_until: AtomicU64,
 }
 

@@ -1,4 +1,4 @@
-//! Counts and traces every call, including those that fail or are cancelled.
+//! Counts and traces calls, including those that fail or are cancelled.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};

@@ -19,9 +19,9 @@ use crate::identity::Caller;
 
 /// The base number of spare slots for connections whose caller is not yet known. A tenth of the limit is added to it.
 const SPARE_SLOTS: usize = 16;
-/// How many extra loopback connections a full dealer admits, so that an operator can still connect.
+/// How many extra loopback connections a full dealer admits for non-players, so that an operator can still connect.
 const LOOPBACK_SLOTS: usize = 8;
-/// How many calls of `tick` a connection in excess of a limit survives without making a call of its own.
+/// While a limit is exceeded, a new connection has this many ticks to make an authorised call or a health check.
 const FIRST_CALL_TIMEOUT_TICKS: u64 = 3;
 
 /// Returns the highest connection limit that needs at most this many sockets, including spare slots.
@@ -82,7 +82,7 @@ pub(super) struct Eviction {
 }
 
 enum State {
-    /// The connection was accepted at this tick, and has not made an authorised call yet.
+    /// The connection was accepted at this tick, and has made neither an authorised call nor a health check yet.
     New(u64),
     /// The connection has made only health checks. Load balancers keep such connections open.
     Probe,
@@ -164,8 +164,9 @@ impl Admission {
         Admission { limits, connections, all, by_network, next: 0, ticks: 0 }
     }
 
-    /// Adds a new connection. If all spare slots are taken, evicts the oldest spare connection of the address that has
-    /// the most. Unidentified connections therefore evict only each other.
+    /// Adds a new connection. If all spare slots of its address are taken, evicts the oldest unowned connection from
+    /// that address. Otherwise, if all spare slots of the dealer are taken, evicts one from the address with the most
+    /// unowned connections. Connections without an owner therefore evict only each other.
     pub fn accept(&mut self, address: IpAddr) -> (Id, Option<Eviction>) {
         let Limits { total, per_address, .. } = self.limits;
         let own = self.by_network.get(&client_network(address)).filter(|own| own.is_at_hard_limit(per_address));

@@ -69,7 +69,7 @@ impl Transport {
     }
 
     /// Serves a connection until the client closes it. If `end` completes first, the client is told to reconnect,
-    /// streams are ended, and the connection closes as soon as its calls have finished.
+    /// endless streams are ended, and the connection closes as soon as its calls have finished.
     pub(super) async fn serve(&self, connection: Connection, mut peer: Peer, end: impl Future<Output = ()>) {
         let (is_closing, closing) = CloseSignal::new();
         peer.closing = closing;

@@ -39,7 +39,7 @@ pub(in crate::grpc) struct ConnectionLimits {
     pub max_age: Option<Duration>,
 }
 
-/// Serves connections until `stop` completes, then finishes the calls in progress and waits for all connections to
+/// Serves connections until `stop` completes, then waits up to `GRACE_PERIOD` for calls to finish and connections to
 /// close.
 pub(in crate::grpc) async fn serve(
     listener: TcpListener,

@@ -19,8 +19,8 @@ const MAX_LISTS: usize = 4;
 /// alone. Slower kinds of call therefore always leave room for faster ones.
 const MAX_SLOW_LISTS: (usize, usize) = (3, 2);
 
-/// The maximum number of streams per connection. It is below `MAX_CALLS`, because streams may last for hours and must
-/// leave room for other calls.
+/// The maximum number of `Watch` streams per connection. It is below `MAX_CALLS`, because streams may last for hours
+/// and must leave room for other calls.
 const MAX_STREAMS: usize = 100;
 /// The maximum number of streams with large messages per connection.
 const MAX_LONG_STREAMS: usize = 4;
@@ -39,9 +39,9 @@ pub(in crate::grpc) const MAX_REQUEST_BYTES: usize = 64 * 1024;
 /// The size up to which a request counts as short. Typical requests are smaller, and arrive all at once.
 pub(in crate::grpc) const SHORT_REQUEST_BYTES: usize = 8 * 1024;
 
-/// The number of bytes that a cancelled or rejected call counts for when the client's sending rate is limited. Without
-/// this charge, a client could start and cancel calls endlessly, and never reach the limit on calls in progress. The
-/// charge is small enough that a client can cancel all calls of a connection at once without being throttled.
+/// A wasted call, such as a cancelled one, counts as this many bytes against the client's sending rate. Without this
+/// charge, a client could start and cancel calls endlessly, and never reach the limit on calls in progress. The charge
+/// is small enough that a client can cancel all calls of a connection at once without being throttled.
 const WASTED_CALL_BYTES: usize = 6 * 1024;
 
 /// The maximum memory that the calls of one connection can hold, in bytes (30 MiB). It covers unread responses and

@@ -35,8 +35,8 @@ const READ_BURST: Duration = Duration::from_millis(50);
 /// Limits how fast a client can send.
 struct ReadThrottle {
     clock: Stopwatch,
-    /// The time on `clock` until which the bytes received so far have used up the client's rate. Each read moves this
-    /// time forward.
+    /// When the bytes received so far would have arrived if the client had sent them at `READ_RATE`, as a time on
+    /// `clock`.
     until: Duration,
     /// If set, reading is paused until this timer fires.
     pause: Option<Pin<Box<Sleep>>>,
@@ -105,7 +105,8 @@ pub(super) struct Connection {
     /// The number of preface bytes that have not arrived yet.
     missing_preface: usize,
     every_second: Interval,
-    /// The seconds since the current read period (see `READ_PERIOD`) began.
+    /// The seconds since the current read period (see `READ_PERIOD`) began. The same counter times the preface and the
+    /// shutdown.
     seconds: u32,
     /// The number of read periods for which writes to the client have been blocked, or 0 if the last write succeeded.
     blocked: u32,

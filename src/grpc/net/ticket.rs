@@ -122,8 +122,8 @@ impl Ticket {
         _ = self.eviction.clone().wait_for(is_due).await;
     }
 
-    /// Frees the connection's slot. Call this when the socket is closed, because the ticket may outlive the socket: it
-    /// can still be held by a call, or to track a player's presence.
+    /// Frees the connection's slot. Call this when the socket is closed. Dropping the ticket would be too late, because
+    /// a call or a player's `Presence` can hold the ticket for longer.
     pub(super) fn release(&self) {
         self.tickets.0.lock().admission.remove(self.id);
     }

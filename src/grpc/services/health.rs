@@ -87,8 +87,8 @@ async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: 
     }
 }
 
-/// Checks that the database responds and accepts writes. On failure, returns a description of the problem and its
-/// cause.
+/// Checks that the database responds and, if `writable` is set, that it accepts writes. On failure, returns a
+/// description of the problem and its cause.
 async fn check_database(dealer: &Dealer, writable: Option<&dyn Writable>) -> Result<(), (&'static str, String)> {
     // No poker table has this ID. The lookup only serves to force a database query.
     with_timeout(dealer.store().position(TableId([0; 16]), None))

@@ -25,8 +25,8 @@ pub(super) type ResponseStream = ReceiverStream<ExportItem>;
 /// until the queue has room.
 const QUEUE_CAPACITY: usize = 1;
 
-/// How many IDs of damaged hands an error lists at most: first in its metadata, then in its message. The lists are
-/// limited because clients accept only 8 KiB of trailers.
+/// The maximum numbers of damaged hands that an error lists in its metadata and in its message, respectively. The lists
+/// are limited because clients accept only 8 KiB of trailers.
 const MAX_LISTED_HANDS: (usize, usize) = (80, 5);
 
 /// Starts an export, which stops early if the caller disconnects.
