@@ -71,9 +71,9 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
     Ok(SettingsUpdate { bytes, apply: Arc::new(apply) })
 }
 
-/// Keeps a tournament table's `heads_up_cap` if an update specifies the table's current preset again, and the table
-/// still has that preset's default. Earlier versions created WSOP tournament tables without a heads-up cap, and such an
-/// update must not add the cap.
+/// Keeps a tournament table's `heads_up_cap` if it is the preset's default for cash tables, and an update specifies the
+/// same preset again. Earlier versions created WSOP tournament tables without a heads-up cap, and such an update must
+/// not add the cap.
 fn preserve_heads_up_cap(new: Option<&mut pb::HouseRules>, current: &HouseRules) {
     if let Some(new) = new.filter(|new| new.preset == current.preset.code() && new.heads_up_cap == 0)
         && current.heads_up_cap == current.preset.rules().heads_up_cap
