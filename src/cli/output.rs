@@ -38,7 +38,7 @@ pub(super) fn warn(line: &str) {
 /// Formats an error and its causes for the user. For a gRPC status, only the message is shown.
 pub fn in_words(error: &anyhow::Error) -> String {
     let words = error.chain().map(|cause| match answer_in(cause) {
-        Some(answer) => escape_line(&answer).into_owned(),
+        Some(description) => escape_line(&description).into_owned(),
         None if cause.is::<RewordedError>() => cause.to_string(),
         // Our own errors can span several lines. Indent the continuation lines, so that they do not look like separate
         // messages.

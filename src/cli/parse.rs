@@ -143,7 +143,7 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong
     match read {
         Ok(Cli { command: Command::Serve(config), .. }) => {
             let mistakes =
-                checks::run_all_checks(&config).err().into_iter().flatten().map(|mistake| in_words(&mistake.error));
+                checks::run_all_checks(&config).err().into_iter().flatten().map(|problem| in_words(&problem.error));
             // Drop errors that mention an option removed above, because the checks would wrongly report that option as
             // missing.
             mistakes.filter(|text| !wrong.iter().any(|name| mentions_option(text, name))).collect()
@@ -184,11 +184,11 @@ fn apply_config_file(
         command.error(ErrorKind::ValueValidation, format!("{}: {message}", path.display()))
     };
     let text = load_file(path).map_err(|error| file_error(&mut command, error.to_string()))?;
-    let (options, mistakes) = read_file(&text).map_err(|mistake| file_error(&mut command, mistake.to_string()))?;
+    let (options, mistakes) = read_file(&text).map_err(|problem| file_error(&mut command, problem.to_string()))?;
     let serve = command.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments);
     let known: Vec<Arg> = serve.cloned().collect();
     let mut found: Vec<(&Arg, FileOption)> = Vec::new();
-    let mut errors: Vec<_> = mistakes.iter().map(|mistake| file_error(&mut command, mistake.to_string())).collect();
+    let mut errors: Vec<_> = mistakes.iter().map(|problem| file_error(&mut command, problem.to_string())).collect();
     for option in options {
         if let Some(arg) = known.iter().find(|arg| arg.get_long() == Some(&option.name)) {
             if option.values.len() == 1 || matches!(arg.get_action(), ArgAction::Append) {

@@ -132,8 +132,8 @@ impl Witness {
             let notes = Arc::clone(&notes);
             tasks.spawn(async move {
                 loop {
-                    if let Ok(answer) = client.log.get_checkpoint(pb::GetCheckpointRequest::default()).await {
-                        notes.lock().expect("the notes").insert(answer.into_inner().checkpoint);
+                    if let Ok(response) = client.log.get_checkpoint(pb::GetCheckpointRequest::default()).await {
+                        notes.lock().expect("the notes").insert(response.into_inner().checkpoint);
                     }
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }

@@ -88,22 +88,22 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
     if let Some(folder) = out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
         ensure!(folder.try_exists()?, "the folder {} does not exist; create it first", folder.display());
     }
-    let (draft, file) = AtomicFile::create(out, PRIVATE_MODE)?;
+    let (pending, file) = AtomicFile::create(out, PRIVATE_MODE)?;
     // Delete the journal on drop. A signal drops this future, and then ends the process before SQLite can delete the
     // journal.
-    let _journal = TempPath::try_from_path(sqlite::auxiliary_path(draft.temporary_path(), sqlite::JOURNAL))?;
-    let copied = match sqlite::back_up(source, draft.temporary_path()).await {
+    let _journal = TempPath::try_from_path(sqlite::auxiliary_path(pending.temporary_path(), sqlite::JOURNAL))?;
+    let copied = match sqlite::back_up(source, pending.temporary_path()).await {
         Err(held @ StoreError::Held) => {
             return Err(held).context("the database is locked (if an older dealer is running, stop it first)");
         }
         copied => copied?,
     };
     let report = match copied.schema {
-        Schema::Current => Some(reconcile_copy(draft.temporary_path()).await?),
+        Schema::Current => Some(reconcile_copy(pending.temporary_path()).await?),
         Schema::Older => None,
     };
     file.sync_all()?;
-    draft.publish()?;
+    pending.publish()?;
     if let Err(error) = files::sync_parent_folder(out) {
         warn(&format!("warning: the copy's folder cannot be synced to disk: {error}"));
     }

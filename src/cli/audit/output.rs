@@ -33,8 +33,8 @@ impl Output {
         if path.metadata().is_ok_and(|found| found.file_type().is_fifo() || found.file_type().is_char_device()) {
             return Ok(Output::Stream(Box::new(OpenOptions::new().write(true).open(path).with_context(name)?)));
         }
-        let (draft, file) = AtomicFile::create(path, mode).with_context(name)?;
-        Ok(Output::File(draft, file))
+        let (pending, file) = AtomicFile::create(path, mode).with_context(name)?;
+        Ok(Output::File(pending, file))
     }
 
     /// Writes the text of a hand. Returns `false` if the reader has closed the pipe, as with `| head`.
@@ -42,9 +42,9 @@ impl Output {
         let Output::Folder { path, mode, drafts } = self else { return self.append(text) };
         let path = path.join(format!("{hand}.phh"));
         let name = || path.display().to_string();
-        let (draft, mut file) = AtomicFile::create(&path, *mode).with_context(name)?;
+        let (pending, mut file) = AtomicFile::create(&path, *mode).with_context(name)?;
         file.write_all(text.as_bytes()).with_context(name)?;
-        drafts.push(draft);
+        drafts.push(pending);
         Ok(true)
     }
 
@@ -55,8 +55,8 @@ impl Output {
                 Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(false),
                 written => written.context("the output cannot be written")?,
             },
-            Output::File(draft, file) => {
-                file.write_all(text.as_bytes()).with_context(|| draft.path().display().to_string())?;
+            Output::File(pending, file) => {
+                file.write_all(text.as_bytes()).with_context(|| pending.path().display().to_string())?;
             }
             Output::Folder { .. } => {}
         }
@@ -67,16 +67,16 @@ impl Output {
     pub fn publish(self) -> anyhow::Result<()> {
         let drafts = match self {
             Output::Stream(_) => Vec::new(),
-            Output::File(draft, file) => {
+            Output::File(pending, file) => {
                 // Some file systems do not report a full disk until the file is synced.
-                file.sync_all().with_context(|| draft.path().display().to_string())?;
-                vec![draft]
+                file.sync_all().with_context(|| pending.path().display().to_string())?;
+                vec![pending]
             }
             Output::Folder { drafts, .. } => drafts,
         };
-        drafts.into_iter().try_for_each(|draft| {
-            let name = draft.path().display().to_string();
-            draft.publish().context(name)
+        drafts.into_iter().try_for_each(|pending| {
+            let name = pending.path().display().to_string();
+            pending.publish().context(name)
         })
     }
 }

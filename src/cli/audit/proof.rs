@@ -110,10 +110,10 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
     std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
     // Check all paths before writing any file, so that a name clash does not leave a partial set of proofs.
     proofs.iter().try_for_each(|(name, _)| ensure_new_file(&args.out.join(name)))?;
-    let drafts = proofs.iter().map(|(name, proof)| stage_proof_file(&args.out.join(name), proof));
-    for draft in drafts.collect::<anyhow::Result<Vec<_>>>()? {
-        let path = draft.path().display().to_string();
-        draft.publish().with_context(|| format!("file {path}"))?;
+    let pending_files = proofs.iter().map(|(name, proof)| stage_proof_file(&args.out.join(name), proof));
+    for pending in pending_files.collect::<anyhow::Result<Vec<_>>>()? {
+        let path = pending.path().display().to_string();
+        pending.publish().with_context(|| format!("file {path}"))?;
         say!("{}", escape_for_terminal(&path));
     }
     if proofs.is_empty() {

@@ -50,7 +50,7 @@ pub const START: Form = Form {
         Field::optional(NAME, "Name", FieldKind::Text, "Of the table."),
     ],
     needs_confirmation: true,
-    run: |visit| Box::pin(start_game(visit)),
+    run: |page| Box::pin(start_game(page)),
 };
 
 struct Game {

@@ -18,7 +18,7 @@ pub const VOID: Form = Form {
     subject: Subject::Hand,
     fields: &[Field::required("reason", "Reason", FieldKind::Text, "Everybody can read it.")],
     needs_confirmation: true,
-    run: |visit| Box::pin(void_hand(visit)),
+    run: |page| Box::pin(void_hand(page)),
 };
 
 pub const OPEN_DECK: Form = Form {
@@ -38,7 +38,7 @@ pub const OPEN_DECK: Form = Form {
         ),
     ],
     needs_confirmation: false,
-    run: |visit| Box::pin(open_deck(visit)),
+    run: |page| Box::pin(open_deck(page)),
 };
 
 async fn void_hand(page: &PageContext) -> PageResult {

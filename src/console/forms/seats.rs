@@ -34,7 +34,7 @@ pub const SEAT: Form = Form {
     subject: Subject::BuyIn,
     fields: &[PLAYER, BUY_IN, SEAT_NUMBER, NAME],
     needs_confirmation: true,
-    run: |visit| Box::pin(take_seat(visit)),
+    run: |page| Box::pin(take_seat(page)),
 };
 
 const SEAT_SITTING_OUT: Form = Form {
@@ -58,7 +58,7 @@ pub const ADD_CHIPS: Form = Form {
     subject: Subject::Seat,
     fields: &[Field::required("amount", "Amount", FieldKind::Number, "In chips.").with_reasons(AMOUNT_ERRORS)],
     needs_confirmation: true,
-    run: |visit| Box::pin(add_chips(visit)),
+    run: |page| Box::pin(add_chips(page)),
 };
 
 const ADD_OWN_CHIPS: Form =
@@ -72,13 +72,13 @@ pub const REMOVE: Form = Form {
     subject: Subject::Seat,
     fields: &[],
     needs_confirmation: true,
-    run: |visit| Box::pin(leave_seat(visit, false)),
+    run: |page| Box::pin(leave_seat(page, false)),
 };
 
 /// The variant of [`REMOVE`] for visitors who may not call `Act`. It lets the player finish their hand.
 const REMOVE_AFTER_PLAY: Form = Form {
     effect: "The player's chips go to their wallet. A player who is in a hand first plays it to its end.",
-    run: |visit| Box::pin(leave_seat(visit, true)),
+    run: |page| Box::pin(leave_seat(page, true)),
     ..REMOVE
 };
 
@@ -97,7 +97,7 @@ pub const CLOSE: Form = Form {
     subject: Subject::Table,
     fields: &[],
     needs_confirmation: true,
-    run: |visit| Box::pin(close_table(visit)),
+    run: |page| Box::pin(close_table(page)),
 };
 
 /// Returns the variant of `form` that suits the visitor's role and the form's values.

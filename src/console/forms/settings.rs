@@ -65,7 +65,7 @@ pub const CREATE: Form = Form {
     subject: Subject::Room,
     fields: FIELDS,
     needs_confirmation: false,
-    run: |visit| Box::pin(submit_create(visit)),
+    run: |page| Box::pin(submit_create(page)),
 };
 
 pub const CHANGE: Form = Form {
@@ -76,7 +76,7 @@ pub const CHANGE: Form = Form {
     subject: Subject::Table,
     fields: FIELDS.split_at(FIELDS.len() - 1).0,
     needs_confirmation: false,
-    run: |visit| Box::pin(submit_change(visit)),
+    run: |page| Box::pin(submit_change(page)),
 };
 
 async fn submit_create(page: &PageContext) -> PageResult {

@@ -44,7 +44,7 @@ pub const SUSPEND: Form = Form {
     subject: Subject::Player,
     fields: &[REASON, BLOCK_WITHDRAWALS, ALLOW_NO_WALLET],
     needs_confirmation: true,
-    run: |visit| Box::pin(suspend(visit)),
+    run: |page| Box::pin(suspend(page)),
 };
 
 const CHANGE_CASE: Form = Form {
@@ -63,7 +63,7 @@ pub const REINSTATE: Form = Form {
     subject: Subject::Player,
     fields: &[OPTIONAL_REASON],
     needs_confirmation: false,
-    run: |visit| Box::pin(reinstate(visit)),
+    run: |page| Box::pin(reinstate(page)),
 };
 
 pub const REVOKE: Form = Form {
@@ -75,7 +75,7 @@ pub const REVOKE: Form = Form {
     subject: Subject::Name,
     fields: &[NAME, REASON],
     needs_confirmation: true,
-    run: |visit| Box::pin(revoke(visit)),
+    run: |page| Box::pin(revoke(page)),
 };
 
 pub const RESTORE: Form = Form {
@@ -87,7 +87,7 @@ pub const RESTORE: Form = Form {
     subject: Subject::Room,
     fields: &[NAME, OPTIONAL_REASON],
     needs_confirmation: true,
-    run: |visit| Box::pin(restore(visit)),
+    run: |page| Box::pin(restore(page)),
 };
 
 pub const PAUSE: Form = Form {
@@ -98,7 +98,7 @@ pub const PAUSE: Form = Form {
     subject: Subject::Table,
     fields: &[REASON],
     needs_confirmation: false,
-    run: |visit| Box::pin(pause(visit)),
+    run: |page| Box::pin(pause(page)),
 };
 
 pub const RESUME: Form = Form {
@@ -109,7 +109,7 @@ pub const RESUME: Form = Form {
     subject: Subject::Table,
     fields: &[OPTIONAL_REASON],
     needs_confirmation: false,
-    run: |visit| Box::pin(resume(visit)),
+    run: |page| Box::pin(resume(page)),
 };
 
 fn common_params(page: &PageContext, subject: &str) -> [String; 3] {

@@ -21,7 +21,7 @@ pub const DEPOSIT: Form = Form {
     subject: Subject::Wallet,
     fields: PAYMENT_FIELDS,
     needs_confirmation: true,
-    run: |visit| Box::pin(deposit(visit)),
+    run: |page| Box::pin(deposit(page)),
 };
 
 pub const WITHDRAW: Form = Form {
@@ -32,7 +32,7 @@ pub const WITHDRAW: Form = Form {
     subject: Subject::Wallet,
     fields: PAYMENT_FIELDS,
     needs_confirmation: true,
-    run: |visit| Box::pin(withdraw(visit)),
+    run: |page| Box::pin(withdraw(page)),
 };
 
 pub const COLLECT_RAKE: Form = Form {
@@ -43,7 +43,7 @@ pub const COLLECT_RAKE: Form = Form {
     subject: Subject::Table,
     fields: &[],
     needs_confirmation: true,
-    run: |visit| Box::pin(collect_rake(visit)),
+    run: |page| Box::pin(collect_rake(page)),
 };
 
 async fn deposit(page: &PageContext) -> PageResult {

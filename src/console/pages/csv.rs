@@ -48,33 +48,33 @@ macro_rules! lists {
 }
 
 lists! {
-    visit, page;
-    "tables": records::TABLES, tables.list_tables(lobby::list_request(visit))
+    context, page;
+    "tables": records::TABLES, tables.list_tables(lobby::list_request(context))
         => (page.tables.into_iter().map(with_settings), page.damaged_table_ids.is_empty());
-    "hands": records::HANDS, histories.list_hands(hands_request(visit)?)
+    "hands": records::HANDS, histories.list_hands(hands_request(context)?)
         => (page.hands, page.damaged_hand_ids.is_empty());
-    "wallets": records::WALLETS, wallets.list_wallets(wallets::list_request(visit))
+    "wallets": records::WALLETS, wallets.list_wallets(wallets::list_request(context))
         => (page.wallets, true);
-    "transfers": transfer_columns(visit), wallets.list_transfers(player::transfers_request(visit))
+    "transfers": transfer_columns(context), wallets.list_transfers(player::transfers_request(context))
         => (page.transfers, true);
-    "table-history": records::TABLE_CHANGES, audits.list_table_changes(changes_request(visit))
+    "table-history": records::TABLE_CHANGES, audits.list_table_changes(changes_request(context))
         => (page.changes, page.damaged_records.is_empty());
-    "staff-records": records::staff_record_columns(visit.params.has("with_cases")),
-        staff.list_staff_records(staff::list_request(visit))
+    "staff-records": records::staff_record_columns(context.params.has("with_cases")),
+        staff.list_staff_records(staff::list_request(context))
         => (page.records, true);
     "opened-decks": records::DECK_OPENINGS, audits.list_deck_openings(pb::ListDeckOpeningsRequest::default())
         => (page.openings, page.damaged_table_ids.is_empty());
-    "sessions": reports::SESSIONS, reports.list_sessions(player::sessions_request(visit))
+    "sessions": reports::SESSIONS, reports.list_sessions(player::sessions_request(context))
         => (page.sessions, is_report_complete(page.coverage));
-    "rake": reports::RAKE_BY_DAY, reports.get_rake_report(room::rake_request(visit))
+    "rake": reports::RAKE_BY_DAY, reports.get_rake_report(room::rake_request(context))
         => (page.rows, is_report_complete(page.coverage));
-    "results": reports::RESULTS, reports.list_results(results::list_request(visit)?)
+    "results": reports::RESULTS, reports.list_results(results::list_request(context)?)
         => (page.results, is_report_complete(page.coverage));
-    "pair": reports::SHARED_HANDS, reports.get_pair_report(pairs::pair_request(visit)?)
+    "pair": reports::SHARED_HANDS, reports.get_pair_report(pairs::pair_request(context)?)
         => (page.hands, is_report_complete(page.coverage));
-    "suspicious": reports::SUSPICIONS, reports.list_suspicious_pairs(pairs::search_request(visit)?)
+    "suspicious": reports::SUSPICIONS, reports.list_suspicious_pairs(pairs::search_request(context)?)
         => (page.pairs.into_iter().flat_map(reports::suspicion_rows), is_report_complete(page.coverage));
-    "quick-losses": reports::QUICK_LOSSES, reports.list_quick_losses(quick_losses::list_request(visit)?)
+    "quick-losses": reports::QUICK_LOSSES, reports.list_quick_losses(quick_losses::list_request(context)?)
         => (page.losses, is_report_complete(page.coverage));
 }
 

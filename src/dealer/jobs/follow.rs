@@ -63,10 +63,10 @@ impl Dealer {
         });
         for (table, _) in self.tables_changed_since(&timed).await? {
             // Load errors are ignored here, because the clock job logs them.
-            if let Some(duty) =
+            if let Some(scheduled) =
                 catch_panic(state.snapshot(table)).await.ok().and_then(|now| now.next_task_for_follower())
             {
-                state.timers.bring_forward(table, duty.at.max(state.now()));
+                state.timers.bring_forward(table, scheduled.at.max(state.now()));
             }
         }
         Ok(())

@@ -48,7 +48,7 @@ pub(super) async fn perform_task(
 /// Builds the request for a task, with a request ID that is unique to that task within its table or hand.
 fn build_request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Option<(RequestContext, TableRequest)> {
     Some(match task {
-        Task::AutoCommand(chore) => auto_command_request(cached, chore),
+        Task::AutoCommand(auto_command) => auto_command_request(cached, auto_command),
         Task::Settle(hand) => (RequestContext::for_settlement(), TableRequest::Settle { hand }),
         Task::Deal => (RequestContext::for_dealer("deal"), TableRequest::Deal { hand: cached.table.next_number() }),
         Task::EndCut => {

@@ -46,7 +46,7 @@ pub(crate) enum Failure {
     #[error(transparent)]
     Conflict(#[from] CardConflict),
     #[error(transparent)]
-    Foul(#[from] RuleViolation),
+    RuleViolation(#[from] RuleViolation),
     #[error(transparent)]
     WrongActor(Wrong),
     #[error("the house has signed two versions of {0}")]
@@ -73,9 +73,9 @@ impl Failure {
             Failure::Sealed(error) => error.name(),
             Failure::Conflict(CardConflict::TwoCards(_)) => "CARD_MISMATCH",
             Failure::Conflict(CardConflict::TwoPositions(..)) => "REPEATED_CARD",
-            Failure::Foul(RuleViolation { kind: ViolationKind::Deal, .. }) => "WRONG_DEAL",
-            Failure::Foul(RuleViolation { kind: ViolationKind::Payment, .. }) => "WRONG_PAYMENT",
-            Failure::Foul(RuleViolation { kind: ViolationKind::Rules, .. }) => "AGAINST_RULES",
+            Failure::RuleViolation(RuleViolation { kind: ViolationKind::Deal, .. }) => "WRONG_DEAL",
+            Failure::RuleViolation(RuleViolation { kind: ViolationKind::Payment, .. }) => "WRONG_PAYMENT",
+            Failure::RuleViolation(RuleViolation { kind: ViolationKind::Rules, .. }) => "AGAINST_RULES",
             Failure::WrongActor(_) => "WRONG_ACTOR",
             Failure::TwoVersions(_) => "TWO_VERSIONS",
         }

@@ -29,9 +29,9 @@ macro_rules! change {
         let send = move |mut client: razz_dealer::client::Client, id: String| {
             let mut request = request.clone();
             request.request_id = id;
-            let answer =
-                async move { client.$service.$rpc(request).await.map(|answer| format!("{:?}", answer.get_ref())) };
-            Box::pin(answer) as $crate::api::calls::CallFuture
+            let result =
+                async move { client.$service.$rpc(request).await.map(|result| format!("{:?}", result.get_ref())) };
+            Box::pin(result) as $crate::api::calls::CallFuture
         };
         $crate::api::calls::Call { name: stringify!($rpc), send: Box::new(send) }
     }};
@@ -44,9 +44,9 @@ macro_rules! read {
         let request = $request;
         let send = move |mut client: razz_dealer::client::Client, _: String| {
             let request = request.clone();
-            let answer =
-                async move { client.$service.$rpc(request).await.map(|answer| format!("{:?}", answer.get_ref())) };
-            Box::pin(answer) as $crate::api::calls::CallFuture
+            let result =
+                async move { client.$service.$rpc(request).await.map(|result| format!("{:?}", result.get_ref())) };
+            Box::pin(result) as $crate::api::calls::CallFuture
         };
         $crate::api::calls::Call { name: stringify!($rpc), send: Box::new(send) }
     }};

@@ -57,19 +57,19 @@ impl Data {
     /// Rejects a commit that a suspension forbids. If the commit moves a suspended player within a tournament, returns
     /// that player.
     pub(super) fn check_suspension(&self, commit: &Commit) -> Result<Option<PlayerId>, StoreError> {
-        let Some(guarded) = SuspensionCheck::for_commit(commit) else { return Ok(None) };
-        let Some(newest) = self.staff.cases(guarded.player.as_str()).next() else { return Ok(None) };
-        let transfers = self.wallets.get(&guarded.wallet).into_iter().flat_map(|wallet| &wallet.records);
+        let Some(check) = SuspensionCheck::for_commit(commit) else { return Ok(None) };
+        let Some(newest) = self.staff.cases(check.player.as_str()).next() else { return Ok(None) };
+        let transfers = self.wallets.get(&check.wallet).into_iter().flat_map(|wallet| &wallet.records);
         let last =
             transfers.map(|entry| &entry.transfer).rfind(|entry| entry.kind.table().is_some() || entry.gain() < 0);
         let at_table = last.and_then(|entry| entry.kind.table());
         let record =
             at_table.and_then(|(id, seq)| self.tables[&id].records.iter().find(|entry| entry.record.seq == seq));
-        match guarded
+        match check
             .verdict(Some((newest.effective_kind.name().to_owned(), record.map(|entry| entry.record.bytes.clone()))))
         {
             SuspensionVerdict::Allowed => Ok(None),
-            SuspensionVerdict::TournamentMove => Ok(Some(guarded.player)),
+            SuspensionVerdict::TournamentMove => Ok(Some(check.player)),
             SuspensionVerdict::Forbidden => Err(StoreError::Suspended),
         }
     }

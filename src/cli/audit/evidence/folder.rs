@@ -80,8 +80,8 @@ async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Rece
         match response {
             Ok(response) => {
                 let mode = if response.confidential { PRIVATE_MODE } else { DEFAULT_MODE };
-                let draft = AtomicFile::with_contents(&path, mode, response.evidence.as_bytes());
-                draft.and_then(AtomicFile::publish).with_context(|| path.display().to_string())?;
+                let pending = AtomicFile::with_contents(&path, mode, response.evidence.as_bytes());
+                pending.and_then(AtomicFile::publish).with_context(|| path.display().to_string())?;
                 counts.written += 1;
             }
             // An authentication failure is the only error from the dealer that ends the run. `NOT_ALLOWED` must not end

@@ -10,7 +10,7 @@ use uuid::Uuid;
 use super::{FETCH_TIMEOUT, RETRY_DELAY, has_error_reason};
 use crate::cli::args::{error_hints, shell_quote};
 use crate::cli::audit::source::{HandSource, error_reason};
-use crate::cli::audit::verify::{hand_list, named_hands};
+use crate::cli::audit::verify::{format_hand_list, hand_list};
 use crate::cli::output::{in_words, warn};
 use crate::engine::PlayerId;
 use crate::evidence::receipts::{Receipt, Receipts, TableHandNumber};
@@ -54,7 +54,7 @@ pub(super) async fn find_and_report<'a>(
     }
     if !hands.is_empty() {
         let count = hands.len() as u64;
-        say!("No receipt for {count} of your hands{}.", named_hands(hands.into_iter(), count));
+        say!("No receipt for {count} of your hands{}.", format_hand_list(hands.into_iter(), count));
         say!("See {}. A cutting program covers one table, and only while it is connected.", shell_quote(&path));
     }
     Ok(found)

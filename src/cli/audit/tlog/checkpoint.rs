@@ -21,7 +21,7 @@ pub(in crate::cli) struct CheckpointArgs {
 
 pub(super) async fn run(args: &CheckpointArgs) -> anyhow::Result<u8> {
     let keys = args.keys.load()?;
-    let problem = match CheckpointClient::new(&args.service)?.fetch_checkpoint(0).await?.answer {
+    let problem = match CheckpointClient::new(&args.service)?.fetch_checkpoint(0).await?.response {
         CheckpointResponse::Signed { note, .. } => match verify_note(&note, &keys) {
             Ok(()) => {
                 // Trim the newline, because `say!` adds one and a signed checkpoint must end with exactly one.

@@ -35,7 +35,7 @@ pub(super) struct CheckpointClient {
 
 /// The service's response to a checkpoint request.
 pub(super) struct CheckpointReply {
-    pub answer: CheckpointResponse,
+    pub response: CheckpointResponse,
     /// The verifier keys that the dealer claims to have.
     pub reported_keys: Vec<Verifier>,
 }
@@ -50,7 +50,7 @@ impl CheckpointClient {
 
     /// Fetches the latest checkpoint, with a proof that it extends the tree of `old_size` leaves.
     pub async fn fetch_checkpoint(&self, old_size: u64) -> anyhow::Result<CheckpointReply> {
-        let (answer, reported_keys) = match self.call_with_timeout(old_size).await {
+        let (response, reported_keys) = match self.call_with_timeout(old_size).await {
             Ok(response) => (
                 CheckpointResponse::Signed { note: response.checkpoint, proof: response.consistency_proof },
                 response.verifier_keys.iter().filter_map(|key| key.parse().ok()).collect(),
@@ -59,7 +59,7 @@ impl CheckpointClient {
             Err(failed) if failed.reason == "LOG_FORKED" => (CheckpointResponse::Forked(failed.message), Vec::new()),
             Err(failed) => return Err(failed).with_context(|| format!("address {}", self.address)),
         };
-        Ok(CheckpointReply { answer, reported_keys })
+        Ok(CheckpointReply { response, reported_keys })
     }
 
     async fn call_with_timeout(&self, old_size: u64) -> Result<pb::GetCheckpointResponse, Failed> {

@@ -171,8 +171,8 @@ impl<'a> Watcher<'a> {
                             self.warn_of_retry(&format!("{alarm}. A failover can cause this temporarily"));
                             (delay, waited_seconds) = (RETRY_DELAY, waited_seconds + 1);
                         }
-                        PollResult::Alarm(alarm, answer, saved) => {
-                            return Ok(self.raise_alarm(&alarm, answer, saved.as_deref()).await);
+                        PollResult::Alarm(alarm, response, saved) => {
+                            return Ok(self.raise_alarm(&alarm, response, saved.as_deref()).await);
                         }
                     }
                 }
@@ -194,7 +194,7 @@ impl<'a> Watcher<'a> {
     async fn poll(&mut self, reply: CheckpointReply) -> anyhow::Result<PollResult> {
         let is_first = self.newest.is_none();
         if let Some(alarm) = self.process_reply(&reply)? {
-            return Ok(PollResult::Alarm(alarm, reply.answer, self.newest.clone().map(Box::new)));
+            return Ok(PollResult::Alarm(alarm, reply.response, self.newest.clone().map(Box::new)));
         }
         let Some(saved) = &self.newest else { return Ok(PollResult::Consistent) };
         self.backlog.scan(&self.folder, saved.checkpoint.origin(), &[&self.trusted[..], &self.saved_keys].concat())?;
@@ -226,12 +226,12 @@ impl<'a> Watcher<'a> {
             if let Some(newest) = newest
                 && let Some(alarm) = self.process_reply(&newest)?
             {
-                return Ok(PollResult::Alarm(alarm, newest.answer, self.newest.clone().map(Box::new)));
+                return Ok(PollResult::Alarm(alarm, newest.response, self.newest.clone().map(Box::new)));
             }
             why = match reply
-                .map(|reply| (check_response(Some(&other.checkpoint), &self.trusted, &reply.answer), reply))
+                .map(|reply| (check_response(Some(&other.checkpoint), &self.trusted, &reply.response), reply))
             {
-                Ok((Err(alarm), reply)) => return Ok(PollResult::Alarm(alarm, reply.answer, Some(Box::new(other)))),
+                Ok((Err(alarm), reply)) => return Ok(PollResult::Alarm(alarm, reply.response, Some(Box::new(other)))),
                 Ok((Ok(Verdict::Grown(offered) | Verdict::Unchanged(offered)), _)) if self.is_newest(&offered) => {
                     return Ok(PollResult::Consistent);
                 }
@@ -249,15 +249,17 @@ impl<'a> Watcher<'a> {
     /// Verifies a reply, and saves its checkpoint if it is new. Returns an alarm if the reply fails verification.
     fn process_reply(&mut self, reply: &CheckpointReply) -> anyhow::Result<Option<Alarm>> {
         let keys = if self.trusted.is_empty() { &reply.reported_keys } else { &self.trusted };
-        if self.trusted.is_empty() && matches!(reply.answer, CheckpointResponse::Signed { .. }) {
+        if self.trusted.is_empty() && matches!(reply.response, CheckpointResponse::Signed { .. }) {
             ensure!(
                 !keys.is_empty(),
                 "this dealer has no signing key, so it reports no verifier key: add --verifier-key"
             );
             self.verify_newest(keys)?;
         }
-        match (check_response(self.newest.as_ref().map(|saved| &saved.checkpoint), keys, &reply.answer), &reply.answer)
-        {
+        match (
+            check_response(self.newest.as_ref().map(|saved| &saved.checkpoint), keys, &reply.response),
+            &reply.response,
+        ) {
             (Err(alarm), _) => return Ok(Some(alarm)),
             (Ok(Verdict::Grown(checkpoint)), CheckpointResponse::Signed { note, .. }) => {
                 self.save_signers(&checkpoint, &reply.reported_keys)?;
@@ -330,18 +332,23 @@ impl<'a> Watcher<'a> {
     }
 
     /// Reports an alarm and saves the checkpoints involved. Returns the exit code for a finding, even if saving fails.
-    async fn raise_alarm(&self, alarm: &Alarm, mut answer: CheckpointResponse, saved: Option<&SavedCheckpoint>) -> u8 {
+    async fn raise_alarm(
+        &self,
+        alarm: &Alarm,
+        mut response: CheckpointResponse,
+        saved: Option<&SavedCheckpoint>,
+    ) -> u8 {
         warn(&format!("ALARM: {alarm}"));
         if let Some(saved) = saved {
             warn(&format!("the saved checkpoint is in {}", describe_file(&saved.path)));
         }
         // A dealer that cannot produce the consistency proof may still return its checkpoint.
-        if let CheckpointResponse::Forked(_) = answer
+        if let CheckpointResponse::Forked(_) = response
             && let Ok(reply) = self.service.fetch_checkpoint(0).await
         {
-            answer = reply.answer;
+            response = reply.response;
         }
-        let offered = if let CheckpointResponse::Signed { note, .. } = &answer { Some(note.as_str()) } else { None };
+        let offered = if let CheckpointResponse::Signed { note, .. } = &response { Some(note.as_str()) } else { None };
         match self.folder.save_alarm(alarm, saved, offered) {
             Ok(folder) => warn(&format!("the proof is in {}. Keep it, and ask the house to explain", folder.display())),
             Err(error) => warn(&format!("the proof cannot be saved: {}", in_words(&error))),

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 use anyhow::anyhow;
 
-pub(in crate::cli) use self::cuts::{format_hand_list as named_hands, read_receipts};
+pub(in crate::cli) use self::cuts::{format_hand_list, read_receipts};
 use super::cards::read_secret;
 use crate::cli::args::VerifierKeys;
 use crate::cli::bytes::decode_hex_or_base64;

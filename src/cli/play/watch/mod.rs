@@ -125,19 +125,20 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
 async fn print_updates(mut updates: Updates) -> anyhow::Result<u8> {
     let mut before = Vec::new();
     let mut output = std::io::stdout();
-    while let Some(news) = updates.recv().await {
-        match news {
+    while let Some(live_update) = updates.recv().await {
+        match live_update {
             Ok(update) => {
                 let facts = update.table.as_ref().map(descriptions::describe_table).unwrap_or_default();
-                let news = facts.iter().filter(|fact| !before.contains(*fact));
-                let news: Vec<String> = news.map(|fact| format!("{}\n", escape_for_terminal(fact))).collect();
+                let live_update = facts.iter().filter(|fact| !before.contains(*fact));
+                let live_update: Vec<String> =
+                    live_update.map(|fact| format!("{}\n", escape_for_terminal(fact))).collect();
                 before = facts;
                 let events = update
                     .events
                     .iter()
                     .map(|event| (event.time.unwrap_or_default(), descriptions::describe_event(event)));
                 let lines = events.map(|(time, text)| format!("{time} {}\n", escape_for_terminal(&text)));
-                match output.write_all(news.into_iter().chain(lines).collect::<String>().as_bytes()) {
+                match output.write_all(live_update.into_iter().chain(lines).collect::<String>().as_bytes()) {
                     Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(CLEAN),
                     written => written.context("the output cannot be written")?,
                 }

@@ -29,7 +29,7 @@ const MAX_STREAMS: usize = 16;
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
 
 struct SharedStream {
-    visit: Arc<PageContext>,
+    context: Arc<PageContext>,
     /// The table streams, keyed by table ID and page ID. The page ID is empty if no page shows the table.
     watchers: StreamMap<(String, String), BoxStream<'static, LiveUpdate>>,
     /// The result of [`alerts::seat_state`] for each table, or null until the table's first message arrives.
@@ -61,7 +61,7 @@ pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
     });
     let table_lists = poll_periodically(context, Duration::ZERO, list_player_tables);
     let shared =
-        SharedStream { visit: Arc::clone(context), watchers, seats, is_listed: false, table_lists, heartbeats };
+        SharedStream { context: Arc::clone(context), watchers, seats, is_listed: false, table_lists, heartbeats };
     // Send the status first, so that each page can check which sign-in the stream belongs to.
     let first = tokio_stream::once(shared.status_event());
     let rest = unfold(shared, |mut shared| async { Some((shared.next_event().await?, shared)) });
@@ -140,7 +140,7 @@ impl SharedStream {
                 continue;
             }
             let context = self
-                .visit
+                .context
                 .clone_for_path(String::new(), String::new())
                 .ok()
                 .filter(|_| self.watchers.len() < MAX_STREAMS);
@@ -154,8 +154,8 @@ impl SharedStream {
     }
 
     fn status_event(&self) -> String {
-        let sign_in = alerts::sign_in_key(&self.visit);
-        let left = alerts::millis_until_expiry(&self.visit);
+        let sign_in = alerts::sign_in_key(&self.context);
+        let left = alerts::millis_until_expiry(&self.context);
         encode_sse_event(
             &json!({ "signIn": sign_in, "millisLeft": left, "seats": self.seats, "isListed": self.is_listed }),
         )

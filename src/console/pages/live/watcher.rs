@@ -34,7 +34,7 @@ pub enum LiveUpdate {
 }
 
 struct TableWatcher {
-    visit: PageContext,
+    context: PageContext,
     table: String,
     /// Whether a tab shows this table. If not, only the player's turns are reported.
     has_page: bool,
@@ -50,7 +50,7 @@ struct TableWatcher {
 /// shows the table.
 pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxStream<'static, LiveUpdate> {
     let watcher = TableWatcher {
-        visit: page,
+        context: page,
         table: table.to_owned(),
         has_page: resume.is_some(),
         resume: resume.unwrap_or_default().to_owned(),
@@ -104,9 +104,9 @@ impl TableWatcher {
         let is_resumed = self.stream.is_none() && !self.resume.is_empty();
         let mut stream = match self.stream.take() {
             Some(stream) => stream,
-            None => open_watch_stream(&self.visit, &self.table, &self.resume).await?,
+            None => open_watch_stream(&self.context, &self.table, &self.resume).await?,
         };
-        let until_level = self.next_level.map(|time| self.visit.millis_until(time));
+        let until_level = self.next_level.map(|time| self.context.millis_until(time));
         let item = match timeout(if is_resumed { RETRY_DELAY } else { read_timeout(until_level) }, stream.try_next())
             .await
         {
@@ -127,13 +127,13 @@ impl TableWatcher {
 
     async fn handle_message(&mut self, mut message: pb::WatchTableResponse) -> Option<LiveUpdate> {
         let table = message.table.clone().unwrap_or_default();
-        let seat = Some(alerts::seat_state(&self.visit, &table));
+        let seat = Some(alerts::seat_state(&self.context, &table));
         if !self.has_page {
             return Some(LiveUpdate::Table { seat, update: None });
         }
         let is_first = self.resume.is_empty();
         if is_first && message.events.is_empty() {
-            match backfill::fetch_events(&self.visit, &table).await {
+            match backfill::fetch_events(&self.context, &table).await {
                 None if self.history_retries > 0 => {
                     self.history_retries -= 1;
                     return None;
@@ -147,7 +147,7 @@ impl TableWatcher {
             if starts_hand { Some(self.resume.clone()) } else { is_first.then(|| message.resume_token.clone()) };
         self.resume.clone_from(&message.resume_token);
         self.next_level = table.level.as_ref().and_then(|level| level.next_level_time);
-        let mut update = build_update(&self.visit, message, &mut self.sent).await;
+        let mut update = build_update(&self.context, message, &mut self.sent).await;
         update["isFirst"] = is_first.into();
         update["rewind"] = rewind.into();
         if let Some(hand) = table.hand.as_ref().filter(|hand| !hand.deck_root.is_empty()) {

@@ -18,13 +18,13 @@ pub(super) async fn is_commit_allowed(
     commit: &Commit,
     prepared: bool,
 ) -> Result<bool, sqlx::Error> {
-    let Some(guarded) = SuspensionCheck::for_commit(commit) else { return Ok(true) };
-    let player = guarded.player.as_str();
+    let Some(check) = SuspensionCheck::for_commit(commit) else { return Ok(true) };
+    let player = check.player.as_str();
     query(LOCK_PLAYER_SHARED).bind(player).persistent(prepared).execute(&mut *conn).await?;
     // Read the suspension in a separate statement. The locking statement took its snapshot before it waited for the
     // lock, so it could miss a new suspension.
-    let standing = query_as(SELECT_SUSPENSION_STATE).bind(player).bind(guarded.wallet.as_str()).persistent(prepared);
-    let verdict = guarded.verdict(standing.fetch_all(&mut *conn).await?.pop());
+    let standing = query_as(SELECT_SUSPENSION_STATE).bind(player).bind(check.wallet.as_str()).persistent(prepared);
+    let verdict = check.verdict(standing.fetch_all(&mut *conn).await?.pop());
     if verdict == SuspensionVerdict::TournamentMove {
         query(ADD_PENDING).bind(player).persistent(prepared).execute(conn).await?;
     }

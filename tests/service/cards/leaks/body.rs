@@ -32,9 +32,9 @@ pub enum Body {
 }
 
 macro_rules! bodies {
-    ($($message:ident: |$answer:ident| $body:expr;)*) => {
+    ($($message:ident: |$response:ident| $body:expr;)*) => {
         $(impl From<pb::$message> for Body {
-            fn from($answer: pb::$message) -> Body {
+            fn from($response: pb::$message) -> Body {
                 $body
             }
         })*
@@ -42,23 +42,23 @@ macro_rules! bodies {
 }
 
 bodies! {
-    ActResponse: |answer| Body::Hand(answer.hand.expect("a hand"));
-    DealResponse: |answer| Body::Hand(answer.hand.expect("a hand"));
-    GetHandResponse: |answer| Body::Hand(answer.hand.expect("a hand"));
-    SettleResponse: |answer| Body::Hand(answer.hand.expect("a hand"));
-    AddChipsResponse: |answer| Body::Table(answer.table.expect("a table"));
-    GetTableResponse: |answer| Body::Table(answer.table.expect("a table"));
-    WatchTableResponse: |answer| Body::TableStream(answer);
-    WatchHandResponse: |answer| Body::HandStream(answer);
-    GetHandHistoryResponse: |answer| Body::History(answer);
-    ListHandsResponse: |answer| Body::Hands(answer);
-    GetCardProofsResponse: |answer| Body::Proofs(answer);
-    ExportHandsResponse: |answer| Body::Export(answer.text);
-    LogEntry: |answer| Body::Entry(answer);
-    GetCheckpointResponse: |answer| Body::Checkpoint(answer);
-    GetEvidenceResponse: |answer| Body::Evidence(answer.evidence.parse().expect("JSON"), answer.confidential);
-    GetHandRecordsResponse: |answer| Body::Records(answer);
-    ListDeckOpeningsResponse: |answer| Body::Openings(answer);
+    ActResponse: |response| Body::Hand(response.hand.expect("a hand"));
+    DealResponse: |response| Body::Hand(response.hand.expect("a hand"));
+    GetHandResponse: |response| Body::Hand(response.hand.expect("a hand"));
+    SettleResponse: |response| Body::Hand(response.hand.expect("a hand"));
+    AddChipsResponse: |response| Body::Table(response.table.expect("a table"));
+    GetTableResponse: |response| Body::Table(response.table.expect("a table"));
+    WatchTableResponse: |response| Body::TableStream(response);
+    WatchHandResponse: |response| Body::HandStream(response);
+    GetHandHistoryResponse: |response| Body::History(response);
+    ListHandsResponse: |response| Body::Hands(response);
+    GetCardProofsResponse: |response| Body::Proofs(response);
+    ExportHandsResponse: |response| Body::Export(response.text);
+    LogEntry: |response| Body::Entry(response);
+    GetCheckpointResponse: |response| Body::Checkpoint(response);
+    GetEvidenceResponse: |response| Body::Evidence(response.evidence.parse().expect("JSON"), response.confidential);
+    GetHandRecordsResponse: |response| Body::Records(response);
+    ListDeckOpeningsResponse: |response| Body::Openings(response);
 }
 
 impl Body {

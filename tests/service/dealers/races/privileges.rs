@@ -68,8 +68,8 @@ const VIOLATIONS: &[(&str, &str)] = &[
 ];
 
 /// Returns the SQL for an attempt, expanding the shorthand `transfer: player, seq, amount, table, table_seq, seat`.
-fn expand_sql(breach: &str) -> String {
-    let Some(values) = breach.strip_prefix("transfer: ") else { return breach.to_owned() };
+fn expand_sql(violation: &str) -> String {
+    let Some(values) = violation.strip_prefix("transfer: ") else { return violation.to_owned() };
     format!(
         "INSERT INTO wallet_records (player, seq, amount, table_id, table_seq, seat, actor, request_id, hash, bytes) \
          SELECT {values}, 'a test', 'a test', hash, hash FROM tables"
@@ -136,9 +136,9 @@ async fn dealer_role_cannot_create_chips_or_alter_records() {
         }
     }
     assert!(refused > 200, "{refused} statements were refused");
-    for (breach, why) in VIOLATIONS {
-        let result = run_and_roll_back(&mut conn, &expand_sql(breach)).await;
-        assert!(result.as_ref().is_err_and(|error| error.contains(why)), "{breach}: {result:?}");
+    for (violation, why) in VIOLATIONS {
+        let result = run_and_roll_back(&mut conn, &expand_sql(violation)).await;
+        assert!(result.as_ref().is_err_and(|error| error.contains(why)), "{violation}: {result:?}");
     }
     let after: String = sqlx::query_scalar(STATE_QUERY).fetch_one(&mut conn).await.expect("the state");
     assert_eq!(after, before);
